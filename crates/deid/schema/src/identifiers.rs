@@ -26,6 +26,12 @@ pub struct Identifiers {
     pub(crate) prefixes: Vec<u64>,
     /// The cells of the last record. A patient's rows mostly repeat them.
     last: Vec<u64>,
+    /// Hashes of recent words that are East Asian names. Few doctors sign many records.
+    recent_names: Vec<u64>,
+    /// What is not yet in `prefixes` and `values`. These exceed the processor's cache, and the
+    /// misses overlap only if many entries are written in one loop.
+    new_prefixes: Vec<u64>,
+    new_values: Vec<(u64, Kind)>,
 }
 
 /// An identifier in a text.
@@ -41,6 +47,25 @@ pub struct Hit {
 impl Identifiers {
     /// Adds the identifiers of one record. `patient` is empty if it is unknown.
     pub fn add(&mut self, patient: &str, values: &[(Kind, &str)]) {
+        self.add_deferred(patient, values);
+        self.flush();
+    }
+
+    /// Makes the deferred identifiers searchable.
+    pub(crate) fn flush(&mut self) {
+        if !self.new_values.is_empty() {
+            self.prefixes.resize(FILTER_WORDS, 0);
+        }
+        for state in self.new_prefixes.drain(..) {
+            self.prefixes[(state >> 32) as usize % FILTER_WORDS] |= filter_bits(state);
+        }
+        for (key, kind) in self.new_values.drain(..) {
+            self.values.entry(key).or_insert(kind);
+        }
+    }
+
+    /// Like [`add`](Self::add), but they are found only after a [`flush`](Self::flush).
+    pub(crate) fn add_deferred(&mut self, patient: &str, values: &[(Kind, &str)]) {
         let owner = owner(patient);
         self.last.resize(values.len(), 0);
         let mut has_new_name = false;
@@ -157,7 +182,7 @@ impl Identifiers {
         if value.contains(name::is_eastern) {
             for part in text::words(value).filter(|part| !part.is_ascii()) {
                 let length = part.chars().count();
-                if length >= 2 && name::whole(part).is_some() && !text::is_common(part) {
+                if length >= 2 && self.is_eastern_name(part) {
                     self.insert(Kind::PersonName, part, length >= 3, owner);
                 }
             }
@@ -182,6 +207,16 @@ impl Identifiers {
         for word in words.into_iter().filter(is_proper).filter(|word| !text::is_common(word)) {
             self.insert(Kind::PersonName, word, false, owner);
         }
+    }
+
+    fn is_eastern_name(&mut self, word: &str) -> bool {
+        self.recent_names.resize(RECENT_NAMES, 0);
+        let hash = hash(word);
+        let slot = &mut self.recent_names[hash as usize % RECENT_NAMES];
+        if *slot != hash && name::whole(word).is_some() && !text::is_common(word) {
+            *slot = hash;
+        }
+        *slot == hash
     }
 
     /// Adds the street and house. A town alone is no address.
@@ -231,22 +266,17 @@ impl Identifiers {
         if value.len() > LONGEST || !is_distinctive && owner.is_none() {
             return;
         }
-        self.prefixes.resize(FILTER_WORDS, 0);
         let mut state = SEED;
         for (length, c) in (1..).zip(value.chars().filter(|c| Sort::new(*c) != Sort::Gap)) {
             state = mix(state, folded(c));
             if is_checkpoint(length) {
-                self.add_prefix(state);
+                self.new_prefixes.push(state);
             }
         }
         // The complement marks a whole value.
-        self.add_prefix(!state);
+        self.new_prefixes.push(!state);
         let key = owner.filter(|_| !is_distinctive).map_or(state, |owner| mix(state, owner));
-        self.values.entry(key).or_insert(kind);
-    }
-
-    fn add_prefix(&mut self, state: u64) {
-        self.prefixes[(state >> 32) as usize % FILTER_WORDS] |= filter_bits(state);
+        self.new_values.push((key, kind));
     }
 
     #[inline]
@@ -328,6 +358,7 @@ fn is_figure(text: &str, span: Range<usize>, kind: Kind) -> bool {
 /// In bytes.
 const SHORTEST: usize = 3;
 const LONGEST: usize = 200;
+const RECENT_NAMES: usize = 1 << 12;
 pub(crate) const FILTER_WORDS: usize = 1 << 18;
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use medveil_identifiers::cell::is_same;
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::{Class, Kind};
 
@@ -13,7 +14,7 @@ use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
 use crate::lifespans::Lifespans;
 use crate::model::{Column, Schema, Table, ValueType};
-use crate::profile::Cells;
+use crate::profile::{Cells, runs};
 use crate::sample::{Map, hash};
 
 /// Facts from all rows of an extract. It holds patient data.
@@ -120,27 +121,29 @@ impl Indexer {
         self.lifespans.iter_mut().for_each(|lifespans| lifespans.add(table, block, &patients));
         let mut secrets = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
-            let cells = patients.iter().enumerate().map(|(row, who)| (block.text(row, at), who));
             if column.key.is_some() {
-                self.add_keys(table, column, cells);
+                self.add_keys(table, column, || runs_by_patient(block.texts(at), &patients));
             } else if has_days(column) {
                 let days = self.days.entry(column.name.clone()).or_default();
-                let mut last = ("", None);
-                for (cell, patient) in cells.filter(|(_, patient)| !patient.is_empty()) {
-                    if cell != last.0 {
-                        last = (cell, dates::day_of(column.value_type, cell.trim()));
+                for (cell, patient, _) in runs_by_patient(block.texts(at), &patients) {
+                    let day = dates::day_of(column.value_type, cell.trim());
+                    if let Some(day) = day.filter(|_| !patient.is_empty()) {
+                        days.add(day, hash(patient));
                     }
-                    last.1.into_iter().for_each(|day| days.add(day, hash(patient)));
                 }
             }
             secrets.extend(secret(table, column).filter(|_| !kept[at]).map(|kind| (at, kind)));
+        }
+        if secrets.is_empty() {
+            return;
         }
         let mut values = Vec::with_capacity(secrets.len());
         for (row, patient) in patients.iter().enumerate() {
             values.clear();
             values.extend(secrets.iter().map(|(at, kind)| (*kind, block.text(row, *at))));
-            self.index.identifiers.add(patient, &values);
+            self.index.identifiers.add_deferred(patient, &values);
         }
+        self.index.identifiers.flush();
     }
 
     /// Completes the index.
@@ -157,24 +160,20 @@ impl Indexer {
 
     fn patients(&self, table: &Table, block: &dyn Cells) -> Vec<Arc<str>> {
         let link = table.link().and_then(|link| Some((link, table.position(&link.name)?)));
-        let mut last: (&str, Arc<str>) = ("", Arc::from(""));
-        let patient = |row| {
-            if let Some((link, at)) = link
-                && block.text(row, at) != last.0
-            {
-                let cell = block.text(row, at);
-                last = (cell, Arc::from(self.index.patient(table, link, cell)));
-            }
-            Arc::clone(&last.1)
-        };
-        (0..block.rows()).map(patient).collect()
+        let Some((link, at)) = link else { return vec![Arc::from(""); block.rows()] };
+        let mut patients = Vec::with_capacity(block.rows());
+        for (cell, times) in runs(&block.texts(at)) {
+            let patient = Arc::from(self.index.patient(table, link, cell));
+            patients.extend(std::iter::repeat_n(patient, times as usize));
+        }
+        patients
     }
 
-    fn add_keys<'a>(
+    fn add_keys<'a, Runs: Iterator<Item = (&'a str, &'a Arc<str>, u64)>>(
         &mut self,
         table: &Table,
         column: &Column,
-        cells: impl Iterator<Item = (&'a str, &'a Arc<str>)>,
+        runs: impl FnOnce() -> Runs,
     ) {
         let mut counter = self.joins.counter(table, column);
         let mut owners = column.key.as_ref().and_then(|key| self.index.owners.get_mut(key));
@@ -185,16 +184,15 @@ impl Indexer {
         if counter.is_none() && owners.is_none() {
             return;
         }
-        let mut last = ("", None);
-        for (cell, patient) in cells {
-            if cell != last.0 {
-                let identity = column.identity(cell);
-                last = (cell, (!identity.is_empty()).then(|| hash(&identity)));
+        for (cell, patient, times) in runs() {
+            let identity = column.identity(cell);
+            if identity.is_empty() {
+                continue;
             }
-            let Some(value) = last.1 else { continue };
+            let value = hash(&identity);
             // Many databases write 0 for "no such row".
             if let Some(counter) = counter.as_mut().filter(|_| cell != "0") {
-                counter.add(value, || 0, |count| *count += 1);
+                counter.add(value, || 0, |count| *count += times);
             }
             if let Some(owners) = owners.as_mut().filter(|_| !patient.is_empty()) {
                 let owner = owners.entry(value).or_insert_with(|| Some(Arc::clone(patient)));
@@ -202,6 +200,22 @@ impl Indexer {
             }
         }
     }
+}
+
+/// Each cell with its patient, and the number of neighbouring rows that repeat both.
+fn runs_by_patient<'a>(
+    cells: Vec<&'a str>,
+    patients: &'a [Arc<str>],
+) -> impl Iterator<Item = (&'a str, &'a Arc<str>, u64)> {
+    let mut rows = cells.into_iter().zip(patients).peekable();
+    std::iter::from_fn(move || {
+        let (cell, patient) = rows.next()?;
+        let repeats = |(next, owner): &(&str, &Arc<str>)| {
+            Arc::ptr_eq(owner, patient) && is_same(next.as_bytes(), cell.as_bytes())
+        };
+        let again = std::iter::from_fn(|| rows.next_if(repeats)).count();
+        Some((cell, patient, 1 + again as u64))
+    })
 }
 
 /// Whether a column has the days of events.

@@ -17,6 +17,17 @@ pub trait Cells {
     fn columns(&self) -> usize;
     /// The text of a cell; empty for null.
     fn text(&self, row: usize, column: usize) -> &str;
+    /// The texts of a column, for one dynamic call.
+    #[doc(hidden)]
+    fn texts(&self, column: usize) -> Vec<&str> {
+        (0..self.rows()).map(|row| self.text(row, column)).collect()
+    }
+}
+
+/// Each text with the number of times that it occurs in a row.
+pub(crate) fn runs<'a>(texts: &[&'a str]) -> impl Iterator<Item = (&'a str, u64)> {
+    let runs = texts.chunk_by(|a, b| cell::is_same(a.as_bytes(), b.as_bytes()));
+    runs.map(|run| (run[0], run.len() as u64))
 }
 
 /// Samples of the values and rows of one table.
@@ -68,11 +79,8 @@ impl Profile {
         let rows = block.rows();
         self.items.add(block, self.rows);
         for (at, column) in self.columns.iter_mut().enumerate().take(block.columns()) {
-            for row in 0..rows {
-                let text = block.text(row, at);
-                if !text.is_empty() {
-                    column.values.add(loose_hash(text), || (excerpt(text), 0), |(_, n)| *n += 1);
-                }
+            for (text, times) in runs(&block.texts(at)).filter(|(text, _)| !text.is_empty()) {
+                column.values.add(loose_hash(text), || (excerpt(text), 0), |(_, n)| *n += times);
             }
         }
         for row in 0..rows {
@@ -153,7 +161,8 @@ impl ColumnProfile {
 #[inline]
 pub(crate) fn loose_hash(text: &str) -> u64 {
     let text = text.trim_ascii();
-    hash(text.strip_suffix(".0").unwrap_or(text).trim_start_matches('0'))
+    let text = text.strip_suffix(".0").unwrap_or(text);
+    hash(&text[text.bytes().take_while(|byte| *byte == b'0').count()..])
 }
 
 /// The normalised start of a cell; empty for a null marker.

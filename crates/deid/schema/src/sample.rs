@@ -106,8 +106,20 @@ impl Sample<()> {
 pub(crate) fn hash(text: &str) -> u64 {
     let (words, rest) = text.as_bytes().as_chunks::<8>();
     let state = words.iter().fold(SEED, |state, word| mix(state, u64::from_le_bytes(*word)));
-    let last = rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
-    mix(mix(state, last), text.len() as u64)
+    mix(mix(state, big_endian(rest)), text.len() as u64)
+}
+
+/// Up to eight bytes as a number. The reads overlap, because the end of a loop over them could not
+/// be predicted.
+#[inline]
+fn big_endian(bytes: &[u8]) -> u64 {
+    let length = bytes.len();
+    if let Some((first, last)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+        let word = |four: &[u8; 4]| u64::from(u32::from_be_bytes(*four));
+        return word(first) << (8 * (length - 4)) | word(last);
+    }
+    let byte = |at: usize| u64::from(bytes[at]) << (8 * (length - 1 - at));
+    if length == 0 { 0 } else { byte(0) | byte(length / 2) | byte(length - 1) }
 }
 
 #[inline]
@@ -137,6 +149,15 @@ pub(crate) const SEED: u64 = 0x243f_6a88_85a3_08d3;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn short_rests_are_read_byte_by_byte() {
+        for length in 0..=8 {
+            let bytes = &[0x81, 2, 0xf3, 4, 0x55, 6, 0x77, 8][..length];
+            let expected = bytes.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
+            assert_eq!(big_endian(bytes), expected);
+        }
+    }
 
     #[test]
     fn sample_ignores_row_order_and_estimates_distinct_values() {

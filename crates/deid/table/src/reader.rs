@@ -90,4 +90,8 @@ impl<R: Rows> Cells for Grid<'_, R> {
     fn text(&self, row: usize, column: usize) -> &str {
         self.rows.text(row, column)
     }
+
+    fn texts(&self, column: usize) -> Vec<&str> {
+        self.rows.column(column).collect()
+    }
 }
