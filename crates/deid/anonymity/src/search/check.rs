@@ -6,7 +6,7 @@
 
 use super::criteria::{Class, Criteria, HistogramScratch, SUPPRESSION_FAILS, Verdict};
 use super::index::Index;
-use super::key::{Field, Key, Layout};
+use super::key::{Key, Layout};
 use super::lattice::{Lattice, Node};
 use super::people::People;
 use super::tuples::Entries;
@@ -95,24 +95,19 @@ impl<'a> Checker<'a> {
         to: Node,
         scratch: &mut Scratch,
     ) -> Entries<K> {
-        let mut kept = K::default();
-        let mut changed: Vec<(Field, &[u32])> = Vec::new();
+        let mut keys = source.keys.clone();
         for (attribute, field) in self.layout.fields.iter().enumerate() {
             let (low, high) =
                 (self.lattice.level(from, attribute), self.lattice.level(to, attribute));
-            match self.step(attribute, low, high) {
-                None => kept = kept.union(K::mask(*field)),
-                Some(map) => changed.push((*field, map)),
+            if let Some(map) = self.step(attribute, low, high) {
+                let lift =
+                    |key: K| key.without(*field).with(map[key.code(*field) as usize], field.shift);
+                keys.iter_mut().for_each(|key| *key = lift(*key));
             }
         }
-        let lift = |key: K| {
-            changed.iter().fold(key.only(kept), |lifted, (field, map)| {
-                lifted.with(map[key.code(*field) as usize], field.shift)
-            })
-        };
         match is_plain(source) {
-            true => group_plain(source, lift, scratch),
-            false => group(source, lift, scratch),
+            true => group_plain(source, keys, scratch),
+            false => group(source, keys, scratch),
         }
     }
 
@@ -378,40 +373,26 @@ fn count(checked: &mut Checked, scratch: &Scratch) {
     }
 }
 
-/// Merges entries that become equal, if they have only keys and counts.
-fn group_plain<K: Key>(
-    source: &Entries<K>,
-    lift: impl Fn(K) -> K,
-    scratch: &mut Scratch,
-) -> Entries<K> {
-    scratch.index.reset(source.len());
-    let (mut keys, mut counts): (Vec<K>, Vec<u32>) = (Vec::new(), Vec::new());
-    let mut to = Vec::new();
-    for (key, n) in source.keys.iter().zip(&source.counts) {
-        let key = lift(*key);
-        let at = scratch.index.find_or_insert(key.spread(), keys.len(), |at| keys[at] == key);
+/// Merges entries whose new `keys` are equal, if they have only keys and counts.
+fn group_plain<K: Key>(source: &Entries<K>, mut keys: Vec<K>, scratch: &mut Scratch) -> Entries<K> {
+    let (mut counts, mut to) = (vec![0; keys.len()], Vec::new());
+    let classes = scratch.index.group(&mut keys, K::spread, |entry, class| {
+        counts[class] += source.counts[entry];
         if source.people.is_some() {
-            to.push(at as u32);
+            to.push(class as u32);
         }
-        match counts.get_mut(at) {
-            Some(count) => *count += n,
-            None => {
-                keys.push(key);
-                counts.push(*n);
-            }
-        }
-    }
+    });
+    let (keys, counts) = (keys[..classes].to_vec(), counts[..classes].to_vec());
     let people = source.people.as_ref().map(|people| people.roll_up(&to, keys.len()));
     Entries { keys, counts, sensitive: Vec::new(), population: Vec::new(), people }
 }
 
-/// Merges entries that become equal, and have the same sensitive combination.
-fn group<K: Key>(source: &Entries<K>, lift: impl Fn(K) -> K, scratch: &mut Scratch) -> Entries<K> {
+/// Merges entries whose new `keys` are equal, and that have the same sensitive combination.
+fn group<K: Key>(source: &Entries<K>, keys: Vec<K>, scratch: &mut Scratch) -> Entries<K> {
     scratch.index.reset(source.len());
     let mut grouped = Entries::<K>::default();
     let mut to = Vec::new();
-    for (entry, (key, n)) in source.keys.iter().zip(&source.counts).enumerate() {
-        let key = lift(*key);
+    for (entry, (key, n)) in keys.into_iter().zip(&source.counts).enumerate() {
         let combination = source.sensitive.get(entry).copied();
         let persons = source.population.get(entry).copied();
         let hash = key.spread() ^ u64::from(combination.unwrap_or(0)).wrapping_mul(SPREAD);

@@ -46,6 +46,38 @@ impl Index {
         }
     }
 
+    /// Moves the distinct keys to the front, in the order of their first occurrence, and returns
+    /// their number. `each` gets the old and the new place of every key.
+    #[inline]
+    pub(crate) fn group<K: Copy + Eq>(
+        &mut self,
+        keys: &mut [K],
+        hash: impl Fn(K) -> u64,
+        mut each: impl FnMut(usize, usize),
+    ) -> usize {
+        self.reset(keys.len());
+        let (slots, mut distinct) = (&mut self.slots[..], 0);
+        let mask = slots.len() - 1;
+        for from in 0..keys.len() {
+            // An empty slot leads to this copy. So only a collision takes another branch, and not
+            // each new key, which could not be predicted.
+            let key = keys[from];
+            keys[distinct] = key;
+            let mut slot = hash(key) as usize & mask;
+            let place = loop {
+                let place = (slots[slot].wrapping_sub(1) as usize).min(distinct);
+                if keys[place] == key {
+                    break place;
+                }
+                slot = (slot + 1) & mask;
+            };
+            slots[slot] = place as u32 + 1;
+            distinct += usize::from(place == distinct);
+            each(from, place);
+        }
+        distinct
+    }
+
     /// Doubles the index when `places` fill half of it. `hash_of` gives the hash of each place.
     pub fn grow_if_full(&mut self, places: usize, hash_of: impl Fn(usize) -> u64) {
         if places * 2 < self.slots.len() {

@@ -16,12 +16,8 @@ pub(crate) trait Key: Copy + Eq + Ord + Hash + Default + Send + Sync + 'static {
     fn with(self, code: u32, shift: u32) -> Self;
     /// The code of a field.
     fn code(self, field: Field) -> u32;
-    /// Clears the fields whose bits are not in `mask`.
-    fn only(self, mask: Self) -> Self;
-    /// The bits of a field.
-    fn mask(field: Field) -> Self;
-    /// The bits that are set in either key.
-    fn union(self, other: Self) -> Self;
+    /// Clears a field.
+    fn without(self, field: Field) -> Self;
     /// A hash of the key that uses all 64 bits.
     fn spread(self) -> u64;
 }
@@ -84,16 +80,8 @@ impl Key for u64 {
     }
 
     #[inline]
-    fn only(self, mask: u64) -> u64 {
-        self & mask
-    }
-
-    fn mask(field: Field) -> u64 {
-        u64::from(field.low_mask()).checked_shl(field.shift).unwrap_or(0)
-    }
-
-    fn union(self, other: u64) -> u64 {
-        self | other
+    fn without(self, field: Field) -> u64 {
+        self & !u64::from(field.low_mask()).checked_shl(field.shift).unwrap_or(0)
     }
 
     #[inline]
@@ -115,16 +103,8 @@ impl Key for u128 {
     }
 
     #[inline]
-    fn only(self, mask: u128) -> u128 {
-        self & mask
-    }
-
-    fn mask(field: Field) -> u128 {
-        u128::from(field.low_mask()).checked_shl(field.shift).unwrap_or(0)
-    }
-
-    fn union(self, other: u128) -> u128 {
-        self | other
+    fn without(self, field: Field) -> u128 {
+        self & !u128::from(field.low_mask()).checked_shl(field.shift).unwrap_or(0)
     }
 
     #[inline]
