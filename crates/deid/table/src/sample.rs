@@ -56,8 +56,11 @@ impl ColumnSamples {
     /// Adds the samples of other records.
     pub(crate) fn merge(&mut self, other: ColumnSamples) {
         self.records += other.records;
-        for (column, values) in other.columns {
+        for (column, mut values) in other.columns {
             let all = self.columns.entry(column).or_default();
+            if all.is_empty() {
+                std::mem::swap(all, &mut values);
+            }
             all.extend(values);
             while all.len() > VALUES {
                 all.pop_last();
@@ -105,16 +108,23 @@ fn sample_block<'a>(
     text: impl Fn(usize, usize) -> &'a str,
     bounds: impl Iterator<Item = (usize, u64)>,
 ) -> ColumnSamples {
-    let ranks: Vec<u64> = (first..).take(rows).map(rank).collect();
-    let mut part = ColumnSamples { records: ranks.len() as u64, ..ColumnSamples::default() };
+    let bounds: Vec<_> = bounds.collect();
+    let highest = bounds.iter().map(|(_, bound)| *bound).max();
+    let ranks = (0..rows).map(|row| (rank(first + row as u64), row));
+    let mut ranks: Vec<_> = ranks.filter(|(rank, _)| Some(*rank) <= highest).collect();
+    ranks.sort_unstable();
+    let mut part = ColumnSamples { records: rows as u64, ..ColumnSamples::default() };
     for (column, bound) in bounds {
-        for (row, rank) in ranks.iter().enumerate().filter(|(_, rank)| **rank <= bound) {
+        let value = |&(rank, row): &(u64, usize)| {
             let text = text(row, column);
             let text = &text[..text.floor_char_boundary(LONGEST)];
-            if !text.is_empty() && !cell::is_missing(&cell::text(text)) {
-                let value = (first + row as u64, text.to_owned());
-                part.columns.entry(column).or_default().insert(*rank, value);
-            }
+            let is_present = !text.is_empty() && !cell::is_missing(&cell::text(text));
+            is_present.then(|| (rank, (first + row as u64, text.to_owned())))
+        };
+        let useful = ranks.iter().take_while(|(rank, _)| *rank <= bound);
+        let values: BTreeMap<_, _> = useful.filter_map(value).take(VALUES).collect();
+        if !values.is_empty() {
+            part.columns.insert(column, values);
         }
     }
     part
