@@ -247,6 +247,27 @@ struct Seen {
     levels: (u32, u32),
     targets: Vec<Target>,
     sightings: Vec<Sighting>,
+    /// The last released text of each shifted date. The records of a visit mostly share it.
+    last_dates: [ShownDate; 2],
+}
+
+/// A released date, with the days that it covers and its time of day.
+#[derive(Default)]
+struct ShownDate {
+    text: String,
+    days: Option<(i32, i32)>,
+    time: String,
+}
+
+impl ShownDate {
+    fn read(&mut self, text: &str, order: Option<Order>) {
+        if !is_same(self.text.as_bytes(), text.as_bytes()) {
+            let (days, time) = days_in(text, order).unzip();
+            self.days = days;
+            text.clone_into(&mut self.text);
+            time.as_deref().unwrap_or_default().clone_into(&mut self.time);
+        }
+    }
 }
 
 impl Seen {
@@ -263,10 +284,11 @@ impl Seen {
         if let Some(released) = released {
             let mut state =
                 self.known.values.iter().fold(SEED, |state, column| push(state, released(*column)));
-            for (shown, column) in shown.iter_mut().zip(shifted()) {
+            for ((shown, date), column) in shown.iter_mut().zip(&mut self.last_dates).zip(shifted())
+            {
+                date.read(released(column), order(column));
                 // The time of day is not shifted.
-                let (days, time) = days_in(released(column), order(column)).unzip();
-                (*shown, state) = (days, push(state, &time.unwrap_or_default()));
+                (*shown, state) = (date.days, push(state, &date.time));
             }
             look = Some(state);
         }
@@ -340,6 +362,7 @@ impl Part {
                 levels: followed.search(),
                 targets: Vec::new(),
                 sightings: Vec::new(),
+                last_dates: Default::default(),
             }),
             sample: Vec::new(),
         }

@@ -1,18 +1,19 @@
 //! Cells that a spreadsheet would run as formulas (CWE-1236).
 
+use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::extract::Notice;
 use medveil_deid_core::rules::Rules;
 
 use crate::alike::Terms;
 use crate::bind::Binding;
-use crate::execute::{Rows, Transformed};
+use crate::execute::Transformed;
 
 /// Reports the formulas of a block. A plan that infers a schema also puts an apostrophe before
 /// each. `first` is the number of the block's first record.
 pub(super) fn check(
     terms: &Terms<'_>,
     binding: &Binding,
-    rows: &impl Rows,
+    rows: &Block<'_>,
     first: u64,
     done: &mut Transformed,
 ) {
@@ -20,8 +21,9 @@ pub(super) fn check(
     let Some(extract) = terms.study.extract().filter(|extract| !extract.is_workbook(file)) else {
         return;
     };
-    for (at, column) in binding.columns.iter().enumerate() {
-        // No action makes a formula of a cell that does not begin like one.
+    // No action makes a formula of a cell that does not begin like one.
+    let may_be_signed = rows.may_begin_with(is_sign);
+    for (at, column) in binding.columns.iter().enumerate().filter(|(at, _)| may_be_signed[*at]) {
         let signed = rows.column(at).enumerate().filter(|(_, text)| has_sign(text));
         let formulas: Vec<(usize, String)> = signed
             .filter_map(|(row, _)| Some((row, neutralised(done.released(binding, rows, row, at))?)))
@@ -43,7 +45,12 @@ pub(super) fn header(terms: &Terms<'_>, name: &str) -> Option<String> {
 
 #[inline]
 pub(super) fn has_sign(text: &str) -> bool {
-    matches!(text.as_bytes().first(), Some(b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b' '))
+    text.bytes().next().is_some_and(is_sign)
+}
+
+#[inline]
+fn is_sign(byte: u8) -> bool {
+    matches!(byte, b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b' ')
 }
 
 /// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does

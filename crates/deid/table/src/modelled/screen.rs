@@ -93,7 +93,7 @@ impl Screen {
             let fingerprint = push(seed, text);
             let slot = &self.harmless[(fingerprint >> 32) as usize % CACHE];
             if item.is_none()
-                && (is_small_number(text) || slot.load(Ordering::Relaxed) == fingerprint)
+                && (slot.load(Ordering::Relaxed) == fingerprint || is_small_number(text))
             {
                 continue;
             }

@@ -11,9 +11,7 @@ const BASE32: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 pub(super) fn write_base32(bytes: &[u8], length: usize, out: &mut String) {
     let mut left = length.min((bytes.len() * 8).div_ceil(5));
     for five in bytes.chunks(5) {
-        let mut word = [0; 8];
-        word[3..3 + five.len()].copy_from_slice(five);
-        let word = u64::from_be_bytes(word);
+        let word = (0..5).fold(0, |word, at| word << 8 | u64::from(*five.get(at).unwrap_or(&0)));
         let letters: [u8; 8] =
             std::array::from_fn(|i| BASE32[(word >> (35 - 5 * i) & 31) as usize]);
         let written = left.min(letters.len());
