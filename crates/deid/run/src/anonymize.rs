@@ -28,7 +28,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::error::DatasetError;
 use crate::packing::{Output, Packing};
-use crate::source::{Source, SourceError, only, open};
+use crate::source::{Source, SourceError, cache_heads, only, open};
 
 /// The input and the requirements of a generalisation.
 pub struct Anonymization<'a> {
@@ -108,7 +108,8 @@ pub fn count_at(
     day: Date,
     job: &Job<'_>,
 ) -> Result<Table, DatasetError> {
-    let source = table_source(request.input)?;
+    let mut source = table_source(request.input)?;
+    cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);
     let columns = columns(&source, job)?;
     let spelt = Spelt::new(request, &columns);

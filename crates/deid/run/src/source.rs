@@ -14,7 +14,7 @@ use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_errors::Coded;
 use medveil_sheets::{Fault, SheetError};
-use medveil_table::{ParquetDescription, ParquetPart, ParquetTable, TableFormat};
+use medveil_table::{CachedCsv, ParquetDescription, ParquetPart, ParquetTable, TableFormat};
 use medveil_words::Words;
 use serde::Serialize;
 
@@ -54,6 +54,8 @@ pub struct Source {
     pub(super) parquet: Option<ParquetTable>,
     /// Whether the receipt binds it [as a registration does](crate::registered).
     pub(super) binds_as_registered: bool,
+    /// The beginning of a CSV file, while a run reads it.
+    pub(super) cached: Option<Arc<CachedCsv>>,
     /// Whether it is a folder of parts, and a number that their names skip.
     pub(super) is_joined: bool,
     pub(super) missing_part: Option<u32>,
@@ -95,6 +97,17 @@ pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
         .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }
 
+/// Lets CSV files keep their beginnings between passes, in up to a quarter of the job's memory.
+pub(super) fn cache_heads(sources: &mut [Source], job: &Job<'_>) {
+    let mut room = job.memory as u64 / 4;
+    for source in sources {
+        let is_plain_csv = source.format == Format::Csv && source.text.is_none();
+        let rest = room.checked_sub(source.size.min(CachedCsv::CAPACITY)).filter(|_| is_plain_csv);
+        source.cached = rest.map(|_| Arc::default());
+        room = rest.unwrap_or(room);
+    }
+}
+
 /// The parts of a workbook that are hidden from people who open it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Hidden {
@@ -126,6 +139,7 @@ impl Source {
             as_stored: false,
             parquet: None,
             binds_as_registered: false,
+            cached: None,
             is_joined: false,
             missing_part: None,
             before_quoting: None,
@@ -192,6 +206,9 @@ impl Source {
     pub(super) fn table(&self) -> Result<&dyn TableFormat, SourceError> {
         if let Some(spread) = self.spread() {
             return Ok(spread);
+        }
+        if let Some(cached) = &self.cached {
+            return Ok(&**cached);
         }
         let format = self.format.facts().as_table;
         let path = || self.path.display().to_string();

@@ -268,15 +268,19 @@ pub trait TableFormat: Debug + Sync {
 
 /// Implements the methods of [`TableFormat`] that only read cells, given the format's
 /// [`Reader`](crate::reader::Reader). They cannot be default methods: the trait is used as an
-/// object, and the reader is a type parameter.
+/// object, and the reader is a type parameter. `$input` turns a file into the reader's input.
 macro_rules! reader_methods {
     ($reader:ty) => {
+        crate::format::reader_methods!($reader, crate::format::unchanged);
+    };
+    ($reader:ty, $input:path) => {
         fn cells(
             &self,
             input: File,
             each: &mut (dyn FnMut(&dyn medveil_schema::Cells) + Send),
             job: &Job<'_>,
         ) -> Result<(), TableError> {
+            let input = $input(self, input)?;
             crate::reader::cells::<$reader>(input, each, job)
         }
 
@@ -286,6 +290,7 @@ macro_rules! reader_methods {
             columns: &[usize],
             job: &Job<'_>,
         ) -> Result<crate::ColumnSamples, TableError> {
+            let input = $input(self, input)?;
             crate::sample::sample::<$reader>(input, columns, 0, job)
         }
 
@@ -295,6 +300,7 @@ macro_rules! reader_methods {
             subject: &str,
             job: &Job<'_>,
         ) -> Result<(), TableError> {
+            let input = $input(self, input)?;
             crate::watch::refuse_rounded::<$reader>(input, subject, job)
         }
 
@@ -305,6 +311,7 @@ macro_rules! reader_methods {
             limit: usize,
             job: &Job<'_>,
         ) -> Result<Vec<crate::Distinct>, TableError> {
+            let input = $input(self, input)?;
             crate::distinct::distinct::<$reader>(input, wanted, limit, job)
         }
 
@@ -315,6 +322,7 @@ macro_rules! reader_methods {
             stride: u64,
             job: &Job<'_>,
         ) -> Result<Vec<(String, medveil_deid_core::utility::Column)>, TableError> {
+            let input = $input(self, input)?;
             crate::columns::select::<$reader>(
                 input,
                 wanted,
@@ -341,6 +349,7 @@ macro_rules! reader_methods {
             filter: &crate::Filter<'_>,
             job: &Job<'_>,
         ) -> Result<(crate::columns::NamedColumns, Option<u64>), TableError> {
+            let input = $input(self, input)?;
             crate::columns::select::<$reader>(input, wanted, (1, filter), job)
                 .map(|(columns, rows)| (columns, Some(rows)))
         }
@@ -351,6 +360,7 @@ macro_rules! reader_methods {
             attributes: &crate::Attributes<'_>,
             job: &Job<'_>,
         ) -> Result<(String, medveil_deid_core::assess::Assessment), TableError> {
+            let input = $input(self, input)?;
             crate::measure::measure::<$reader>(input, attributes, job)
         }
 
@@ -360,6 +370,7 @@ macro_rules! reader_methods {
             table: &medveil_deid_core::assess::Assessment,
             job: &Job<'_>,
         ) -> Result<medveil_deid_core::assess::Assessment, TableError> {
+            let input = $input(self, input)?;
             crate::measure::count_in::<$reader>(input, table, job)
         }
 
@@ -371,6 +382,7 @@ macro_rules! reader_methods {
             into: &mut crate::Alike,
             job: &Job<'_>,
         ) -> Result<(), TableError> {
+            let input = $input(self, input)?;
             crate::alike::gather::<$reader>(input, terms, wanted, into, job)
         }
 
@@ -382,6 +394,7 @@ macro_rules! reader_methods {
             alike: &mut crate::Alike,
             job: &Job<'_>,
         ) -> Result<(), TableError> {
+            let input = $input(self, input)?;
             crate::repeated::compare::<$reader>(input, terms, changed, alike, job)
         }
 
@@ -391,9 +404,15 @@ macro_rules! reader_methods {
             terms: &Terms<'_>,
             job: &Job<'_>,
         ) -> Result<crate::Observations, TableError> {
+            let input = $input(self, input)?;
             crate::local::observe::<$reader>(input, terms, job)
         }
     };
 }
 
 pub(crate) use reader_methods;
+
+/// The input of a reader that takes the file itself.
+pub(crate) fn unchanged<T>(_: &T, file: File) -> std::io::Result<File> {
+    Ok(file)
+}

@@ -69,6 +69,8 @@ pub use crate::bind::SUBJECT_KINDS;
 pub use crate::bind::{Binding, BoundColumn, Fate, subject_of};
 pub use crate::by_name::*;
 pub use crate::columns::{Filter, Test};
+#[doc(hidden)]
+pub use crate::csv::cached::CachedCsv;
 pub use crate::csv::format::Csv;
 pub use crate::csv::open::clean_csv;
 pub use crate::distinct::Distinct;

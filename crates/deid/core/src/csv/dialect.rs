@@ -56,7 +56,7 @@ pub struct Around {
 }
 
 /// The user's statements about a file. Anything else is detected.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hints {
     pub encoding: Option<Encoding>,
     pub delimiter: Option<u8>,

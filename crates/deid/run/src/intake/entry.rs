@@ -34,11 +34,18 @@ pub(super) struct Entry {
     pub(super) fault: Option<MemberFault>,
     /// Whether it comes from a pipe or a query, and so has no extension.
     pub(super) is_piped: bool,
+    /// The first bytes, while the file is being recognised.
+    pub(super) head: Option<Vec<u8>>,
 }
 
 impl Entry {
     pub(super) fn new(path: PathBuf, name: String) -> Entry {
-        Entry { path, name, content: None, fault: None, is_piped: false }
+        Entry { path, name, content: None, fault: None, is_piped: false, head: None }
+    }
+
+    /// A copy that does not read its first bytes again.
+    pub(super) fn with_head(&self) -> Result<Entry, SourceError> {
+        Ok(Entry { head: Some(self.head()?), ..self.clone() })
     }
 
     pub(super) fn open(&self) -> io::Result<File> {
@@ -50,7 +57,11 @@ impl Entry {
     }
 
     pub(super) fn head(&self) -> Result<Vec<u8>, SourceError> {
-        self.open().and_then(head).map_err(|error| read_error(&self.path, error))
+        self.stored_head().map_err(|error| read_error(&self.path, error))
+    }
+
+    fn stored_head(&self) -> io::Result<Vec<u8>> {
+        self.head.clone().map_or_else(|| head(self.open()?), Ok)
     }
 
     pub(super) fn is_parquet(&self) -> bool {
@@ -64,7 +75,7 @@ impl Entry {
 
     /// The first bytes after decompression.
     pub(super) fn unpacked_head(&self) -> io::Result<Vec<u8>> {
-        let outer = head(self.open()?)?;
+        let outer = self.stored_head()?;
         match Packing::of_head(&outer) {
             Packing::Plain => Ok(outer),
             packing => head(packing.decoder(self.open()?)?),
@@ -97,7 +108,7 @@ impl Entry {
             }
             let text = compression.unpack(self.open().map_err(fail)?);
             let text = text.map_err(|error| SourceError::Unpack { path: shown(), error })?;
-            inner.content = Some(Spool::new(text));
+            (inner.content, inner.head) = (Some(Spool::new(text)), None);
             head = inner.head()?;
         }
         let (name, open) = (bare(&self.name), || inner.open());
@@ -138,7 +149,8 @@ impl Entry {
             source.packing = Packing::of_name(Path::new(&source.name));
         }
         if format == Format::Csv && scope >= Scope::ByName {
-            quote_fields(&mut source, super::declared::reading().0.delimiter).map_err(fail)?;
+            let delimiter = super::declared::reading().0.delimiter;
+            quote_fields(&mut source, &head, delimiter).map_err(fail)?;
         }
         sources.files.push(source);
         Ok(())
@@ -169,10 +181,9 @@ pub(crate) fn head(content: impl Read) -> io::Result<Vec<u8>> {
 }
 
 /// Replaces the text of an export without quoting by one that a CSV reader understands.
-fn quote_fields(source: &mut Source, delimiter: Option<u8>) -> io::Result<()> {
-    let start = head(source.open()?)?;
+fn quote_fields(source: &mut Source, head: &[u8], delimiter: Option<u8>) -> io::Result<()> {
     let file = source.open()?;
-    let Some(unquoted) = Unquoted::detect(&start, &file, delimiter) else { return Ok(()) };
+    let Some(unquoted) = Unquoted::detect(head, &file, delimiter) else { return Ok(()) };
     let quoted = tempfile::tempfile()?;
     unquoted.quote(&file, &quoted)?;
     source.before_quoting = Some((source.text.take(), source.size));
@@ -191,7 +202,8 @@ pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Resul
         (source.text, source.size) = original;
         source.encoding = None;
     }
-    quote_fields(source, Some(delimiter))
+    let head = head(source.open()?)?;
+    quote_fields(source, &head, Some(delimiter))
 }
 
 #[cfg(test)]

@@ -133,6 +133,7 @@ impl Intake<'_> {
         }
         let before = self.sources.count();
         let entry = Entry::new(input.to_owned(), name);
+        let entry = if metadata.is_file() { entry.with_head()? } else { entry };
         if metadata.is_dir() {
             let mut entries = Vec::new();
             self.walk(input, "", &mut entries)?;
@@ -260,6 +261,7 @@ impl Intake<'_> {
         let by_content = self.scope == Scope::ByContent || declared == Some(Declaration::Auto);
         let is_named_as_data = !side_files::is_lock(&entry.name)
             && (is_data(&entry.path) || self.scope > Scope::Registered && holds_data(&entry.name));
+        let entry = &entry.with_head()?;
         let head = entry.head()?;
         let is_data = match declared {
             Some(Declaration::Format(_)) => true,

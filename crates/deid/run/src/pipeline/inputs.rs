@@ -4,7 +4,7 @@ use medveil_deid_core::job::Job;
 
 use crate::error::DatasetError;
 use crate::request::Request;
-use crate::source::Sources;
+use crate::source::{Sources, cache_heads};
 use crate::{cluster, limits};
 
 /// Files that can be released together.
@@ -24,6 +24,7 @@ impl<'a> Inputs<'a> {
         if request.rules().limits_size {
             limits::check_tables(&sources.files)?;
         }
+        cache_heads(&mut sources.files, job);
         Ok(Inputs { request, sources, job })
     }
 }

@@ -1,7 +1,8 @@
 //! Implements [`TableFormat`] for delimited text.
 
+use std::fmt::Debug;
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::Path;
 
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
@@ -13,6 +14,7 @@ use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::Recoding;
 use medveil_deid_core::study::{Prf, Suite};
 
+use super::cached::Input;
 use super::reader::CsvReader;
 use super::{look, open, recode, run};
 use crate::alike::{Look, Terms};
@@ -29,8 +31,14 @@ use crate::watch::Hidden;
 #[derive(Clone, Copy, Debug)]
 pub struct Csv;
 
-impl TableFormat for Csv {
-    reader_methods!(CsvReader<File>);
+/// A way to read CSV files. Only this crate can implement it.
+pub trait CsvInput: Debug + Sync {
+    /// The content of a file, which is given from its start.
+    fn input(&self, file: File) -> io::Result<Input>;
+}
+
+impl<T: CsvInput> TableFormat for T {
+    reader_methods!(CsvReader<Input>, CsvInput::input);
 
     fn name(&self) -> &'static str {
         "CSV"
@@ -51,11 +59,11 @@ impl TableFormat for Csv {
         wanted: &dyn Fn(&str) -> bool,
         job: &Job<'_>,
     ) -> Result<Vec<ColumnFinding>, TableError> {
-        look::kinds(input, wanted, job)
+        look::kinds_in(self.input(input)?, wanted, job)
     }
 
     fn release_hints(&self, input: File, job: &Job<'_>) -> Result<Hints, TableError> {
-        open::released_hints(input, job)
+        open::released_hints(self.input(input)?, job)
     }
 
     fn survey(
@@ -64,7 +72,7 @@ impl TableFormat for Csv {
         sought: &Sought<'_>,
         job: &Job<'_>,
     ) -> Result<(Survey, Vec<Hidden>), TableError> {
-        recode::survey(input, sought, job)
+        recode::survey(self.input(input)?, sought, job)
     }
 
     fn count(
@@ -85,11 +93,11 @@ impl TableFormat for Csv {
         recoding: &Recoding,
         job: &Job<'_>,
     ) -> Result<Recoded, TableError> {
-        recode::recode(input, output, roles, recoding, job)
+        recode::recode_in(self.input(input)?, output, roles, recoding, job)
     }
 
     fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
-        Ok(run::look(input, terms, None, job)?.0)
+        Ok(run::look(self.input(input)?, terms, None, job)?.0)
     }
 
     fn look_with_ages(
@@ -99,7 +107,7 @@ impl TableFormat for Csv {
         ages: Option<&HighAges>,
         job: &Job<'_>,
     ) -> Result<(Look, Option<Vec<u64>>), TableError> {
-        run::look(input, terms, ages, job)
+        run::look(self.input(input)?, terms, ages, job)
     }
 
     fn search(
@@ -109,7 +117,7 @@ impl TableFormat for Csv {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        run::search_in(input, terms, folder, job)
+        run::search_in(self.input(input)?, terms, folder, job)
     }
 
     fn deidentify(
@@ -121,7 +129,7 @@ impl TableFormat for Csv {
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        run::deidentify_in(input, Some(size), output, terms, protection, job)
+        run::deidentify_in(self.input(input)?, Some(size), output, terms, protection, job)
     }
 
     fn hash(
@@ -146,10 +154,10 @@ impl TableFormat for Csv {
         columns: &PatientColumns,
         job: &Job<'_>,
     ) -> Result<Option<Persons>, TableError> {
-        let dialect = Dialect::from_description(described);
+        let (input, dialect) = (self.input(input)?, Dialect::from_description(described));
         let patients = |dialect: Dialect| {
             let hints = Hints { clean: true, ..dialect.hints() };
-            linkage::patients::<CsvReader<File>>(input, columns, &Job { hints, ..*job })
+            linkage::patients::<CsvReader<Input>>(input, columns, &Job { hints, ..*job })
         };
         dialect.map(patients).transpose()
     }

@@ -14,6 +14,7 @@ use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
 
+use super::cached::Content;
 use super::open::{Opened, open};
 use super::run::leaves_of;
 use crate::bind::{SUBJECT_KINDS, find_subject};
@@ -175,6 +176,15 @@ pub fn kinds(
     wanted: &dyn Fn(&str) -> bool,
     job: &Job<'_>,
 ) -> Result<Vec<ColumnFinding>, TableError> {
+    kinds_in(input, wanted, job)
+}
+
+/// Like [`kinds`], also for a cached file.
+pub(super) fn kinds_in(
+    input: impl Content,
+    wanted: &dyn Fn(&str) -> bool,
+    job: &Job<'_>,
+) -> Result<Vec<ColumnFinding>, TableError> {
     let findings = detect_columns(&open(input, job)?, wanted)?;
     Ok(findings.into_iter().filter(|finding| wanted(&finding.name)).collect())
 }
@@ -206,6 +216,10 @@ pub(super) fn detect_columns<R: Read>(
     if wanted.is_empty() {
         return Ok(Vec::new());
     }
+    let learnt = opened.learnt.as_ref().filter(|_| wanted.len() == names.len());
+    if let Some(findings) = learnt.and_then(|learnt| learnt.findings.get()) {
+        return Ok(findings.clone());
+    }
     let mut scanner = TableScanner::new(&names, detect::Options::default());
     if let Some(raw) = &opened.first {
         let block = Block::parse(raw, &opened.dialect, Some(names.len()))?;
@@ -214,5 +228,9 @@ pub(super) fn detect_columns<R: Read>(
             scanner.cells(column, block.cell_bytes(0..records, column));
         }
     }
-    Ok(scanner.finish())
+    let findings = scanner.finish();
+    if let Some(learnt) = learnt {
+        learnt.findings.get_or_init(|| findings.clone());
+    }
+    Ok(findings)
 }

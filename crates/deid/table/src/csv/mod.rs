@@ -11,12 +11,13 @@
 //! | module | subject |
 //! |---|---|
 //! | `format`, `reader` | the two interfaces of a table |
-//! | `open` | opens a file |
+//! | `open`, `cached` | opens a file; keeps its beginning between passes |
 //! | `heading`, `sieve`, `sums` | finds the records among titles, blank rows and totals |
 //! | `column_names`, `unquoted` | headers of codes or without rows; exports that never quote |
 //! | `records` | writes released records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 
+pub(super) mod cached;
 mod column_names;
 pub(super) mod format;
 mod formulas;

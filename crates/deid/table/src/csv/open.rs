@@ -6,7 +6,8 @@
 
 use std::io::{Cursor, Read};
 use std::num::NonZeroUsize;
-use std::sync::atomic::AtomicBool;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
@@ -18,13 +19,14 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 
 use super::are_column_names;
+use super::cached::{Content, Learnt};
 use super::heading::{self, Heading};
 use super::sieve::{Sieve, TAIL};
 use crate::reading::Reading;
 
 /// The number of bytes that are read before a run starts. It is fixed, so that the settings of a
 /// run do not change what is detected.
-const HEAD: usize = 1 << 20;
+pub(super) const HEAD: usize = 1 << 20;
 
 /// A table with its header and first records already read.
 pub(super) struct Opened<R> {
@@ -38,6 +40,8 @@ pub(super) struct Opened<R> {
     pub(super) first: Option<RawBlock>,
     pub(super) names: Vec<String>,
     pub(super) header: Option<Vec<u8>>,
+    /// What the passes over this file share, if it is cached.
+    pub(super) learnt: Option<Arc<Learnt>>,
 }
 
 impl<R: Read> Opened<R> {
@@ -64,6 +68,11 @@ impl<R: Read> Opened<R> {
             if !block.bytes.is_empty() {
                 return Ok(Some(block));
             }
+        }
+        if let Some(learnt) =
+            self.learnt.as_ref().filter(|_| self.sieve.as_ref().is_some_and(Sieve::is_idle))
+        {
+            learnt.is_plain.store(true, Ordering::Relaxed);
         }
         Ok(None)
     }
@@ -110,8 +119,9 @@ impl<R: Read> Opened<R> {
 }
 
 /// Reads the beginning of the table, with its column names.
-pub(super) fn open<R: Read>(mut input: R, job: &Job<'_>) -> Result<Opened<R>, TableError> {
+pub(super) fn open<C: Content>(input: C, job: &Job<'_>) -> Result<Opened<C::Bytes>, TableError> {
     let hints = job.hints;
+    let (mut input, learnt) = input.into_parts(job);
     let mut head = Vec::with_capacity(HEAD);
     input.by_ref().take(HEAD as u64).read_to_end(&mut head)?;
     let encoding = match hints.encoding {
@@ -120,7 +130,7 @@ pub(super) fn open<R: Read>(mut input: R, job: &Job<'_>) -> Result<Opened<R>, Ta
     };
     let mut text = TextReader::new(input, head, encoding);
     let mut head = Vec::with_capacity(HEAD);
-    text.by_ref().take(HEAD as u64).read_to_end(&mut head)?;
+    text.read_at_most(&mut head, HEAD)?;
     let returns = !hints.clean && ends_in_returns(&head);
     if returns {
         text.replace_returns();
@@ -143,13 +153,15 @@ pub(super) fn open<R: Read>(mut input: R, job: &Job<'_>) -> Result<Opened<R>, Ta
     let source = Dialect { encoding, around: Around { returns, ..around }, ..dialect };
     let first_record = u64::from(dialect.header);
     let tail = if hints.clean { 0 } else { TAIL };
-    let blocks = Blocks::new(text, &head[..mark], dialect, job.block_size(), job.max_record)
-        .below_heading(head[mark + start..].to_vec(), first_record, (mark + start) as u64, tail);
+    let blocks = Blocks::new(text, &head[..mark], dialect, job.block_size(), job.max_record);
+    head.drain(..mark + start);
+    let blocks = blocks.below_heading(head, first_record, (mark + start) as u64, tail);
     let blocks = blocks.read_by(TextReader::read_at_most);
-    let sieve = (!hints.clean).then(|| {
+    let is_plain = learnt.as_ref().is_some_and(|learnt| learnt.is_plain.load(Ordering::Relaxed));
+    let sieve = (!hints.clean && !is_plain).then(|| {
         Sieve::new(&dialect, names.len(), trim, &again, sums, rows - first_record, around)
     });
-    let mut opened = Opened { blocks, dialect, source, sieve, first: None, names, header };
+    let mut opened = Opened { blocks, dialect, source, sieve, first: None, names, header, learnt };
     opened.first = opened.cut()?;
     if opened.first.is_none() && opened.header.is_none() {
         return Err(TableError::new(Trouble::Empty));
@@ -168,7 +180,7 @@ pub(super) fn open<R: Read>(mut input: R, job: &Job<'_>) -> Result<Opened<R>, Ta
 ///
 /// # Errors
 /// The first fault in the beginning of the file.
-pub(super) fn released_hints(input: impl Read, job: &Job<'_>) -> Result<Hints, TableError> {
+pub(super) fn released_hints(input: impl Content, job: &Job<'_>) -> Result<Hints, TableError> {
     let dialect = open(input, job)?.dialect;
     Ok(Hints { clean: true, ..dialect.hints() })
 }

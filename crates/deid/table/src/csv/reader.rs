@@ -1,13 +1,12 @@
 //! Implements [`Reader`] for delimited text.
 
-use std::io::Read;
-
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 
+use super::cached::Content;
 use super::look::detect_subject;
 use super::open::{Opened, open};
 use super::run::{bind, leaves_of, name_column};
@@ -16,13 +15,13 @@ use crate::execute::Rows;
 use crate::reader::Reader;
 
 /// An open CSV file.
-pub(crate) struct CsvReader<R>(Opened<R>);
+pub(crate) struct CsvReader<C: Content>(Opened<C::Bytes>);
 
-impl<R: Read + Send> Reader for CsvReader<R> {
-    type Input = R;
+impl<C: Content<Bytes: Send>> Reader for CsvReader<C> {
+    type Input = C;
     type Block<'a> = Block<'a>;
 
-    fn open(input: R, job: &Job<'_>) -> Result<Self, TableError> {
+    fn open(input: C, job: &Job<'_>) -> Result<Self, TableError> {
         open(input, job).map(CsvReader)
     }
 
@@ -62,7 +61,7 @@ impl<R: Read + Send> Reader for CsvReader<R> {
     }
 
     fn visit<V: Visitor>(
-        input: R,
+        input: C,
         terms: &Terms<'_>,
         job: &Job<'_>,
         visitor: &V,

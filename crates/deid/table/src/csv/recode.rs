@@ -13,6 +13,7 @@ use medveil_deid_core::search::Recoding;
 use medveil_deid_core::{cell, pipeline};
 use sha2::{Digest, Sha256};
 
+use super::cached::Content;
 use super::formulas::{has_sign, neutralised};
 use super::open::{Opened, open};
 use super::run::write_error;
@@ -30,7 +31,7 @@ use crate::watch::{Hidden, Watch, hidden_in};
 /// The first fault in source order, with its place. A value that its hierarchy does not have is a
 /// fault, and so is a patient's number that a spreadsheet has rounded.
 pub(super) fn survey(
-    input: impl Read + Send,
+    input: impl Content<Bytes: Send>,
     sought: &Sought<'_>,
     job: &Job<'_>,
 ) -> Result<(Survey, Vec<Hidden>), TableError> {
@@ -136,6 +137,17 @@ fn each_block<R: Read + Send>(
 /// must throw it away.
 pub fn recode(
     input: impl Read + Send,
+    output: &mut dyn Write,
+    roles: &Roles,
+    recoding: &Recoding,
+    job: &Job<'_>,
+) -> Result<Recoded, TableError> {
+    recode_in(input, output, roles, recoding, job)
+}
+
+/// Like [`recode`], also for a cached file.
+pub(super) fn recode_in(
+    input: impl Content<Bytes: Send>,
     output: &mut dyn Write,
     roles: &Roles,
     recoding: &Recoding,

@@ -17,6 +17,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_deid_core::{merkle, pipeline};
 
+use super::cached::Content;
 use super::formulas;
 use super::look::detect_columns;
 use super::open::{Opened, open};
@@ -54,7 +55,7 @@ pub fn search(
 /// # Errors
 /// Those of [`search`].
 pub(super) fn search_in(
-    input: impl Read + Send,
+    input: impl Content<Bytes: Send>,
     terms: &Terms<'_>,
     folder: Option<&Path>,
     job: &Job<'_>,
@@ -111,7 +112,7 @@ pub(super) fn bind<R: Read>(
 
 /// Describes a table by its first records, and finds its oldest patients if `ages` tells them.
 pub(super) fn look(
-    input: impl Read,
+    input: impl Content,
     terms: &Terms<'_>,
     ages: Option<&HighAges>,
     job: &Job<'_>,
@@ -152,7 +153,7 @@ pub fn deidentify(
 /// # Errors
 /// Those of [`deidentify`].
 pub(super) fn deidentify_in(
-    input: impl Read + Send,
+    input: impl Content<Bytes: Send>,
     size: Option<u64>,
     output: &mut dyn Write,
     terms: &Terms<'_>,
