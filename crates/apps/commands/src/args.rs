@@ -250,7 +250,8 @@ pub struct ReviewArgs {
     /// The schema file that keeps the answers; it is created or rewritten
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
-    /// An answer, as TABLE.COLUMN=ANSWER; TABLE.COLUMN alone accepts the proposed one
+    /// An answer, as TABLE.COLUMN=ANSWER; TABLE.COLUMN alone accepts the proposed one, and
+    /// TABLE.COLUMN=all those of its group
     #[arg(long, value_name = "ANSWER", requires = "schema")]
     pub answer: Vec<String>,
     /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]

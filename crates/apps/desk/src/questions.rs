@@ -51,7 +51,13 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             (parts::patient_data_notice(look))
             form method="post" action=(work.url("/questions")) data-private {
                 (form::revision(run.revision))
-                @for question in &output.questions { (fields(look, question)) }
+                @for question in &output.questions {
+                    @if question.parts.is_empty() {
+                        (fields(look, question))
+                    } @else {
+                        (group(look, question))
+                    }
+                }
                 p .next { button { (look.say("Save answers", "保存回答")) } }
             }
         }
@@ -87,6 +93,43 @@ fn fields(look: &Look, question: &Question) -> Markup {
     }
 }
 
+/// Columns that share a doubt: one answer for all, and a choice for each exception.
+fn group(look: &Look, question: &Question) -> Markup {
+    let comma = look.say(", ", "、");
+    html! {
+        fieldset .panel {
+            legend {
+                (look.say("These columns ", "以下各列"))
+                (question.evidence.in_language(look.language))
+            }
+            @for part in &question.parts {
+                p {
+                    label {
+                        bdi .name { (part.columns.join(comma)) } " "
+                        select name=(field_name(part)) {
+                            option value="" { (look.say("No answer of its own", "不单独回答")) }
+                            @for (at, answer) in part.answers.iter().enumerate() {
+                                option value=(answer.name) {
+                                    (answer.name) ": " (answer.meaning.in_language(look.language))
+                                    @if at == 0 { " " (look.say("(proposed)", "（建议）")) }
+                                }
+                            }
+                        }
+                    }
+                    small {
+                        bdi { (part.samples.join(comma)) } (look.say("; for now ", "；目前"))
+                        (part.meanwhile.in_language(look.language))
+                    }
+                }
+            }
+            label .check {
+                input type="checkbox" name=(field_name(question)) value="all";
+                (look.say("Accept the proposals for the other columns", "其余各列采用建议"))
+            }
+        }
+    }
+}
+
 async fn save(
     visitor: Visitor,
     Path(id): Path<u64>,
@@ -98,14 +141,15 @@ async fn save(
     let output = run.job.finished().await.unwrap_or_default();
     let answer = |question: &Question| question.answer(fields.find(&field_name(question))?);
     Ok(visitor.save(&work, &fields, "/questions", |draft| {
-        output
-            .questions
-            .iter()
-            .filter_map(answer)
-            .for_each(|given| draft.corrections.answer(&given));
+        // The answer about one column overrides that about its group.
+        let parts = output.questions.iter().flat_map(|group| &group.parts);
+        for given in output.questions.iter().chain(parts).filter_map(answer) {
+            draft.corrections.answer(&given);
+        }
     }))
 }
 
 fn field_name(question: &Question) -> String {
-    format!("answer.{}", question.columns[0])
+    let scope = if question.parts.is_empty() { "answer" } else { "group" };
+    format!("{scope}.{}", question.columns[0])
 }

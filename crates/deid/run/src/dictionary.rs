@@ -139,7 +139,7 @@ fn type_label(value_type: ValueType, language: Language) -> &'static str {
         ValueType::Number => language.say("number", "数值"),
         ValueType::Code => language.say("code", "编码"),
         ValueType::Category => language.say("category", "分类"),
-        ValueType::Text => language.say("text", "文本"),
+        ValueType::Text | ValueType::Narrative => language.say("text", "文本"),
         ValueType::Date => language.say("date", "日期"),
         ValueType::ShortDate => language.say("six-digit date", "六位日期"),
         ValueType::Month => language.say("month", "年月"),

@@ -18,8 +18,10 @@ pub fn describe_join(join: &Join) -> Words {
     let arrow = format!("{} -> {}", join.column.escape_debug(), join.parent.escape_debug());
     let (about, about_zh) = if join.is_estimate { ("about ", "约 ") } else { ("", "") };
     if *orphans == 0 {
+        let (all, all_zh) = if join.is_estimate { ("sampled ", "抽样的行") } else { ("", "") };
         return Words {
-            en: format!("{arrow}: all rows match"), zh: format!("{arrow}：全部匹配")
+            en: format!("{arrow}: all {all}rows match"),
+            zh: format!("{arrow}：{all_zh}全部匹配"),
         };
     }
     Words {
@@ -49,7 +51,8 @@ pub(super) struct Review<'a> {
 impl<'a> Review<'a> {
     pub(super) fn new(plan: &'a Plan, extract: &'a Extract) -> Self {
         let columns = extract.schema().assessments().iter();
-        let merged = columns.filter(|column| column.evidence.contains(&Clue::SeveralBirths));
+        let is_merged = |clue: &Clue| matches!(clue, Clue::SeveralBirths | Clue::SeveralSites);
+        let merged = columns.filter(|column| column.evidence.iter().any(is_merged));
         let merged = merged.map(|found| (&*found.file, &*found.column.name)).collect();
         Review { plan, extract, treatments: BTreeMap::new(), patient: None, merged }
     }
@@ -108,11 +111,12 @@ impl<'a> Review<'a> {
         Some(warning(
             "merged-patients",
             format!(
-                "{name} has several birth dates for one number, so several people may share a \
-                 pseudonym; if each site counts from 1, export the site as part of the number"
+                "{name} has several birth dates or sexes for one number, so several people may \
+                 share a pseudonym; if each site counts from 1, export the site as part of the \
+                 number"
             ),
             format!(
-                "{name} 的同一编号对应多个出生日期，多人可能共用一个假名；\
+                "{name} 的同一编号对应多个出生日期或性别，多人可能共用一个假名；\
                  若各中心分别编号，请在导出时把中心代码加在编号之前"
             ),
         ))

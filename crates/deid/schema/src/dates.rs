@@ -43,6 +43,7 @@ pub(crate) fn is_month(text: &str) -> bool {
 }
 
 /// The year of a week, month or quarter: `2023Q2`, `2023-W19`, `Q2 2023`, `Apr 1968`, `041968`.
+/// A day without separators that ends in its year, `04111988`, counts too: its month is unknown.
 #[doc(hidden)]
 pub fn year_of_period(text: &str) -> Option<i32> {
     let text = text.trim();
@@ -65,7 +66,15 @@ pub fn year_of_period(text: &str) -> Option<i32> {
         let (part, digits) = text.split_at_checked(text.len().checked_sub(4)?)?;
         year(digits).filter(|_| is_part(part))
     };
-    leading.and_then(|(digits, _)| year(digits)).or_else(trailing)
+    leading.and_then(|(digits, _)| year(digits)).or_else(trailing).or_else(|| year_after_day(text))
+}
+
+/// The year of `DDMMYYYY` or `MMDDYYYY`, also if a spreadsheet has dropped the leading zero.
+pub(crate) fn year_after_day(text: &str) -> Option<i32> {
+    let digits: u32 = integer(text).filter(|digits| matches!(digits.len(), 7 | 8))?.parse().ok()?;
+    let (first, second) = ((digits / 1_000_000) as u8, (digits / 10_000 % 100) as u8);
+    let year = Some((digits % 10_000) as i32).filter(|year| (1900..2050).contains(year))?;
+    Date::new(year, first, second).or(Date::new(year, second, first)).map(Date::year)
 }
 
 /// Whether a word names a month: `April`, `apr`.

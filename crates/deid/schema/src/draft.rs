@@ -119,6 +119,7 @@ impl Draft {
                 | ValueType::Code
                 | ValueType::Category
                 | ValueType::Text
+                | ValueType::Narrative
                 | ValueType::Public => None,
                 _ => Some(Kind::EventDate),
             });

@@ -106,6 +106,18 @@ clues! {
         "它像外键，但未关联到任何表";
     SeveralParents, 0, "several tables include its values", "多个表都包含其取值";
     SeveralBirths, 0, "one number has several birth dates", "同一编号对应多个出生日期";
+    SeveralSites, 0, "one number has different birth dates or sexes at different sites",
+        "同一编号在不同院区对应不同的出生日期或性别";
+    RunningNumbers, 0, "the rows come from several sites, and each may count its patients from 1",
+        "记录来自多个院区，各院区可能分别从 1 开始编号";
+    NoPatient, 0, "its table leads to no patient", "该表未关联到患者";
+    UnknownCodes, 0, "its values look like codes of no known system", "取值像是未知体系的编码";
+    UnknownWords, 0, "its words are in no vocabulary", "取值不在任何词表中";
+    Unconfirmed, 0, "the values do not confirm it", "取值未能印证此判断";
+    Unjoined, 0, "it joins no table", "它未关联任何表";
+    Typed, 0, "typed text may name people", "录入的文字可能提及个人";
+    Screened, 0, "it has typed text, of which only cells without a finding are kept",
+        "取值为录入的文字，仅保留未检出标识符的单元格";
     UnknownItems, 0, "no column says what its values are", "没有列说明其取值的含义";
 }
 

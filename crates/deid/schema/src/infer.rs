@@ -86,7 +86,8 @@ impl Inference {
             }
             let is_compared = column.value_type != ValueType::Number
                 && column.kind != Some(Kind::EventDate)
-                || values.is_unique();
+                || values.is_unique()
+                || weighs_evidence && classifier::names_site(&header);
             let rows = if is_compared { values.row_hashes() } else { Vec::new() };
             let glimpse = weighs_evidence.then(|| values.glimpse());
             let values = KeyValues::new(values);

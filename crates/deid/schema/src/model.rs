@@ -155,6 +155,8 @@ pub enum ValueType {
     Period,
     /// Codes of small areas, such as census tracts. They cannot be made coarser.
     Area,
+    /// Typed clinical text. A cell in which the text cleaner finds anything counts as free text.
+    Narrative,
 }
 
 /// Why a schema cannot be used.

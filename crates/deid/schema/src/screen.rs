@@ -21,6 +21,9 @@ pub fn stray(column: &Column, cell: &str, matters: impl Fn(&Kind) -> bool) -> Op
     if text::number(value).is_some() {
         return stray_number(column, value).filter(matters);
     }
+    if column.value_type == ValueType::Narrative && text::has_finding(value) {
+        return Some(Kind::FreeText).filter(&matters).or_else(|| hidden_identifier(value));
+    }
     let is_place =
         matches!(column.kind, Some(Kind::Geography | Kind::Institution | Kind::Employer));
     let is_open = matches!(column.value_type, ValueType::Mixed | ValueType::Number)

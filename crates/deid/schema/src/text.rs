@@ -164,6 +164,11 @@ pub(crate) fn suspected(text: &str) -> Option<Kind> {
         .min()
 }
 
+/// Whether the text cleaner finds anything, however unsure it is.
+pub(crate) fn has_finding(text: &str) -> bool {
+    is_name(text) || !Cleaner::default().find(text, &[]).is_empty()
+}
+
 /// Whether a text is a single Latin word, which gives the text cleaner no context.
 pub(crate) fn is_lone_word(text: &str) -> bool {
     text.is_ascii() && !text.contains([' ', ',', '@', ':']) && count_digits(text) < 5

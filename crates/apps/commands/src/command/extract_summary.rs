@@ -41,7 +41,8 @@ pub(super) fn columns(report: &Report, console: &Console) {
     let [whole, partial, lost] = [Warning::JOIN_CHECKED, "join-orphans", "join-lost"]
         .map(|code| report.warnings(code).count());
     if whole + partial + lost > 0 {
-        let title = console.text("joins in which all rows match", "全部匹配的关联");
+        let title =
+            console.text("joins in which all compared rows match", "比对的行全部匹配的关联");
         console.note(format_args!("{title}: {whole}/{}", whole + partial + lost));
     }
     if let loose @ 1.. = report.warnings(Warning::LOOSE_KEY).count() {
@@ -65,16 +66,18 @@ pub(super) fn verdict(report: &Report, console: &Console) {
     for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
         console.wrapped(open.words.in_language(console.language()));
     }
-    let mut asked = Vec::new();
+    const SHOWN: usize = 30;
+    let (mut asked, comma) = (Vec::new(), console.text(", ", "、"));
     for (_, question) in report.warnings(Warning::QUESTION) {
         // A question begins with its columns.
         let text = question.words.in_language(console.language());
         let columns = text.split(console.text(": ", "：")).next().unwrap_or(text);
-        asked.push(columns);
+        asked.extend(columns.split(comma));
     }
     if !asked.is_empty() {
-        console.wrapped(format_args!("  {}", asked.join(console.text(", ", "、"))));
+        console.wrapped(format_args!("  {}", asked[..asked.len().min(SHOWN)].join(comma)));
     }
+    more(asked.len().saturating_sub(SHOWN), console);
 }
 
 fn more(count: usize, console: &Console) {

@@ -22,9 +22,17 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal() && !args.json;
     let prompts = is_interactive && file.is_some() && args.answer.is_empty();
     let answers = match prompts {
-        true => prompt(&questions, console)?,
+        true => {
+            let mut given = Vec::new();
+            prompt(&questions, &mut given, console)?;
+            given
+        }
         false => {
-            args.answer.iter().map(|text| parse(text, &questions)).collect::<Result<_, _>>()?
+            let given = args.answer.iter().map(|text| parse(text, &questions));
+            let mut given: Vec<Answer> = given.collect::<Result<_, _>>()?;
+            // The answer about one column overrides that about its group.
+            given.sort_by_key(|answer| answer.name != "all");
+            given
         }
     };
     if let Some(file) = file {
@@ -63,11 +71,10 @@ fn find_questions(
     Ok(dataset::questions(&request, &job(&args.run, &cancelled, &|_| ()))?)
 }
 
-/// Reads `TABLE.COLUMN=ANSWER`. Without an answer, the proposed one applies.
+/// Reads `TABLE.COLUMN=ANSWER`. Without an answer, the proposed one applies. Only `all` answers for
+/// the other columns of a group.
 fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
-    let find = |name: &str| {
-        questions.iter().find(|question| question.columns.iter().any(|own| own == name))
-    };
+    let find = |name: &str| about(name, questions);
     let (name, answer) = match text.rsplit_once('=') {
         Some(parts) if find(text).is_none() => parts,
         _ => (text, ""),
@@ -81,6 +88,7 @@ fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
             "--answer：没有关于 `{name}` 的待确认问题；该列可能已不存在、拼写有误或已回答"
         )));
     };
+    let question = about(name, &question.parts).filter(|_| answer != "all").unwrap_or(question);
     choose(question, answer).ok_or_else(|| {
         let names: Vec<&str> = question.answers.iter().map(|answer| answer.name.as_str()).collect();
         let (name, names) = (&question.columns[0], names.join(", "));
@@ -92,26 +100,48 @@ fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
     })
 }
 
-fn choose(question: &Question, name: &str) -> Option<Answer> {
-    if name.is_empty() { question.answers.first().cloned() } else { question.answer(name) }
+fn about<'a>(column: &str, questions: &'a [Question]) -> Option<&'a Question> {
+    questions.iter().find(|question| question.columns.iter().any(|own| own == column))
 }
 
-/// Asks each question in turn, until the input ends.
-fn prompt(questions: &[Question], console: &Console) -> Result<Vec<Answer>, Failure> {
-    let request = console.text(
-        "    answer (Enter: the proposed one; skip; quit)> ",
-        "    回答（回车：采用建议；skip：跳过；quit：结束）> ",
-    );
-    let (mut answers, mut lines) = (Vec::new(), io::stdin().lines());
+fn choose(question: &Question, name: &str) -> Option<Answer> {
+    match name {
+        "" | "all" => question.answers.first().cloned(),
+        _ => question.answer(name),
+    }
+}
+
+/// Asks each question in turn, and adds the answers. Returns whether the steward wants to go on.
+fn prompt(
+    questions: &[Question],
+    answers: &mut Vec<Answer>,
+    console: &Console,
+) -> Result<bool, Failure> {
     for (number, question) in (1..).zip(questions) {
+        let request = match question.parts.is_empty() {
+            true => console.text(
+                "    answer (Enter: the proposed one; skip; quit)> ",
+                "    回答（回车：采用建议；skip：跳过；quit：结束）> ",
+            ),
+            false => console.text(
+                "    answer (Enter: all as proposed; each: one by one; skip; quit)> ",
+                "    回答（回车：全部采用建议；each：逐列回答；skip：跳过；quit：结束）> ",
+            ),
+        };
         console.print(describe(number, question, console))?;
         loop {
             let mut out = io::stdout();
             write!(out, "{request}").and_then(|()| out.flush()).map_err(Failure::invalid)?;
-            let line = lines.next().transpose().map_err(Failure::invalid)?;
+            let line = io::stdin().lines().next().transpose().map_err(Failure::invalid)?;
             match line.as_deref().map(str::trim) {
-                None | Some("quit") => return Ok(answers),
+                None | Some("quit") => return Ok(false),
                 Some("skip") => break,
+                Some("each") if !question.parts.is_empty() => {
+                    if !prompt(&question.parts, answers, console)? {
+                        return Ok(false);
+                    }
+                    break;
+                }
                 Some(name) => {
                     if let Some(answer) = choose(question, name) {
                         answers.push(answer);
@@ -121,10 +151,29 @@ fn prompt(questions: &[Question], console: &Console) -> Result<Vec<Answer>, Fail
             }
         }
     }
-    Ok(answers)
+    Ok(true)
+}
+
+/// A group as its shared doubt, and a line for each column with its proposal and values.
+fn describe_group(number: usize, group: &Question, console: &Console) -> String {
+    let (language, comma) = (console.language(), console.text(", ", "、"));
+    let (doubt, now) =
+        (group.evidence.in_language(language), group.meanwhile.in_language(language));
+    let (these, meanwhile) =
+        (console.text("These columns ", "以下各列"), console.text("; for now ", "；目前"));
+    let line = |part: &Question| {
+        let names: Vec<&str> = part.answers.iter().map(|answer| answer.name.as_str()).collect();
+        let (columns, values) = (part.columns.join(comma), part.samples.join(comma));
+        wrap(&format!("    {columns} [{}]: {values}", names.join("|")), 8) + "\n"
+    };
+    let title = wrap(&format!("{number:>2}. {these}{doubt}{meanwhile}{now}"), 4);
+    format!("{title}\n{}", group.parts.iter().map(line).collect::<String>())
 }
 
 fn describe(number: usize, question: &Question, console: &Console) -> String {
+    if !question.parts.is_empty() {
+        return describe_group(number, question, console);
+    }
     let (language, comma) = (console.language(), console.text(", ", "、"));
     let answer = |answer: &Answer| {
         let meaning = answer.meaning.in_language(language);
@@ -164,9 +213,10 @@ fn conclude(questions: &[Question], written: Option<&Path>, console: &Console) {
         console.count(questions.len(), ["question is open", "questions are open", "个问题待确认"]),
         console.text(
             "; answer with --schema FILE, at a terminal or with --answer TABLE.COLUMN=ANSWER. \
-             The values shown are patient data.",
+             The first answer in brackets is the proposed one, and TABLE.COLUMN=all accepts the \
+             proposals of a whole group. The values shown are patient data.",
             "；请加 --schema FILE，在终端中逐一回答，或用 --answer 表.列=回答。\
-             所示取值为患者数据。"
+             方括号中的第一项为建议；表.列=all 表示整组采用建议。所示取值为患者数据。"
         )
     ));
 }

@@ -5,7 +5,8 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::{Column, ValueType};
 use medveil_words::Words;
 
-use super::question::{Answer, Question, Urgency};
+use super::concern::Concern;
+use super::question::{Answer, Question};
 use super::sample::number;
 use super::{Inspection, Place, edited, words};
 
@@ -14,7 +15,7 @@ impl Inspection<'_> {
     pub(super) fn ask(
         &mut self,
         place: Place,
-        urgency: Urgency,
+        concern: Concern,
         evidence: Words,
         mut answers: Vec<Answer>,
     ) -> Option<&mut Question> {
@@ -22,6 +23,11 @@ impl Inspection<'_> {
             return None;
         }
         let mut general = vec![self.confirming(place)];
+        if self.column(place).kind == Some(Kind::FreeText) {
+            let edit = |column: &mut Column| column.value_type = ValueType::Narrative;
+            let screened = self.declaration(place, edited(self.as_content(place), edit));
+            general.push(Answer::screen().declaring(screened));
+        }
         if !self.is_link(place) {
             let removal = self.declaration(place, self.emptied(place));
             general.extend([self.keeping(place), Answer::remove().declaring(removal)]);
@@ -41,7 +47,8 @@ impl Inspection<'_> {
             meanwhile: self.describe_treatment(place),
             samples: Vec::new(),
             answers,
-            urgency,
+            parts: Vec::new(),
+            concern,
             file: self.tables[place.0].file.clone(),
             content: vec![self.declaration(place, self.as_content(place))],
         };
@@ -84,6 +91,7 @@ impl Inspection<'_> {
         let (column, treatment) = (self.column(place), self.treatment(place));
         let answer = match column.kind {
             _ if column.remove => Answer::remove(),
+            None if column.value_type == ValueType::Narrative => Answer::screen(),
             _ if treatment.is_kept() => Answer::keep(),
             Some(kind) => Answer::kind(kind, &[]),
             None => Answer::new("confirm", self.describe_treatment(place)),
@@ -110,6 +118,9 @@ impl Inspection<'_> {
         match treatment.change {
             Change::Kept if treatment.is_modelled => {
                 words!("it counts as a quasi-identifier", "按准标识符处理")
+            }
+            Change::Kept if self.column(place).value_type == ValueType::Narrative => {
+                words!("cells without a finding are released", "发布未检出标识符的单元格")
             }
             Change::Kept => words!("it is released unchanged", "原样发布"),
             Change::Removed => words!("it is emptied", "清空该列"),

@@ -7,8 +7,9 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Column, ValueType};
 use medveil_words::Words;
 
+use super::concern::Concern;
 use super::disclosure::{Disclosure, Kept, Protected, Relation};
-use super::question::{Answer, Urgency};
+use super::question::Answer;
 use super::sample::ColumnSample;
 use super::treatment::{Basis, class, is_impersonal};
 use super::{Inspection, Place, words};
@@ -57,7 +58,7 @@ impl<'a> Inspection<'a> {
                 "同一编号对应多个出生日期，不同的人可能得到同一假名；若各院区分别编号，\
                  请导出含院区的编号"
             );
-            self.ask((table, at), Urgency::BrokenJoin, evidence, Vec::new());
+            self.ask((table, at), Concern::BrokenJoin, evidence, Vec::new());
         }
     }
 
@@ -116,18 +117,18 @@ impl<'a> Inspection<'a> {
         let protect = self.protection(place, after.clone());
         // The plan's author has decided about a column that a rule names.
         let is_free = self.treatment(place).basis != Basis::Name && !before.required;
-        let urgency = if found.is_firm && is_free && self.may_change {
+        let concern = if found.is_firm && is_free && self.may_change {
             self.change(place, after, &evidence);
-            Urgency::Protected
+            Concern::Protected
         } else if found.is_firm {
-            Urgency::Leak
+            Concern::Leak
         } else {
-            Urgency::PossibleLeak
+            Concern::PossibleLeak
         };
         let keep = Answer::keep().declaring(self.declaration(place, before));
         let answers = if found.is_firm { vec![protect, keep] } else { vec![keep, protect] };
         let own = self.sample(place);
-        if let Some(question) = self.ask(place, urgency, evidence, answers) {
+        if let Some(question) = self.ask(place, concern, evidence, answers) {
             question.show_beside(own, other);
         }
     }

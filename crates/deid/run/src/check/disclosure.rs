@@ -125,7 +125,33 @@ impl<'a> Protected<'a> {
             return literal;
         }
         let found = self.linear(kept, &pairs).or_else(|| self.excerpted(kept, &pairs));
-        found.or_else(|| self.date_part(kept, &pairs)).or_else(|| self.dependent(kept, &pairs))
+        let found = found.or_else(|| self.date_part(kept, &pairs));
+        found.or_else(|| self.dependent(kept, &pairs)).or_else(|| self.copied_in_a_stretch(kept))
+    }
+
+    /// A copy in consecutive rows only, as when a later export has filled the column differently.
+    fn copied_in_a_stretch(&self, kept: &Kept<'_>) -> Option<Disclosure> {
+        const DISTINCT: usize = 9;
+        // Any two counters agree for a while.
+        if self.sample.is_sorted || self.sample.labels.len().min(kept.numbers.len()) < DISTINCT {
+            return None;
+        }
+        let rows = kept.sample.file_order.iter().map(|row| usize::from(*row));
+        let pairs = rows.filter_map(|row| self.sample.rows[row].zip(kept.sample.rows[row]));
+        let (mut stretch, mut is_found) = (Vec::new(), false);
+        let mut support = Support { agreeing: 0, compared: 0 };
+        for pair in pairs {
+            let (own, other) = self.texts(kept, pair);
+            support.compared += 1;
+            support.agreeing += usize::from(own == other);
+            if own != other {
+                stretch.clear();
+            } else if !is_found && !stretch.contains(&pair.0) {
+                stretch.push(pair.0);
+                is_found = stretch.len() >= DISTINCT;
+            }
+        }
+        is_found.then_some(Disclosure { relation: Relation::Copies, support, is_firm: true })
     }
 
     /// Whether the release is meant to hide who somebody is, or a fact that others know of them.
@@ -274,7 +300,8 @@ impl<'a> Protected<'a> {
         let follows = determines(pairs.iter().copied());
         if let Some(support) = determines(pairs.iter().copied().map(swap)) {
             let (relation, is_close) = match follows {
-                Some(_) => (Relation::Relabels, true),
+                // With a few dates, any timetable or quota is another coding of them.
+                Some(_) => (Relation::Relabels, self.days.is_empty() || own() >= 5),
                 // A ward implies its hospital and a reference range a sex, yet both say more.
                 None => (
                     Relation::Determines,

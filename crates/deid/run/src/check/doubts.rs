@@ -1,11 +1,12 @@
 //! Turns the classifier's doubts into questions.
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::kind::Kind;
-use medveil_schema::{Assessment, Doubt, Topic};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::{Assessment, Clue, Doubt, Topic, ValueType};
 use medveil_words::Words;
 
-use super::question::{Answer, Urgency};
+use super::concern::Concern;
+use super::question::Answer;
 use super::{Inspection, Place, edited, words};
 
 impl Inspection<'_> {
@@ -28,20 +29,44 @@ impl Inspection<'_> {
         }
     }
 
+    /// A refusal for each patient number that stands for different people at different sites. No
+    /// treatment protects them: they would get one pseudonym, and one's records be the other's.
+    pub(super) fn merged_patients(&self, doubts: &[Doubt]) -> Vec<Words> {
+        let columns = doubts.iter().map(|doubt| &doubt.assessment);
+        let merged = columns.filter(|found| found.evidence.contains(&Clue::SeveralSites));
+        let places = merged.filter_map(|found| self.find(&found.file, &found.column.name));
+        let refusal = |place: Place| {
+            let name = self.name(place);
+            words!(
+                "{name} has different birth dates or sexes for one number at different sites, so \
+                 several people would get one pseudonym; export the site as part of the number, \
+                 or confirm with `medveil review` that they are the same people",
+                "{name} 的同一编号在不同院区对应不同的出生日期或性别，多人会得到同一假名；\
+                 请在导出时把院区代码加在编号之前，或用 `medveil review` 确认他们是同一人"
+            )
+        };
+        places.filter(|place| self.may_change && !self.is_reviewed(*place)).map(refusal).collect()
+    }
+
     fn find(&self, file: &str, name: &str) -> Option<Place> {
         let table = self.tables.binary_search_by(|table| table.file.as_str().cmp(file)).ok()?;
         let column = self.tables[table].position(name)?;
-        (self.samples(table).get(column)?.labels.len() > 0).then_some((table, column))
+        (self.samples(table).get(column)?.distinct > 0).then_some((table, column))
     }
 
     fn ask_about_doubt(&mut self, place: Place, doubt: &Assessment) {
         let (own, now) = (self.column(place), self.treatment(place));
         let mut answers = vec![self.confirming(place)];
-        let mut urgency = match doubt.topic {
-            Topic::Key => Urgency::LooseKey,
-            Topic::Patient => Urgency::BrokenJoin,
-            _ if now.is_kept() => Urgency::PossibleLeak,
-            _ => Urgency::Loss,
+        if doubt.topic == Topic::Patient && doubt.evidence.first() == Some(&Clue::Neighbours) {
+            answers.push(self.keeping(place));
+        }
+        let mut concern = match doubt.topic {
+            Topic::Key => Concern::LooseKey,
+            Topic::Patient => Concern::BrokenJoin,
+            _ if now.is_kept() => possible_leak(doubt.runner_up_kind()),
+            _ if own.kind == Some(Kind::FreeText) => Concern::LostText,
+            _ if now.change.is_token() => Concern::Pseudonymised,
+            _ => Concern::Loss,
         };
         if let Some(runner_up) = &doubt.runner_up {
             let other = edited(runner_up.clone(), |other| other.name.clone_from(&own.name));
@@ -50,17 +75,33 @@ impl Inspection<'_> {
             if doubt.topic == Topic::Kind && now.agrees(own, (&otherwise, &other)) {
                 return;
             }
-            if doubt.topic == Topic::Kind && otherwise.change == Change::Removed {
-                urgency = urgency.min(Urgency::PossibleLeak);
+            let is_screened = other.value_type == ValueType::Narrative;
+            if doubt.topic == Topic::Kind && is_screened && now.change != Change::Removed {
+                return;
+            }
+            if doubt.topic == Topic::Kind && otherwise.change == Change::Removed && !now.is_kept() {
+                concern = Concern::PossibleLeak;
             }
             let answer = other.kind.map_or_else(Answer::keep, |kind| Answer::kind(kind, &[]));
-            if answer.name != answers[0].name {
+            if answer.name != answers[0].name && !is_screened {
                 answers.push(answer.declaring(self.declaration(place, other)));
             }
         }
         let parents = doubt.parents.iter().filter_map(|(file, name)| self.find(file, name));
         answers.extend(parents.take(3).map(|parent| self.joining(place, parent)));
-        self.ask(place, urgency, describe(doubt), answers);
+        self.ask(place, concern, describe(doubt), answers);
+    }
+}
+
+/// The concern about a kept column that may be of this kind.
+fn possible_leak(kind: Option<Kind>) -> Concern {
+    match kind {
+        Some(Kind::Age | Kind::BirthDate | Kind::EventDate) => Concern::AgeOrDate,
+        Some(Kind::Geography | Kind::Postcode | Kind::DivisionCode) => Concern::Place,
+        Some(Kind::FreeText) => Concern::TypedText,
+        Some(kind) if kind.class() == Class::DirectIdentifier => Concern::Identifier,
+        Some(_) => Concern::Attribute,
+        None => Concern::PossibleLeak,
     }
 }
 

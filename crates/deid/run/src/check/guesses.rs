@@ -5,8 +5,9 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Privacy;
 use medveil_schema::dates;
 
+use super::concern::Concern;
 use super::outcome::Join;
-use super::question::{Answer, Urgency};
+use super::question::Answer;
 use super::sample::number;
 use super::treatment::{Basis, is_impersonal};
 use super::{Inspection, Place, words};
@@ -18,7 +19,7 @@ impl Inspection<'_> {
         (treatment.change == Change::Removed || treatment.change.is_token())
             && matches!(treatment.basis, Basis::Kind(_))
             && self.declared(place).is_none()
-            && self.sample(place).labels.len() > 0
+            && self.sample(place).distinct > 0
     }
 
     pub(super) fn check_guesses(&mut self, joins: &[Join]) {
@@ -56,7 +57,7 @@ impl Inspection<'_> {
             "is emptied as `{kind}`, but its values are {en}",
             "按“{title}”清空，但其取值是{zh}"
         );
-        self.ask(place, Urgency::Loss, evidence, vec![proposed]);
+        self.ask(place, Concern::Loss, evidence, vec![proposed]);
     }
 
     /// Short codes with letters are more often diagnoses or procedures than serial numbers.
@@ -67,7 +68,7 @@ impl Inspection<'_> {
                 "gets pseudonyms, but joins nothing, and its values look like short codes",
                 "将替换为假名，但不关联任何列，且取值像是简短的编码"
             );
-            self.ask(place, Urgency::Loss, evidence, vec![self.confirming(place)]);
+            self.ask(place, Concern::Pseudonymised, evidence, vec![self.confirming(place)]);
         }
     }
 
@@ -97,7 +98,27 @@ impl Inspection<'_> {
                 .into_iter()
                 .chain(kinds.map(|kind| self.with_kind(place, kind)))
                 .collect();
-            self.ask(place, Urgency::PossibleLeak, evidence, answers);
+            self.ask(place, Concern::PossibleLeak, evidence, answers);
+        }
+    }
+
+    /// Asks about the kept numbers that the sampled rows miss. Nothing shows that they are no copy.
+    pub(super) fn name_uncompared(&mut self) {
+        const NEEDED: usize = 12;
+        let is_uncompared = |place: &Place| {
+            let (sample, column) = (self.sample(*place), self.column(*place));
+            sample.distinct >= NEEDED as u64
+                && sample.rows.iter().flatten().count() < NEEDED
+                && sample.examples().all(|text| number(text).is_some())
+                && self.treatment(*place).is_kept()
+                && !is_impersonal(&self.tables[place.0], column)
+        };
+        for place in self.places().filter(is_uncompared).collect::<Vec<_>>() {
+            let evidence = words!(
+                "is filled in too few rows to be compared with the other columns",
+                "有值的行太少，无法与其他列比对"
+            );
+            self.ask(place, Concern::Uncompared, evidence, Vec::new());
         }
     }
 }

@@ -9,9 +9,10 @@ use medveil_report::Warning;
 use medveil_schema::{Column, Table, table_name};
 use medveil_words::Words;
 
+use super::concern::Concern;
 use super::inclusion::{Candidate, Candidates, Inclusion, Strength, lookups};
 use super::outcome::{Join, JoinSide};
-use super::question::{Answer, Urgency};
+use super::question::Answer;
 use super::treatment::{Basis, class};
 use super::{Inspection, Place, edited, words};
 
@@ -107,7 +108,9 @@ impl<'a> Inspection<'a> {
         let mut parents: Vec<Place> = found.iter().map(place).collect();
         if best.strength == Strength::Chance {
             // The values cannot choose here, so names order the suggestions. They decide nothing.
-            parents.sort_by_cached_key(|parent| Reverse(self.resemblance(child, *parent)));
+            parents.sort_by_cached_key(|parent| {
+                Reverse((self.is_named_after(child, *parent), self.resemblance(child, *parent)))
+            });
         }
         parents.truncate(3);
         if self.treatment(parent).change == Change::Removed {
@@ -140,6 +143,7 @@ impl<'a> Inspection<'a> {
             // A parent with running numbers is its table's key, in another table.
             _ if parent.0 == child.0 || !self.sample(parent).values.is_unique => false,
             _ if !other.change.is_token() && parent.1 > 0 => false,
+            _ if own.is_kept() && self.is_named_after(child, parent) => true,
             Strength::SameRange if own.is_kept() => {
                 found.shared >= 8 && found.shared * 2 >= self.sample(parent).values.hashes.len()
             }
@@ -158,8 +162,8 @@ impl<'a> Inspection<'a> {
         if is_changed {
             self.change(child, self.emptied(child), &evidence);
         }
-        let urgency = if is_changed { Urgency::Protected } else { Urgency::Leak };
-        self.ask(child, urgency, evidence, vec![protect, keep]);
+        let concern = if is_changed { Concern::Protected } else { Concern::Leak };
+        self.ask(child, concern, evidence, vec![protect, keep]);
     }
 
     fn ask_about_join(&mut self, child: Place, parents: &[Place], is_broken: bool, is_firm: bool) {
@@ -168,7 +172,8 @@ impl<'a> Inspection<'a> {
         let mut answers: Vec<Answer> = parents.iter().map(|at| self.joining(child, *at)).collect();
         let unchanged = self.declaration(child, self.column(child).clone());
         let separate = if own.is_kept() { Answer::keep() } else { Answer::separate() };
-        let is_likely = is_broken || self.resemblance(child, parent) > 0;
+        let is_likely =
+            is_broken || self.resemblance(child, parent) > 0 || self.is_named_after(child, parent);
         answers.insert(usize::from(is_likely), separate.declaring(unchanged));
         let evidence = if is_broken || own.is_kept() {
             words!("has only values that `{name}` has", "其取值均见于“{name}”")
@@ -182,7 +187,7 @@ impl<'a> Inspection<'a> {
         let can_repair = other.change.is_token()
             && own.basis != Basis::Name
             && self.treatment_of(child.0, &joined).agrees(&joined, (&other, self.column(parent)));
-        let urgency = if is_firm && can_repair && self.may_change {
+        let concern = if is_firm && can_repair && self.may_change {
             for (place, column) in self.joined_columns(child, parent) {
                 self.tables[place.0].columns[place.1] = column;
             }
@@ -190,16 +195,26 @@ impl<'a> Inspection<'a> {
             let change = words!("{en}, so it gets the same pseudonyms", "{zh}，因此使用相同的假名");
             self.warn(child, Warning::CHANGED_BY_CHECK, &change);
             self.connect_patients(parent);
-            Urgency::Protected
+            Concern::Protected
         } else if is_broken {
-            if own.is_kept() { Urgency::Leak } else { Urgency::BrokenJoin }
+            if own.is_kept() { Concern::Leak } else { Concern::BrokenJoin }
         } else {
             if !own.is_kept() {
                 self.warn(child, Warning::LOOSE_KEY, &evidence);
             }
-            Urgency::LooseKey
+            Concern::LooseKey
         };
-        self.ask(child, urgency, evidence, answers);
+        self.ask(child, concern, evidence, answers);
+    }
+
+    /// Whether a column has the name of another's table, as `ward_no` has of `wards`.
+    fn is_named_after(&self, child: Place, parent: Place) -> bool {
+        let table = table_name(&self.tables[parent.0].file).to_lowercase();
+        let name = self.column(child).name.to_lowercase();
+        let stem = ["number", "no", "code"].into_iter().find_map(|end| name.strip_suffix(end));
+        let stem = stem.unwrap_or(&name).trim_end_matches(['_', 's']);
+        stem.len() >= 3
+            && table.trim_end_matches("info").trim_end_matches(['_', 's']).ends_with(stem)
     }
 
     /// The number of words in a column's name that the name of another's table has, too.
@@ -273,7 +288,14 @@ impl<'a> Inspection<'a> {
         let treatment = self.treatment(child);
         let is_planned = treatment.change != Change::Removed
             && treatment.agrees(self.column(child), (&self.treatment(parent), self.column(parent)));
-        Join { child: side(child, ours), parent: side(parent, theirs), is_planned }
+        Join {
+            child: side(child, ours),
+            parent: side(parent, theirs),
+            is_planned,
+            compared: lookups(own, other).count(),
+            missing: lookups(own, other).filter(|(_, found)| found.is_none()).count(),
+            is_sampled: own.level > 0 || other.level > 0,
+        }
     }
 }
 

@@ -10,10 +10,11 @@
 //! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
 //! | `inclusion`, `joins` | joins that the release must preserve |
 //! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
-//! | `question`, `answers` | questions, and what their answers declare |
+//! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
 //! | `outcome` | compares the released values, and words the findings |
 
 mod answers;
+mod concern;
 mod copies;
 mod dependence;
 mod disclosure;
@@ -93,15 +94,19 @@ pub(crate) fn inspect(
             |parent: &Place| parent.0 != table && inspection.sample(*parent).values.is_unique;
         inspection.check_copies(table, parent.filter(is_usable));
     }
-    inspection.ask_about_doubts(&inferred.doubts());
+    let doubts = inferred.doubts();
+    let refusals = inspection.merged_patients(&doubts);
+    inspection.ask_about_doubts(&doubts);
     inspection.check_guesses(&joins);
     inspection.check_measurability();
+    inspection.name_uncompared();
     let Inspection { tables, questions, warnings, .. } = inspection;
     let findings = Findings {
         is_checked: !tables.is_empty(),
-        questions: question::rank(questions),
+        questions: concern::rank(questions),
         joins,
         warnings,
+        refusals,
     };
     (Schema::new(tables).with_assessments(inferred), findings)
 }
@@ -133,11 +138,19 @@ pub(crate) fn check_answers(declared: &Schema, samples: &Samples) -> Result<(), 
     Ok(())
 }
 
-/// Refuses a run that requires answers to all questions, while any is open.
+/// Refuses a run that would merge different patients, and one that requires answers to all
+/// questions while any is open.
 pub(crate) fn require_review(request: &Request<'_>, found: &Findings) -> Result<(), DatasetError> {
     let is_required = request.study.extract().is_some_and(|given| given.requires_review());
-    let Some(summary) = found.summary().filter(|_| is_required) else { return Ok(()) };
-    let reasons = [summary].into_iter().chain(found.questions().iter().map(outcome::describe));
+    let mut reasons = found.refusals.clone();
+    if is_required {
+        reasons.extend(found.summary());
+        reasons.extend(found.questions().iter().map(outcome::describe));
+    }
+    if reasons.is_empty() {
+        return Ok(());
+    }
+    let reasons = reasons.into_iter();
     Err(DatasetError::Refused {
         reasons: reasons.map(|words| Message::from(words).into_string(request.language)).collect(),
         report: Box::new(Report::new(request.plan, request.study.id(), Vec::new())),

@@ -23,6 +23,8 @@ pub(crate) struct Findings {
     pub(super) joins: Vec<Join>,
     /// The changes that the check has made, and the guesses, each with its file.
     pub(super) warnings: Vec<(String, Warning)>,
+    /// The findings that stop a run until the steward has answered.
+    pub(super) refusals: Vec<Words>,
 }
 
 /// A column whose values another column includes.
@@ -31,6 +33,11 @@ pub(super) struct Join {
     pub(super) parent: JoinSide,
     /// Whether the plan treats both alike. This decides where no released values can be compared.
     pub(super) is_planned: bool,
+    /// The number of the child's values that were looked up, and of those that the parent lacks.
+    pub(super) compared: usize,
+    pub(super) missing: usize,
+    /// Whether the child has further values.
+    pub(super) is_sampled: bool,
 }
 
 pub(super) struct JoinSide {
@@ -127,10 +134,12 @@ impl Findings {
         if !self.is_checked || reports.is_empty() {
             return;
         }
-        for report in &mut *reports {
-            report
-                .warnings
-                .retain(|warning| ![Warning::JOIN_CHECKED, "join-lost"].contains(&warning.code));
+        // The index has counted all rows of the schema's joins, so its figures are the better ones.
+        let mut counted = Vec::with_capacity(reports.len());
+        for FileReport { warnings, .. } in &mut *reports {
+            warnings.retain(|warning| warning.code != "join-lost");
+            let whole = warnings.extract_if(.., |warning| warning.code == Warning::JOIN_CHECKED);
+            counted.push(whole.collect::<Vec<_>>());
         }
         let index: BTreeMap<String, usize> =
             reports.iter().enumerate().map(|(at, report)| (report.path.clone(), at)).collect();
@@ -144,8 +153,8 @@ impl Findings {
                 warnings.retain(|warning| !is_own(warning));
                 warnings.push(lost_join(join));
             } else if !warnings.iter().any(is_own) {
-                let words = words!("{arrow}: all rows match", "{arrow}：全部匹配");
-                warnings.push(Warning { code: Warning::JOIN_CHECKED, words });
+                let whole = counted[position(&join.child.file)].iter().find(|whole| is_own(whole));
+                warnings.push(whole.cloned().unwrap_or_else(|| compared_join(join, &arrow)));
             }
         }
         for (file, warning) in &self.warnings {
@@ -182,6 +191,23 @@ pub(super) fn describe(question: &Question) -> Words {
     let (Words { en, zh }, Words { en: now, zh: now_zh }) =
         (&question.evidence, &question.meanwhile);
     words!("{columns}: {en}; for now {now}", "{columns_zh}：{zh}；目前{now_zh}")
+}
+
+/// Says no more of a join than its samples show.
+fn compared_join(join: &Join, arrow: &str) -> Warning {
+    let Join { compared, missing, .. } = join;
+    let words = match (missing, join.is_sampled) {
+        (0, false) => words!("{arrow}: all rows match", "{arrow}：全部匹配"),
+        (0, true) => words!(
+            "{arrow}: all {compared} sampled values match",
+            "{arrow}：抽样的 {compared} 个取值全部匹配"
+        ),
+        _ => words!(
+            "{arrow}: {missing} of {compared} compared values have no match in the input",
+            "{arrow}：比对的 {compared} 个取值中有 {missing} 个在输入中无法匹配"
+        ),
+    };
+    Warning { code: if *missing == 0 { Warning::JOIN_CHECKED } else { "join-orphans" }, words }
 }
 
 fn lost_join(join: &Join) -> Warning {

@@ -8,6 +8,7 @@ use medveil_schema::{Column, Schema, Table, ValueType};
 use medveil_words::Words;
 use serde::Serialize;
 
+use super::concern::Concern;
 use super::sample::ColumnSample;
 use super::{edited, words};
 
@@ -31,8 +32,12 @@ pub struct Question {
     pub samples: Vec<String>,
     /// The possible answers. The first is the proposed one.
     pub answers: Vec<Answer>,
+    /// The questions about single columns, if this one groups several that share a doubt. An answer
+    /// to one of them overrides the answer to the group.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<Question>,
     #[serde(skip)]
-    pub(super) urgency: Urgency,
+    pub(super) concern: Concern,
     /// The file in the release that has the first column.
     #[serde(skip)]
     pub(super) file: String,
@@ -54,20 +59,6 @@ pub struct Answer {
     pub declarations: Vec<(String, Column)>,
 }
 
-/// The rank of a question, the most urgent first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Urgency {
-    /// Protected values leave in a kept column.
-    Leak,
-    BrokenJoin,
-    /// The check has changed the column.
-    Protected,
-    PossibleLeak,
-    /// A column may be destroyed for nothing.
-    Loss,
-    LooseKey,
-}
-
 impl Question {
     /// The answer with this name. Any kind is an answer, too.
     pub fn answer(&self, name: &str) -> Option<Answer> {
@@ -77,7 +68,7 @@ impl Question {
 
     /// Shows a few values of the column.
     pub(super) fn show(&mut self, column: &ColumnSample) {
-        self.samples = column.labels.iter().take(SAMPLES).map(excerpt).collect();
+        self.samples = column.examples().take(SAMPLES).map(excerpt).collect();
     }
 
     /// Shows a few values, each with the value of another column in its row.
@@ -102,6 +93,18 @@ impl Question {
 impl Answer {
     pub(super) fn new(name: &str, meaning: Words) -> Answer {
         Answer { name: name.to_owned(), meaning, declarations: Vec::new() }
+    }
+
+    pub(super) fn all() -> Answer {
+        Answer::new("all", words!("accept the proposal for each column", "各列均采用建议"))
+    }
+
+    pub(super) fn screen() -> Answer {
+        let meaning = words!(
+            "release the cells in which the text cleaner finds nothing; it can miss a name",
+            "发布文本清理未检出标识符的单元格；可能漏检人名"
+        );
+        Answer::new("screen", meaning)
     }
 
     pub(super) fn keep() -> Answer {
@@ -161,23 +164,6 @@ impl Answer {
         }
         Schema::new(tables.into_values().collect())
     }
-}
-
-/// Orders the questions, and merges those about numbered siblings, or one column in several files.
-pub(super) fn rank(mut questions: Vec<Question>) -> Vec<Question> {
-    questions.sort_by_key(|question| question.urgency);
-    let (mut ranked, mut groups) = (Vec::<Question>::new(), BTreeMap::new());
-    for question in questions {
-        let stem = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-        let names: Vec<_> = question.answers.iter().map(|answer| answer.name.clone()).collect();
-        let group = (question.urgency, stem(&question.content[0].1.name), names);
-        let at = *groups.entry((group, stem(&question.evidence.en))).or_insert(ranked.len());
-        match ranked.get_mut(at) {
-            Some(first) => first.absorb(question),
-            None => ranked.push(question),
-        }
-    }
-    ranked
 }
 
 fn excerpt(text: &str) -> String {

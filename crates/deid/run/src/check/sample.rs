@@ -34,6 +34,12 @@ pub(super) struct ColumnSample {
     pub(super) rows: Vec<Option<u16>>,
     /// Whether the file is in ascending or descending order of this column.
     pub(super) is_sorted: bool,
+    /// The indexes of `rows` in the order of the file.
+    pub(super) file_order: Vec<u16>,
+    /// The estimated number of distinct values in all rows. The sampled rows may have none.
+    pub(super) distinct: u64,
+    /// A few of those values.
+    examples: Texts,
     pub(super) values: Values,
 }
 
@@ -65,7 +71,11 @@ impl ColumnSample {
             let text = column.cells[row].as_str();
             (!text.is_empty()).then(|| *codes.entry(text).or_insert_with(|| labels.push(text)))
         };
-        let rows = order.into_iter().map(code).collect();
+        let rows = order.iter().copied().map(code).collect();
+        let mut file_order = vec![0; order.len()];
+        (0..).zip(order).for_each(|(at, row)| file_order[row] = at);
+        let mut examples = Texts::default();
+        column.values.iter().take(4).for_each(|(_, text, _)| _ = examples.push(text));
         let filled = || column.cells.iter().filter(|text| !text.is_empty());
         let keys = || filled().map(|text| (number(text), text));
         ColumnSample {
@@ -73,8 +83,16 @@ impl ColumnSample {
             labels,
             rows,
             is_sorted: keys().is_sorted() || keys().map(Reverse).is_sorted(),
+            file_order,
+            distinct: (column.values.len() as u64) << column.level,
+            examples,
             values: Values::new(column),
         }
+    }
+
+    /// Some distinct values, the commoner first.
+    pub(super) fn examples(&self) -> impl Iterator<Item = &str> {
+        if self.labels.len() > 0 { self.labels.iter() } else { self.examples.iter() }
     }
 
     /// For each sampled row, the sampled row of `parent` with the same text.
@@ -91,6 +109,9 @@ impl ColumnSample {
             labels: self.labels.clone(),
             rows: rows.iter().map(|row| self.rows[(*row)?]).collect(),
             is_sorted: self.is_sorted,
+            file_order: Vec::new(),
+            distinct: self.distinct,
+            examples: Texts::default(),
             values: Values::default(),
         }
     }
@@ -110,12 +131,14 @@ impl Values {
     /// Measurements with decimals are no keys, and get an empty sample.
     fn new(column: &SampledColumn<'_>) -> Values {
         let has_decimals = |text: &str| number(text).is_some_and(|number| number.fract() != 0.0);
-        if column.values.iter().any(|(_, text, _)| has_decimals(text)) {
+        let decimals = column.values.iter().filter(|(_, text, _)| has_decimals(text)).count();
+        if decimals * 20 > column.values.len() {
             return Values::default();
         }
         let (mut values, mut repeated) = (Values { level: column.level, ..Values::default() }, 0);
         // Many databases write 0 or -1 for "no such row".
-        let is_value = |text: &str| number(text).is_none_or(|number| number > 0.0);
+        let is_value =
+            |text: &str| number(text).is_none_or(|number| number > 0.0) && !has_decimals(text);
         for (hash, text, count) in column.values.iter().filter(|(_, text, _)| is_value(text)) {
             values.hashes.push(*hash);
             values.texts.push(text);

@@ -331,6 +331,69 @@ fn running_numbers_join_the_only_table_that_they_fill() {
 }
 
 #[test]
+fn answer_about_one_column_overrides_that_about_its_group() {
+    let extra: [(String, Derive); 3] = [
+        ("catchment".into(), |p| (4107 + p.phone % 5 * 613).to_string()),
+        ("pathway".into(), |p| (2203 + p.phone % 7 * 911).to_string()),
+        ("bundle".into(), |p| (1109 + p.phone % 3 * 977).to_string()),
+    ];
+    let mut extract = Extract::of_patients(&patients(&mut Random(9), 120), &extra);
+    let [group] = &extract.questions(SAFE_HARBOR)[..] else { panic!("not one question") };
+    assert_eq!(group.columns, ["t.catchment", "t.pathway", "t.bundle"]);
+    let accepted = group.answers[0].apply(&Schema::default());
+    extract.schema = group.parts[0].answer("geography").unwrap().apply(&accepted);
+    assert_eq!(extract.run(SAFE_HARBOR).unwrap().receipt.open_questions(), Some(0));
+    assert!(!extract.is_kept("t.catchment") && extract.is_kept("t.pathway"));
+}
+
+#[test]
+fn one_number_in_several_sites_is_refused_until_it_is_answered() {
+    let row = |n: usize| format!("{},{},19{}-05-06", n / 10, 1 + n % 10, 40 + n);
+    let mut extract = Extract::new().table("t", "site,patient_id,birth_date", (0..30).map(row));
+    let error = extract.run(LIMITED).err().unwrap().to_string();
+    assert!(error.contains("t.patient_id") && error.contains("different sites"), "{error}");
+    assert_eq!(fs::read_dir(extract.path("")).unwrap().count(), 2, "only the input and the key");
+    extract.schema = extract.questions(LIMITED)[0].answers[0].apply(&Schema::default());
+    assert!(warnings(&extract.run(LIMITED).unwrap(), "merged-patients").contains("patient_id"));
+}
+
+#[test]
+fn columns_that_change_late_in_a_long_table_are_noticed() {
+    let people = patients(&mut Random(10), 5000);
+    let row = |(row, p): (usize, &Patient)| {
+        let late = |from: usize, value: usize| (row >= from).then(|| value.to_string());
+        let copy = late(4850, p.age).unwrap_or_else(|| (p.score % 50).to_string());
+        let sparse = late(4970, p.score * 3 % 70 * 13).unwrap_or_default();
+        let phone = late(4999, p.phone).map(|end| format!("617-555-{end}")).unwrap_or_default();
+        format!("{},{},{copy},{sparse},{phone}", p.id, p.age)
+    };
+    let rows = people.iter().enumerate().map(row);
+    let extract = Extract::new().table("t", "patient_id,age,level,score,phone", rows);
+    let released = extract.run(SAFE_HARBOR).unwrap();
+    assert!(warnings(&released, Warning::CHANGED_BY_CHECK).contains("level repeats"));
+    assert!(warnings(&released, Warning::QUESTION).contains("t.score"));
+    assert!(warnings(&released, Warning::GUESSED).contains("phone"));
+}
+
+#[test]
+fn at_most_twenty_questions_are_open() {
+    let extra: Vec<_> = (0..260).map(|number| (format!("q{number}"), DERIVED[3])).collect();
+    let extract = Extract::of_patients(&patients(&mut Random(7), 30), &extra);
+    assert_eq!(extract.questions(SAFE_HARBOR).len(), 20);
+}
+
+#[test]
+fn join_with_missing_values_is_not_reported_as_whole() {
+    let code = |n: usize| format!("K{}Q", 100 + n * 7);
+    let codes = (0..40).map(|n| format!("{},kind {n}", code(n)));
+    let rows = (0..210).map(|row| format!("{},{}", 500 + row, code(row % 42)));
+    let extract = Extract::new().table("codes", "code,description", codes);
+    let released = extract.table("t", "patient_id,code", rows).run(LIMITED).unwrap();
+    assert_eq!(warnings(&released, Warning::JOIN_CHECKED), "");
+    assert!(warnings(&released, "join-orphans").contains("2 of 42"));
+}
+
+#[test]
 fn columns_taken_for_identifiers_are_named_and_questions_are_few() {
     let names = (b'a'..=b'z').map(|letter| format!("z{}", char::from(letter)));
     let extra: Vec<_> = names.map(|name| (name, DERIVED[3])).collect();
@@ -338,7 +401,9 @@ fn columns_taken_for_identifiers_are_named_and_questions_are_few() {
     let released = extract.run(SAFE_HARBOR).unwrap();
     let guessed = warnings(&released, Warning::GUESSED);
     assert!(guessed.contains("phone") && guessed.contains("patient_id"), "{guessed}");
-    assert_eq!(released.receipt.open_questions(), Some(20));
+    let asked = warnings(&released, Warning::QUESTION);
+    assert!(extra.iter().all(|(name, _)| asked.contains(&format!("t.{name}"))), "{asked}");
+    assert!(asked.lines().count() <= 5, "{asked}");
     let cells = extra.iter().flat_map(|(name, _)| extract.cells("out", &format!("t.{name}")));
     assert_eq!(cells.collect::<BTreeSet<_>>(), [String::new()].into());
 }

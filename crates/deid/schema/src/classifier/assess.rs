@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::Kind;
 
+use super::unsupported;
 use super::weigh::{is_identifying, points};
 use crate::draft::{Draft, Field, Meaning, Origin};
 use crate::evidence::{Assessment, Clue, Topic};
@@ -22,15 +23,20 @@ pub(super) fn all(tables: &[Draft], ambiguous: &[Place]) -> Vec<Assessment> {
             let unreferenced = extract.is_unreferenced(draft, at).then_some(Clue::Unreferenced);
             let ambiguous = ambiguous.contains(&(table, at)).then_some(Clue::SeveralParents);
             let mut reservation = field.verdict.grounds.reservation;
-            if let Some(clue) = ambiguous.or(unreferenced) {
+            let unlinked = is_unlinked(draft, field).then_some(Clue::NoPatient);
+            if let Some(clue) = ambiguous.or(unreferenced).or(unlinked) {
                 assessment.parents = extract.parents(draft, field);
+                if clue == Clue::NoPatient {
+                    assessment.parents.retain(|(file, name)| is_patient(tables, file, name));
+                }
                 let is_open = !assessment.parents.is_empty();
                 reservation = reservation.or(is_open.then_some((Topic::Key, clue, 58)));
             }
             // Declaring a column does not part the people who share its numbers.
             let holds = |(_, clue, confidence): &(Topic, Clue, u8)| {
                 *confidence < assessment.confidence
-                    && (field.origin != Origin::Declared || *clue == Clue::SeveralBirths)
+                    && (field.origin != Origin::Declared
+                        || matches!(clue, Clue::SeveralBirths | Clue::SeveralSites))
             };
             if let Some((topic, clue, confidence)) = reservation.filter(holds) {
                 (assessment.topic, assessment.confidence) = (topic, confidence);
@@ -39,10 +45,29 @@ pub(super) fn all(tables: &[Draft], ambiguous: &[Place]) -> Vec<Assessment> {
                     assessment.confidence = Assessment::CONFIDENT;
                 }
             }
+            if field.origin == Origin::Inferred && assessment.confidence >= Assessment::CONFIDENT {
+                extract.doubt_unsupported(draft, at, &mut assessment);
+            }
             assessments.push(assessment);
         }
     }
     assessments
+}
+
+/// Whether a column is the only key of a table that leads to no patient. It may be the patient's.
+fn is_unlinked(draft: &Draft, field: &Field) -> bool {
+    let keys = draft.fields.iter().filter(|other| other.verdict.column.key.is_some());
+    draft.link.is_none()
+        && !draft.table.reference
+        && field.origin == Origin::Inferred
+        && field.header.is_generic()
+        && field.verdict.column.key.is_some()
+        && keys.count() == 1
+}
+
+fn is_patient(tables: &[Draft], file: &str, name: &str) -> bool {
+    let mut tables = tables.iter().map(|draft| &draft.table);
+    tables.any(|table| table.file == file && table.patient.as_deref() == Some(name))
 }
 
 /// What the assessment of one column needs to know of the others.
@@ -147,6 +172,18 @@ impl<'a> Extract<'a> {
         }
     }
 
+    fn doubt_unsupported(&self, draft: &Draft, at: usize, assessment: &mut Assessment) {
+        let column = &draft.fields[at].verdict.column;
+        let joins = |key: &str| self.sizes[key] > 1 && self.primaries.contains_key(key);
+        let joins = column.key.as_deref().is_some_and(joins);
+        if let Some(((value_type, kind), clue)) = unsupported::alternative(draft, at, joins) {
+            let name = column.name.clone();
+            assessment.runner_up = Some(Column { name, value_type, kind, ..Column::default() });
+            assessment.confidence = Assessment::CONFIDENT - 1;
+            assessment.evidence = vec![clue];
+        }
+    }
+
     /// Whether a column is named like a foreign key, and no table has its key as its own.
     fn is_unreferenced(&self, draft: &Draft, at: usize) -> bool {
         let Field { verdict, header, origin, .. } = &draft.fields[at];
@@ -181,7 +218,7 @@ impl<'a> Extract<'a> {
 }
 
 /// What a protected column would be as study content.
-fn content(column: &Column) -> Meaning {
+pub(super) fn content(column: &Column) -> Meaning {
     let value_type = match column.value_type {
         ValueType::Code | ValueType::Area | ValueType::Period => ValueType::Code,
         ValueType::Text | ValueType::Category | ValueType::Mixed => ValueType::Category,

@@ -12,7 +12,7 @@ use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
 use crate::evidence::{Clue, Topic};
 use crate::header::compact;
 use crate::keys::{Key, Keys};
-use crate::model::{ValueType, table_name};
+use crate::model::{Column, ValueType, table_name};
 
 /// Whether a table has a name for each of its rows, and nothing about people or their events.
 pub(super) fn is_list(draft: &Draft, is_referenced: bool) -> bool {
@@ -37,7 +37,7 @@ pub(super) fn is_list(draft: &Draft, is_referenced: bool) -> bool {
     // A list may have a remark. Several notes in a row are somebody's history.
     let notes =
         draft.fields.iter().filter(|field| is_note(field) && field.values.sample.distinct() > 0);
-    let names_list = table.has(&words.code_list);
+    let names_list = table.has(&words.code_list) || has_templates(draft);
     let names_people = table.names_provider()
         || !names_list
             && (table.has(&table.roles.patient)
@@ -46,9 +46,14 @@ pub(super) fn is_list(draft: &Draft, is_referenced: bool) -> bool {
         && draft.link.is_none()
         && (is_referenced || names_list)
         && !names_people
-        && notes.count() <= 1
+        && (notes.count() <= 1 || has_templates(draft))
         && !draft.fields.iter().any(is_personal)
         && draft.fields.iter().any(names_rows)
+}
+
+/// Whether a table has the texts from which staff start a record.
+fn has_templates(draft: &Draft) -> bool {
+    super::header(table_name(&draft.table.file)).ends(&words().template)
 }
 
 /// Marks the code lists, and turns their keys into plain codes. Returns the other keys.
@@ -96,8 +101,16 @@ pub(super) fn release_keys(tables: &mut [Draft], keys: Keys) -> Keys {
         tables[list].table.reference = true;
         let name = table_name(&tables[list].table.file);
         let lists_drugs = medveil_detect::header_kind(name) == Some(Kind::Drug);
+        let has_templates = has_templates(&tables[list]);
         for (at, field) in tables[list].fields.iter_mut().enumerate() {
             keep_terms(field, lists_drugs);
+            let Column { kind, value_type, .. } = field.verdict.column;
+            let is_text = kind == Some(Kind::FreeText)
+                || value_type == ValueType::Mixed && !kind.is_some_and(is_identifying);
+            if has_templates && is_text && field.origin == Origin::Inferred {
+                // A template may have been saved from a patient's record.
+                field.verdict.revise(ValueType::Narrative, None, &[Clue::CodeList]);
+            }
             if field.verdict.grounds.clues == [Clue::CodeList] {
                 keys.iter_mut().for_each(|key| key.members.retain(|member| *member != (list, at)));
             }
@@ -119,6 +132,34 @@ pub(super) fn release_keys(tables: &mut [Draft], keys: Keys) -> Keys {
         }
     }
     Keys::new(keys)
+}
+
+/// Keeps the terms of the tables that describe things: they lead to no patient, although other
+/// tables do, and have nothing about a person. Each entry of such a table is rare by nature.
+pub(super) fn keep_terms_of_things(tables: &mut [Draft]) {
+    let is_personal = |field: &Field| {
+        let is_other = |kind| matches!(kind, Kind::UniqueId | Kind::EventDate | Kind::Employer);
+        field.verdict.column.kind.is_some_and(|kind| is_identifying(kind) && !is_other(kind))
+    };
+    if tables.iter().all(|draft| draft.link.is_none()) {
+        return;
+    }
+    let is_thing =
+        |draft: &&mut Draft| draft.link.is_none() && !draft.fields.iter().any(is_personal);
+    for field in tables.iter_mut().filter(is_thing).flat_map(|draft| &mut draft.fields) {
+        let Field { verdict, header, origin: Origin::Inferred, glimpse: Some(values), .. } = field
+        else {
+            continue;
+        };
+        if verdict.column.kind != Some(Kind::FreeText) || verdict.grounds.clues != [Clue::Rare] {
+            continue;
+        }
+        if header.has(&words().maker) {
+            verdict.revise(ValueType::Category, None, &[Clue::CodeList]);
+        } else if values.percent(crate::text::has_finding) <= 10 {
+            verdict.revise(ValueType::Narrative, None, &[Clue::Unrecognised]);
+        }
+    }
 }
 
 /// The names and specifications in a code list are terms, although each occurs once.

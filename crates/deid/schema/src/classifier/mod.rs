@@ -13,7 +13,7 @@
 //! - A header word never lowers protection. Study content has a fixed, low weight, so any credible
 //!   reading of an identifying kind beats it.
 //!
-//! A close result becomes a [`Doubt`](crate::Doubt).
+//! A close result becomes a [`Doubt`](crate::Doubt), and so does one that little supports.
 
 mod assess;
 mod code_lists;
@@ -25,8 +25,10 @@ mod patients;
 mod readers;
 mod references;
 mod relatives;
+mod sites;
 #[cfg(test)]
 mod tests;
+mod unsupported;
 mod weigh;
 mod words;
 
@@ -36,6 +38,7 @@ use medveil_identifiers::kind::Kind;
 
 pub(crate) use self::dictionaries::apply_dictionaries;
 use self::neighbours::Neighbours;
+pub(crate) use self::sites::names_site;
 use crate::draft::{Draft, Verdict};
 use crate::evidence::Assessment;
 use crate::header::Header;
@@ -83,6 +86,7 @@ pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
 /// Finds the keys and the patients of an extract, and assesses every column.
 pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     let mut ambiguous = Vec::new();
+    references::adopt_namesakes(tables);
     let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));
     code_lists::resolve_items(tables, &keys);
     let keys = code_lists::release_keys(tables, keys);
@@ -92,5 +96,6 @@ pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     patients::complete(tables, &keys);
     keys.apply(tables);
     tables.iter_mut().for_each(Draft::settle);
+    code_lists::keep_terms_of_things(tables);
     assess::all(tables, &ambiguous)
 }

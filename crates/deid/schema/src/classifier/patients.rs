@@ -10,7 +10,7 @@ use crate::draft::{Draft, Field, Origin};
 use crate::evidence::{Clue, Topic};
 use crate::header::compact;
 use crate::keys::{Key, Keys, Place};
-use crate::model::ValueType;
+use crate::model::{ValueType, table_name};
 use crate::sample::{Map, Sample, determines};
 
 /// Links every table that has a path to a patient.
@@ -58,9 +58,12 @@ pub(super) fn complete(tables: &mut [Draft], keys: &Keys) {
             tables[table].table.reference = true;
         }
     }
-    for draft in tables {
+    for table in 0..tables.len() {
+        let key = tables[table].link.and_then(|link| keys.index((table, link)));
+        let is_listed = key.is_some_and(|key| keys.keys[key].primary(tables).is_some());
+        let draft = &mut tables[table];
         mark_copies(draft);
-        question_merged_patients(draft);
+        super::sites::question(draft, is_listed);
         date_ages(draft);
     }
 }
@@ -127,6 +130,7 @@ fn identifies_people(draft: &Draft, at: usize) -> bool {
         fields.filter(move |other| other.verdict.column.kind.is_some_and(|k| kinds.contains(&k)))
     };
     field.origin != Origin::Standard
+        && !lists_staff(draft)
         && !field.header.numbers_rows()
         && field.rows.iter().flatten().count() * 10 >= field.rows.len() * 9
         && field.values.sample.distinct() * 20 >= field.rows.len() as u64
@@ -134,12 +138,27 @@ fn identifies_people(draft: &Draft, at: usize) -> bool {
         && has([Kind::BirthDate, Kind::Sex]).all(|fact| determines(&field.rows, &fact.rows, 97))
 }
 
+/// Whether a table is named after staff, and after nothing else: `doctors`, `nurse_info`.
+fn lists_staff(draft: &Draft) -> bool {
+    let (table, words) = (super::header(table_name(&draft.table.file)), words());
+    let mut fillers = words.table_filler.split_whitespace();
+    let name = fillers.find_map(|end| table.joined.strip_suffix(end)).unwrap_or(&table.joined);
+    words.staff.split_whitespace().any(|staff| name.trim_end_matches('s').ends_with(staff))
+}
+
 /// Whether a column is called `id` or `record_id` and repeats, as in a long table of measurements.
 fn is_only_key(draft: &Draft, at: usize) -> bool {
     let Field { header, values, .. } = &draft.fields[at];
+    // Two values do not stand for people who have a hundred ages.
+    let outnumbers = |other: &Field| {
+        matches!(other.verdict.column.kind, Some(Kind::BirthDate | Kind::Age))
+            && values.sample.distinct() < 5
+            && other.values.sample.distinct() > 10 * values.sample.distinct()
+    };
     (header.is_generic() && !header.numbers_rows() && !header.is_code()
         || at == 0 && header.stem() == "record")
         && !values.is_unique
+        && !draft.fields.iter().any(outnumbers)
 }
 
 /// Links the tables that are one join away from a linked one. Returns whether there were any.
@@ -234,30 +253,6 @@ fn mark_copies(draft: &mut Draft) {
                 &[Clue::Derived],
             );
         }
-    }
-}
-
-/// Sites that each count from 1 give one number to several people. They would share a pseudonym
-/// and a date shift, and only the source can tell them apart.
-fn question_merged_patients(draft: &mut Draft) {
-    let Some(link) = draft.link.filter(|_| draft.table.through.is_none()) else { return };
-    let patients = &draft.fields[link];
-    // The babies of one mother have several birth dates, and a key of their own.
-    let is_own_birth = |field: &&Field| {
-        field.verdict.column.kind == Some(Kind::BirthDate)
-            && field.verdict.column.value_type != ValueType::DatePart
-            && (field.header.has("patient 患者") || !field.header.has(&words().relative))
-    };
-    let Some(births) = draft.fields.iter().find(is_own_birth) else { return };
-    let pairs = patients.rows.iter().zip(&births.rows).filter_map(|(who, born)| who.zip(*born));
-    let pairs: BTreeSet<(u64, u64)> = pairs.collect();
-    let numbers: BTreeSet<u64> = pairs.iter().map(|(who, _)| *who).collect();
-    let surplus = pairs.len() - numbers.len();
-    let outnumber = births.values.sample.distinct() * 2 > patients.values.sample.distinct() * 3;
-    // A few are typing errors.
-    if surplus >= 3 && surplus * 20 >= numbers.len() || outnumber && numbers.len() >= 3 {
-        let reservation = (Topic::Patient, Clue::SeveralBirths, 5);
-        draft.fields[link].verdict.grounds.reservation = Some(reservation);
     }
 }
 

@@ -7,12 +7,40 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use medveil_identifiers::kind::Kind;
+
 use super::code_lists;
 use super::words::{lists, words};
-use crate::draft::{Draft, Field};
-use crate::header::Header;
+use crate::draft::{Draft, Field, Origin, is_record_number};
+use crate::evidence::Clue;
+use crate::header::{Header, compact};
 use crate::keys::{Key, Place, by_values};
-use crate::model::table_name;
+use crate::model::{ValueType, table_name};
+use crate::sample::Sample;
+
+/// Makes a key of each kept column that has the name and the values of a key in another table.
+/// Judged alone, a column with few or untidy values may pass for study content.
+pub(super) fn adopt_namesakes(tables: &mut [Draft]) {
+    let mut keys: BTreeMap<String, Sample<()>> = BTreeMap::new();
+    for Field { verdict, header, values, .. } in tables.iter().flat_map(|draft| &draft.fields) {
+        if is_record_number(verdict.column.kind)
+            && verdict.if_shared.is_none()
+            && !header.is_generic()
+        {
+            let key = keys.entry(compact(&verdict.column.name));
+            key.or_insert_with(|| Sample::new(4096)).merge(&values.sample);
+        }
+    }
+    for field in tables.iter_mut().flat_map(|draft| &mut draft.fields) {
+        let is_kept = field.origin == Origin::Inferred
+            && matches!(field.verdict.column.kind, None | Some(Kind::Measure));
+        let Some(key) = keys.get(&compact(&field.verdict.column.name)) else { continue };
+        let (found, compared) = field.values.sample.found_in(key);
+        if is_kept && found > 0 && found * 3 >= compared {
+            field.verdict.revise(ValueType::Code, Some(Kind::UniqueId), &[Clue::Included]);
+        }
+    }
+}
 
 /// The pairs of keys that join. Columns with several likely parents are added to `ambiguous`.
 pub(super) fn pairs(
@@ -204,6 +232,12 @@ fn by_generic_name(
     else {
         return Vec::new();
     };
+    // Where keys name their tables, as `patient_id` does, each table counts its own `id`.
+    let is_named = |at: usize| parents.values().any(|named| *named == at);
+    let is_own = |at: usize| {
+        let is_twin = keys[parent].is_within(&keys[at]) && keys[at].values.distinct() >= 10;
+        own_table(&keys[at], tables).is_some() && (is_named(at) || is_named(parent) && !is_twin)
+    };
     let children = candidates.into_iter().filter(|at| keys[*at].is_within(&keys[parent]));
-    children.map(|child| (child, parent)).collect()
+    children.filter(|child| !is_own(*child)).map(|child| (child, parent)).collect()
 }

@@ -97,6 +97,7 @@ fn abbreviated_ages_and_days_since_birth_are_ages() {
     for name in ["dosage", "TUMORPERCENTAGE", "weight_for_age_centile"] {
         assert_ne!(judge(name, adult).kind, Some(Kind::Age), "{name}");
     }
+    assert_eq!(judge("days_of_life", |n| (400 + n * 613).to_string()).kind, Some(Kind::Age));
     let days = judge("days_to_birth", |n| format!("-{}", 9000 + n * 613));
     assert_eq!((days.kind, days.unit.as_deref()), (Some(Kind::Age), Some("days")));
 }
@@ -246,8 +247,85 @@ fn lookup_table_names_the_items_of_an_attribute_table() {
 fn number_with_several_birth_dates_is_the_first_doubt() {
     let row = |n: usize| format!("{},{},19{}-05-06", n / 10, 1 + n % 10, 40 + n);
     let schema = infer([profile("t", "centre,patient_id,birth_date", 30, row)]);
+    assert_eq!(schema.doubts()[0].assessment.evidence[0], Clue::SeveralSites);
+    let schema = infer([profile("t", "arm,patient_id,birth_date", 30, row)]);
     assert_eq!(schema.doubts()[0].assessment.evidence[0], Clue::SeveralBirths);
     assert_eq!(infer([patients()]).doubts(), []);
+}
+
+#[test]
+fn running_numbers_of_several_sites_are_doubted_in_a_long_table() {
+    let row = |n: usize| format!("{},{},{}", n / 3001, 1 + n % 3001, n % 7);
+    let schema = infer([profile("t", "site,patient_id,pain", 9003, row)]);
+    assert_eq!(schema.doubts()[0].assessment.evidence[0], Clue::RunningNumbers);
+    let row = |n: usize| format!("{},{},{}", n / 40, 1 + n / 4, n % 7);
+    assert_eq!(infer([profile("t", "site,patient_id,pain", 120, row)]).doubts(), []);
+}
+
+#[test]
+fn choices_without_support_are_doubted_and_clear_ones_are_not() {
+    let header = "patient_id,catchment,quartier,regimen_id,smoker,glucose,weight_kg,sex";
+    let schema = infer([profile("t", header, 90, |n| {
+        let (place, smoker) = (["oxbarrow", "kellindale", "vrexmoor"][n % 3], ["y", "n"][n % 2]);
+        let (code, sex) = (4107 + n % 5 * 613, ["F", "M"][n / 2 % 2]);
+        format!("P{n:05},{code},{place},{},{smoker},{},{}.5,{sex}", n % 47, 80 + n, 50 + n)
+    })]);
+    let doubted: Vec<_> = header.split(',').filter(|name| is_doubted(&schema, name)).collect();
+    assert_eq!(doubted, ["catchment", "quartier", "regimen_id"]);
+}
+
+#[test]
+fn id_of_another_table_is_no_patient_where_keys_name_their_tables() {
+    let schema = infer([
+        profile("patient", "id,age,sex", 30, |n| format!("{},{},F", n + 1, adult(n))),
+        profile("visit", "id,patient_id", 9, |n| format!("{},{}", n + 1, 3 * n + 1)),
+        profile("exam_template", "id,name,history", 4, |n| {
+            format!("{},form {n},no cough and no fever for the last {n} days", n + 1)
+        }),
+    ]);
+    assert_eq!(schema.table("exam_template.csv").unwrap().patient, None);
+    assert_eq!(column(&schema, "exam_template.history").kind, None);
+}
+
+#[test]
+fn days_without_separators_are_dates_in_any_order() {
+    let written = |n| format!("{:02}{:02}{}", day(n).day(), day(n).month(), day(n).year());
+    assert!(judge("zq", written).is_date());
+    assert_eq!(crate::dates::year_of_period("4111988"), Some(1988));
+    assert_eq!(crate::dates::year_of_period("31311988"), None);
+}
+
+#[test]
+fn staff_are_no_patients_and_things_keep_their_terms() {
+    let device = |n: usize| format!("{},2024-02-0{},超声诊断系统{}型", n + 1, n + 1, n + 1);
+    let schema = infer([
+        patients(),
+        profile("nurse_info", "badge_id,age,sex", 20, |n| format!("{},{},F", n + 100, adult(n))),
+        profile("equipment", "asset_id,purchase_date,item", 8, device),
+    ]);
+    assert_eq!(schema.table("nurse_info.csv").unwrap().patient, None);
+    assert_eq!(column(&schema, "equipment.item").kind, None);
+}
+
+#[test]
+fn untidy_column_joins_the_key_of_its_name() {
+    let cases =
+        profile("cases", "patient_id,case_code", 30, |n| format!("{},{}", 7001 + n, 820_001 + n));
+    let code = |n: usize| if n < 6 { 820_001 + n } else { n };
+    let orders = profile("orders", "case_code,dose", 24, |n| format!("{},5", code(n / 2)));
+    let schema = infer([patients(), cases, orders]);
+    assert_eq!(column(&schema, "orders.case_code").key, column(&schema, "cases.case_code").key);
+}
+
+#[test]
+fn short_clinical_phrases_are_kept_unless_one_has_an_identifier() {
+    let phrase = |n: usize| format!("{}{}天", ["咳嗽", "发热", "腹痛", "头晕"][n % 4], 1 + n / 4);
+    let complaint = judge("主诉", phrase);
+    assert_eq!((complaint.value_type, complaint.kind), (ValueType::Narrative, None));
+    let call = "咳嗽，家属电话13912345678";
+    assert_eq!(crate::screen::stray(&complaint, call, |_| true), Some(Kind::FreeText));
+    let named = judge("主诉", |n| if n == 7 { call.to_owned() } else { phrase(n) });
+    assert_eq!(named.kind, Some(Kind::FreeText));
 }
 
 /// A protected column: its plain name, its pinyin, and its values.

@@ -23,7 +23,8 @@ word_lists! {
     day_of_year calendar day week month quarter dated_event not_a_part late_date housekeeping
     area_code area place_endings ward_endings vague_place any_place town
     relative beside_relative episode credential clinical_code
-    table_filler code_list diagnosis_table
+    table_filler code_list template diagnosis_table
+    lifetime not_a_lifetime site staff name_part maker remark clinical_text
 }
 
 #[derive(Deserialize)]

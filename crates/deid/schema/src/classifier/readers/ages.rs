@@ -20,6 +20,10 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
         Some(reading)
     };
     let is_counted = header.has(&words.duration) && column.within(-5e4, 5e4) >= 90;
+    let names_lifetime = header.ends(&words.lifetime);
+    if is_counted && names_lifetime && !header.has(&words.not_a_lifetime) {
+        return age(named_unit(header), NAMED);
+    }
     if header.is_birth() && is_counted && !header.has(&words.gestation) {
         let is_long = column.within(-1500.0, 1500.0) < 70;
         let is_since = header.has("to from since 至 后") || is_long;

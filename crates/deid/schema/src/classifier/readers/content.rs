@@ -44,7 +44,8 @@ pub(super) fn read(column: &Candidate<'_>) -> Reading {
     };
     if (is_clinical || header.is_code()) && profile.percent(is_code) >= 60
         || column.distinct() >= 3 && profile.percent(text::is_snomed) >= 90
-        || header.has(&words().clinical_code) && are_clinical_codes(column)
+        || (header.has(&words().clinical_code) || header.joined.starts_with("diag"))
+            && are_clinical_codes(column)
     {
         return kept(column, ValueType::Code, kind);
     }
@@ -93,9 +94,10 @@ pub(super) fn are_clinical_codes(column: &Candidate<'_>) -> bool {
         [] | [b'-'] => true,
         _ => false,
     };
-    let letters = column.profile.texts().filter_map(|value| value.bytes().next());
+    let letters =
+        column.profile.texts().filter_map(|value| value.bytes().find(|byte| *byte != b'*'));
     let letters = letters.fold(0_u32, |seen, letter| seen | 1 << (letter % 32));
-    column.profile.percent(|value| value.split([',', ';', '|']).all(is_code)) >= 80
+    column.profile.percent(|value| value.split([',', ';', '|', '/', '*']).all(is_code)) >= 80
         && u64::from(letters.count_ones()) >= column.distinct().div_ceil(4).min(3)
 }
 
@@ -122,6 +124,7 @@ fn kind(column: &Candidate<'_>) -> Option<Kind> {
         Kind::Geography if column.is_named => !column.has_fractions() && names_places(column),
         _ if column.is_label && !is_what_the_label_names(column, *kind) => false,
         Kind::MaritalStatus => column.is_named || !profile.all(text::is_flag),
+        Kind::Employer if header.has(&words().maker) => false,
         Kind::Employer | Kind::Institution => !is_small && !profile.all(text::is_flag),
         kind => kind.class() != Class::DirectIdentifier,
     };
@@ -219,6 +222,17 @@ fn is_serial_number(column: &Candidate<'_>, kind: Option<Kind>) -> bool {
     !is_quantity && !is_round && ((5..8).any(has_width) || column.within(0.0, 1e7) < 50)
 }
 
+/// Whether the header names clinical content, and its values are short phrases without any
+/// identifier. In a small table even the commonest complaint is rare, so rarity says nothing.
+fn is_clinical_phrases(column: &Candidate<'_>) -> bool {
+    let (Candidate { profile, header, .. }, words) = (*column, words());
+    header.has(&words.clinical_text)
+        && !header.has(&words.remark)
+        && !header.names_provider()
+        && (column.proposed == Some(Kind::FreeText) || profile.percent(text::is_plain) < 90)
+        && profile.all(|value| !text::is_prose(value) && !text::has_finding(value))
+}
+
 /// Terms from a list, names, or typed text.
 fn terms_or_text(column: &Candidate<'_>, kind: Option<Kind>, is_clinical: bool) -> Reading {
     let Candidate { profile, header, .. } = *column;
@@ -228,6 +242,9 @@ fn terms_or_text(column: &Candidate<'_>, kind: Option<Kind>, is_clinical: bool) 
     let names_provider = header.names_provider()
         && header.ends("name nam 名称")
         && !header.has("type specialty 类型");
+    if is_clinical_phrases(column) && !is_clinical {
+        return kept(column, ValueType::Narrative, None).unless_shared(ValueType::Category, kind);
+    }
     if is_note && column.is_named && !header.is_description() && !header.has("reason history 史")
         || header.is_note()
         || names_provider && !is_clinical

@@ -10,6 +10,12 @@ use crate::{dates, text};
 pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
     let (Candidate { profile, header, .. }, words) = (*column, words());
     let kind = super::dates::kind(column);
+    if profile.percent(|value| dates::year_after_day(value).is_some()) >= 90
+        && (column.distinct() >= 3 || header.is_date())
+        && !header.is_key()
+    {
+        return Some(column.reading(ValueType::Period, kind, &[Clue::LikelyForm, Clue::Fit]));
+    }
     if profile.rough_percent(|value| dates::year_of_period(value).is_some()) >= 90 {
         let is_named = header.is_date()
             || header.ends(&words.month)

@@ -50,6 +50,8 @@ fn fits(column: &Candidate<'_>, kind: Kind) -> bool {
         {
             true
         }
+        // The key of a user, under a header such as `operator`.
+        Kind::PersonName if profile.all(|value| value.len() >= 16 && text::is_token(value)) => true,
         Kind::Address => column.distinct() <= 8 && profile.all(text::is_common),
         Kind::PersonName if !is_named => {
             super::content::tells_origin(column) || profile.rough_percent(text::is_name) < 30
@@ -126,6 +128,12 @@ fn record_number(column: &Candidate<'_>) -> Option<Reading> {
     };
     if !is_key {
         return numbers_people(column).then(|| key(Kind::UniqueId, &[Clue::HeaderHint, Clue::Fit]));
+    }
+    // `outcome_id` may hold `ALIVE` and `RECOVERED`.
+    let is_choice =
+        |value: &str| value.len() > 3 && is_brief(value) && text::count_digits(value) == 0;
+    if profile.all(is_choice) && !profile.is_unique() && !header.names_provider() {
+        return None;
     }
     let reading = key(Kind::UniqueId, NAMED);
     let may_be_code = header.names_category() && !header.names_provider();

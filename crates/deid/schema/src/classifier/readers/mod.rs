@@ -63,7 +63,17 @@ pub(super) fn read(column: &Candidate<'_>) -> Vec<Reading> {
     readings
 }
 
-impl Candidate<'_> {
+impl<'a> Candidate<'a> {
+    /// A column of which only the values and the words of the header count.
+    pub(super) fn bare(profile: &'a ColumnProfile, header: &'a Header) -> Candidate<'a> {
+        let named = medveil_detect::header_kind(&profile.finding.name);
+        Candidate { profile, header, named, proposed: None, is_named: false, is_label: false }
+    }
+
+    pub(super) fn are_clinical_codes(&self) -> bool {
+        content::are_clinical_codes(self)
+    }
+
     /// Whether no word of the header is in any vocabulary: `q17`, `RIDRETH`, `jzlb`.
     pub(super) fn is_opaque(&self) -> bool {
         let is_anonymous = crate::header::is_anonymous(&self.header.joined);
@@ -85,7 +95,7 @@ impl Candidate<'_> {
 
     /// Whether the header says that its numbers count or measure something. Only whole words do:
     /// `county` and `account` are no `count`.
-    fn names_quantity(&self) -> bool {
+    pub(super) fn names_quantity(&self) -> bool {
         let has = |listed: &str| match listed.is_ascii() {
             true => self.header.words.iter().any(|word| word == listed),
             false => self.header.joined.contains(listed),
@@ -93,25 +103,25 @@ impl Candidate<'_> {
         super::words::words().quantity.split_whitespace().any(has)
     }
 
-    fn distinct(&self) -> u64 {
+    pub(super) fn distinct(&self) -> u64 {
         self.profile.values.distinct()
     }
 
     /// The percentage of values that are numbers in this range.
-    fn within(&self, low: f64, high: f64) -> usize {
+    pub(super) fn within(&self, low: f64, high: f64) -> usize {
         self.profile.percent(|value| text::number(value).is_some_and(|n| low <= n && n <= high))
     }
 
-    fn numbers(&self) -> usize {
+    pub(super) fn numbers(&self) -> usize {
         self.within(f64::MIN, f64::MAX)
     }
 
     /// Whether any value is a number in this range.
-    fn reaches(&self, low: f64, high: f64) -> bool {
+    pub(super) fn reaches(&self, low: f64, high: f64) -> bool {
         self.profile.texts().filter_map(text::number).any(|n| low <= n && n <= high)
     }
 
-    fn has_fractions(&self) -> bool {
+    pub(super) fn has_fractions(&self) -> bool {
         self.profile.percent(|value| text::number(value).is_some_and(|n| n.fract() != 0.0)) >= 20
     }
 }
