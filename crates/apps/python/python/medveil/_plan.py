@@ -85,8 +85,9 @@ class Plan:
     ) -> Review:
         """Lists the questions about columns that a release would leave open, and writes nothing.
 
-        `answers` maps `"table.column"` to the name of an answer, or to a kind such as "age". The
-        result's `schema` holds them. The other arguments are those of `apply`.
+        `answers` maps `"table.column"` to the name of an answer, or to a kind such as "age".
+        "all" accepts the proposals for the rest of that column's group. The result's `schema`
+        holds the answers. The other arguments are those of `apply`.
         """
         options = {
             "plan": self.text,

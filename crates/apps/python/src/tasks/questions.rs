@@ -48,7 +48,10 @@ impl Run for Questions {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let mut schema = declared(self.schema.as_deref())?;
         let mut questions = self.find(&schema, inputs, cancelled)?;
-        for (column, name) in &self.answers {
+        // The answer about one column overrides that about its group.
+        let mut answers = Vec::from_iter(&self.answers);
+        answers.sort_by_key(|(_, name)| name.as_str() != "all");
+        for (column, name) in answers {
             schema = choose(&questions, column, name)?.apply(&schema);
         }
         if !self.answers.is_empty() {
@@ -67,6 +70,8 @@ fn choose(questions: &[Question], column: &str, name: &str) -> Result<Answer, Fa
             "answers：没有关于 `{column}` 的待确认问题"
         )));
     };
+    let part = question.parts.iter().find(is_about).filter(|_| name != "all");
+    let question = part.unwrap_or(question);
     question.answer(name).ok_or_else(|| {
         let names = Vec::from_iter(question.answers.iter().map(|answer| answer.name.as_str()));
         let names = names.join(", ");
