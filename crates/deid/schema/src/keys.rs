@@ -117,12 +117,14 @@ impl Keys {
         self.by_field.get(&place).copied()
     }
 
-    /// Writes the keys into the columns, once the patients are linked.
-    pub(crate) fn apply(mut self, tables: &mut [Draft]) {
+    /// Writes the keys into the columns, once the patients are linked. `former` has the keys as
+    /// earlier rules join them.
+    pub(crate) fn apply(mut self, tables: &mut [Draft], former: Option<&Keys>) {
         let polymorphic = self.polymorphic(tables);
         // Patients come first: they keep the space that other formats and earlier runs use.
         self.keys.sort_by_cached_key(|key| (!key.is_patient(tables), key.kind));
         let mut taken = BTreeSet::new();
+        let mut names: BTreeSet<&String> = self.keys.iter().map(|key| &key.name).collect();
         for key in &self.keys {
             let links = key.members.iter().any(|(table, at)| tables[*table].link == Some(*at));
             if !links && key.is_code(tables) {
@@ -146,7 +148,10 @@ impl Keys {
             let space = if polymorphic.contains(&key.name) {
                 polymorphic.first().cloned()
             } else {
-                (may_collide && !key.is_patient(tables)).then(|| key.name.clone())
+                // A newly found reference may rename a key, but must not change its pseudonyms.
+                let former = former.and_then(|former| key.former_name(former, tables));
+                let name = former.filter(|name| names.insert(name)).unwrap_or(&key.name);
+                (may_collide && !key.is_patient(tables)).then(|| name.clone())
             };
             if space.is_none() {
                 taken.extend(key.values.entries.keys().copied());
@@ -183,6 +188,12 @@ impl Key {
         self.members.iter().any(|(table, at)| {
             tables[*table].link == Some(*at) && tables[*table].table.through.is_none()
         })
+    }
+
+    /// The name that other keys give to the column which this key references.
+    fn former_name<'a>(&self, former: &'a Keys, tables: &[Draft]) -> Option<&'a String> {
+        let primary = self.primary(tables).filter(|_| self.origin(tables) == Origin::Inferred)?;
+        Some(&former.keys[former.index(primary)?].name)
     }
 
     fn is_integer(&self, tables: &[Draft]) -> bool {

@@ -88,13 +88,14 @@ pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     let mut ambiguous = Vec::new();
     references::adopt_namesakes(tables);
     let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));
+    let former = crate::frozen::keys(tables);
     code_lists::resolve_items(tables, &keys);
     let keys = code_lists::release_keys(tables, keys);
     patients::link(tables, &keys);
     let keys = relatives::adopt(tables, keys);
     patients::link(tables, &keys);
     patients::complete(tables, &keys);
-    keys.apply(tables);
+    keys.apply(tables, Some(&former));
     tables.iter_mut().for_each(Draft::settle);
     code_lists::keep_terms_of_things(tables);
     assess::all(tables, &ambiguous)

@@ -54,9 +54,13 @@ pub(crate) fn apply_dictionaries(dictionaries: &[(String, Dictionary)], tables: 
     }
 }
 
+pub(crate) fn keys(tables: &mut [Draft]) -> Keys {
+    Keys::find(tables, joins::pairs)
+}
+
 pub(crate) fn relate(tables: &mut [Draft]) {
-    let keys = Keys::find(tables, joins::pairs);
+    let keys = keys(tables);
     patients::link(tables, &keys);
-    keys.apply(tables);
+    keys.apply(tables, None);
     tables.iter_mut().for_each(Draft::settle);
 }
