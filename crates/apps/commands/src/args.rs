@@ -182,9 +182,12 @@ pub struct DeidArgs {
     #[arg(long, value_name = "HEX", value_parser = parse_seed)]
     pub seed: Option<Seed>,
     /// Folders of earlier releases to the same recipient, made with the same key: checked together
-    /// with this one
+    /// with this one, which follows their choices
     #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
     pub earlier: Vec<PathBuf>,
+    /// For the desk's previews: write the run's choices to this file, not to the study's record
+    #[arg(long, value_name = "FILE", requires = "key", hide = true)]
+    pub trial: Option<PathBuf>,
     /// A list of names, numbers and addresses to remove from free text, such as a staff list
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,

@@ -153,6 +153,8 @@ fn is_urgent(note: &Note) -> bool {
     const OTHERS: &[&str] = &[
         IDENTIFIERS_REMOVED,
         Warning::INCOMPLETE_STUDY,
+        Warning::STUDY_DIFFERS,
+        Warning::STUDY_RECORD,
         "identifiers-inside",
         "identities-merged",
         "noise-alone",

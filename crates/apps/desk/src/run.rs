@@ -16,7 +16,7 @@ use medveil_run::Question;
 use medveil_words::Language;
 
 use crate::{
-    backend::{Backend, Deid, Input, SETTINGS},
+    backend::{Backend, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
     draft::Draft,
     figures::{Figures, Totals},
     files::{Item, list},
@@ -92,10 +92,12 @@ impl Run {
     /// Verifies the output as soon as it is complete, whether or not a page is open.
     pub(crate) fn approve(&self, backend: &Backend) {
         let (backend, job, folder) = (backend.clone(), Arc::clone(&self.job), self.folder.clone());
+        let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
                 job.finished().await?;
                 backend.verify(&folder.aside()).await?;
+                library::spawn(move |_| Ok(medveil_run::confirm_trial(&key, &choices))).await?;
                 Ok(list(&folder.aside().join("release")))
             })
         });

@@ -6,16 +6,22 @@
 //!
 //! | version | selected by | adds |
 //! |---|---|---|
-//! | 2 | a plan without `infer` | |
+//! | 2 | `infer = { rules = 2 }` | nothing: the behaviour of Medveil 0.2 |
+//! | 2 | a plan without `infer` | text model 2 and linked numbers, unless it is a built-in plan |
 //! | 3 | `infer` | the schema stage; safe file names and cells |
 //! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check of output against input |
 
 use medveil_schema::Classifier;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::identity::Precedent;
 use crate::plan::{Plan, builtin};
 use crate::receipt::{ENGINE, RULES};
 use crate::study::Study;
+
+/// The version of Medveil 0.2, which infers no schema.
+pub(crate) const OLDEST: u32 = 2;
 
 /// The version of an `infer` rule that states none.
 pub(crate) const UNSTATED: u32 = 3;
@@ -73,12 +79,15 @@ pub(crate) struct Recorded {
     has_first_recoding: bool,
     /// Whether tables were read as they are stored, like registered datasets. `None` if unknown.
     pub(crate) tables_as_stored: Option<bool>,
+    /// What the run took from the study's earlier releases, apart from its schema.
+    pub(crate) precedent: Precedent,
 }
 
 /// The keys of a receipt for these versions, in the first file's part of `utility`.
 const RULES_KEY: &str = "rules";
 const TEXT_MODEL_KEY: &str = "text_model";
 const RECODING_KEY: &str = "recoding_version";
+const PRECEDENT_KEY: &str = "precedent";
 
 impl Rules {
     /// The rules of a new run of this plan.
@@ -92,9 +101,10 @@ impl Rules {
     }
 
     fn resolve(plan: &Plan, recorded: Recorded) -> Rules {
-        let Recorded { is_other_engine, is_before_0_3, has_first_recoding, .. } = recorded;
+        let Recorded { is_other_engine, is_before_0_3, has_first_recoding, precedent, .. } =
+            recorded;
         let version = version(plan);
-        let is_from_0_2 = is_builtin_of_0_2(plan);
+        let is_from_0_2 = follows_0_2(plan);
         Rules {
             version,
             classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
@@ -111,7 +121,10 @@ impl Rules {
             removes_implied_ages: version >= 4,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.
-            resolves_identity: !(is_before_0_3 || is_from_0_2 || plan.links()),
+            resolves_identity: !(is_before_0_3
+                || is_from_0_2
+                || precedent.unlinked
+                || plan.links()),
             generalises_dates_in_column_order: !(is_before_0_3
                 || has_first_recoding && plan.recodes_locally()),
         }
@@ -128,6 +141,7 @@ impl Recorded {
             is_before_0_3: is_engine(engine, "0.1") || is_engine(engine, "0.2"),
             has_first_recoding: entry.get(RECODING_KEY).is_none(),
             tables_as_stored: stated.or(is_other_engine.then_some(true)),
+            precedent: Precedent::deserialize(&entry[PRECEDENT_KEY]).unwrap_or_default(),
         }
     }
 
@@ -159,6 +173,9 @@ pub(crate) fn receipt_entries(plan: &Plan, study: &Study) -> Vec<(&'static str, 
         }
         entries.push((RULES_KEY, entry));
     }
+    if study.precedent() != Precedent::default() {
+        entries.push((PRECEDENT_KEY, json!(study.precedent())));
+    }
     entries
 }
 
@@ -186,7 +203,13 @@ pub fn reports_incomplete_studies(engine: &str) -> bool {
 
 /// Whether an `infer` rule may state this version.
 pub(crate) fn is_known(version: u32) -> bool {
-    (UNSTATED..=NEWEST).contains(&version)
+    (OLDEST..=NEWEST).contains(&version)
+}
+
+/// Whether runs under this version of the rules infer a schema.
+#[doc(hidden)]
+pub fn infers_schema(version: u32) -> bool {
+    version > OLDEST
 }
 
 /// Whether reversible pseudonyms had another form under the engine of a receipt.
@@ -194,17 +217,44 @@ pub fn had_former_pseudonyms(engine: &str) -> bool {
     is_engine(engine, "0.1")
 }
 
+/// The text of a built-in plan for copying. One of Medveil 0.2 gets a rule that states its version,
+/// so that the copy gives the same release under any name.
+#[doc(hidden)]
+pub fn stating_rules(text: &str) -> String {
+    let is_implied = Plan::from_toml(text).is_ok_and(|plan| is_builtin_of_0_2(&plan));
+    let statement = "\n# The rules of Medveil 0.2, whatever this plan is called\n\n[[rule]]\n\
+                     match = { column = \"*\" }\naction = { infer = { rules = 2 } }\n";
+    [text, if is_implied { statement } else { "" }].concat()
+}
+
+/// Removes such a rule where the name says the same, because contracts name the plan's digest.
+pub(crate) fn without_implied_rules(mut plan: Plan) -> Plan {
+    if is_builtin_of_0_2(&plan) {
+        plan.rules.retain(|rule| rule.action.rules_version() != Some(OLDEST));
+    }
+    plan
+}
+
+/// Whether the plan behaves in all as it did under Medveil 0.2.
+pub(crate) fn follows_0_2(plan: &Plan) -> bool {
+    stated_version(plan) == Some(OLDEST) || is_builtin_of_0_2(plan)
+}
+
 /// Whether the plan has the name and version of a built-in plan of Medveil 0.2 or earlier. Those
 /// plans could not state their rules, and contracts name them, so their name must stand for them.
-pub(crate) fn is_builtin_of_0_2(plan: &Plan) -> bool {
+fn is_builtin_of_0_2(plan: &Plan) -> bool {
     let head = &plan.head;
     (1..=2).contains(&head.version)
         && version(plan) <= UNSTATED
         && builtin::list().iter().any(|builtin| builtin.name == head.name)
 }
 
-fn version(plan: &Plan) -> u32 {
-    plan.rules.iter().filter_map(|rule| rule.action.rules_version()).max().unwrap_or(2)
+pub(crate) fn version(plan: &Plan) -> u32 {
+    stated_version(plan).unwrap_or(OLDEST)
+}
+
+fn stated_version(plan: &Plan) -> Option<u32> {
+    plan.rules.iter().filter_map(|rule| rule.action.rules_version()).max()
 }
 
 fn is_engine(engine: &str, minor_version: &str) -> bool {
@@ -229,6 +279,20 @@ mod tests {
     }
 
     #[test]
+    fn a_copy_of_a_plan_of_0_2_keeps_its_rules_under_any_name() {
+        for name in ["gbt-37964-enclave@1", "gbt-37964-enclave@2", "gbt-37964-enclave@3"] {
+            let text = builtin::text(name).unwrap();
+            let copy = stating_rules(text);
+            let [own, copied] = [text, &copy].map(|text| Plan::from_toml(text).unwrap());
+            assert_eq!(copied.digest(), own.digest());
+            let renamed = Plan::from_toml(&copy.replace("name = \"gbt", "name = \"our")).unwrap();
+            let stored = Plan::from_json(&renamed.to_json().to_string()).unwrap();
+            assert_eq!(Rules::of_plan(&stored), Rules::of_plan(&own));
+            assert_eq!(stored.infers_schema(), own.infers_schema());
+        }
+    }
+
+    #[test]
     fn plans_that_state_no_rules_keep_theirs() {
         let [second, third] = ["@2", "@3"]
             .map(|version| builtin::text(&format!("hipaa-limited-data-set{version}")).unwrap());
@@ -244,7 +308,7 @@ mod tests {
     #[test]
     fn unknown_versions_of_the_rules_are_refused() {
         let text = builtin::text("hipaa-safe-harbor").unwrap();
-        for version in [2, NEWEST + 1] {
+        for version in [OLDEST - 1, NEWEST + 1] {
             let text = text.replace("rules = 4", &format!("rules = {version}"));
             assert!(Plan::from_toml(&text).unwrap_err().message.contains("`rules` must be"));
         }

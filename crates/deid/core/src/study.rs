@@ -23,6 +23,7 @@
 
 use std::cell::OnceCell;
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use chacha20::ChaCha20Rng;
@@ -38,7 +39,7 @@ use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
 use crate::extract::Extract;
-use crate::identity::{Crosswalk, Linker, PatientIndex, Roster};
+use crate::identity::{Crosswalk, Linker, PatientIndex, Precedent, Roster};
 use crate::image_review::ImageReview;
 use crate::kind::Kind;
 use crate::known_list::KnownList;
@@ -183,11 +184,22 @@ pub struct Study {
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
     recorded: Recorded,
+    record_place: Option<RecordPlace>,
     publishes_plan: bool,
     recipient: Recipient,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     is_registered: bool,
+}
+
+/// Where the record of a study's choices is kept.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct RecordPlace {
+    /// The record lies beside this file.
+    pub key_file: PathBuf,
+    /// The file in which a trial run leaves its choices instead.
+    pub trial: Option<PathBuf>,
 }
 
 impl Study {
@@ -221,6 +233,7 @@ impl Study {
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
             recorded: Recorded::default(),
+            record_place: None,
             publishes_plan: false,
             recipient: Recipient::default(),
             workload: None,
@@ -427,6 +440,26 @@ impl Study {
 
     pub fn crosswalk(&self) -> Option<&Arc<Crosswalk>> {
         self.crosswalk.as_ref()
+    }
+
+    #[must_use]
+    pub fn following(mut self, precedent: Precedent) -> Self {
+        self.recorded.precedent = precedent;
+        self
+    }
+
+    pub fn precedent(&self) -> Precedent {
+        self.recorded.precedent
+    }
+
+    /// Lets a run follow and extend the study's record.
+    #[must_use]
+    pub fn with_record_place(self, record_place: Option<RecordPlace>) -> Self {
+        Study { record_place, ..self }
+    }
+
+    pub fn record_place(&self) -> Option<&RecordPlace> {
+        self.record_place.as_ref()
     }
 
     /// Refuses rules that list identifiers, unless an earlier version's run is only repeated.

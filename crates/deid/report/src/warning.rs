@@ -72,6 +72,15 @@ impl Warning {
     /// The code of the warning that counts the open questions.
     #[doc(hidden)]
     pub const QUESTIONS_OPEN: &str = "questions-open";
+    /// The code of the warning that a release does not join an earlier one of its study.
+    #[doc(hidden)]
+    pub const STUDY_DIFFERS: &str = "study-differs";
+    /// The code of a warning about the record of the study itself.
+    #[doc(hidden)]
+    pub const STUDY_RECORD: &str = "study-record";
+    /// The code of the note on what a run took from that record.
+    #[doc(hidden)]
+    pub const STUDY_FOLLOWED: &str = "study-followed";
 
     /// Whether the warning says whom the figures count. They can't be understood without it.
     pub fn is_about_persons(&self) -> bool {
@@ -95,6 +104,8 @@ impl Warning {
                 | "pseudonyms-changed"
                 | "references-unresolved"
                 | "duplicate-instances"
+                | Self::STUDY_DIFFERS
+                | Self::STUDY_RECORD
                 | Self::INCOMPLETE_STUDY
                 | LOST
         )
@@ -108,6 +119,7 @@ impl Warning {
         ) || [Self::CHANGED_BY_CHECK, Self::GUESSED, Self::LOOSE_KEY, Self::QUESTION]
             .contains(&self.code)
             || matches!(self.code, "merged-patients" | "implied-ages")
+            || [Self::STUDY_DIFFERS, Self::STUDY_RECORD, Self::STUDY_FOLLOWED].contains(&self.code)
     }
 
     /// The same warning without counts of raw values.

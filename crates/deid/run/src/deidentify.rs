@@ -13,6 +13,7 @@ use crate::error::DatasetError;
 use crate::identity;
 use crate::request::{Released, Request};
 use crate::stage::Stage;
+use crate::study_record::StudyRecord;
 
 /// De-identifies all inputs into the folder `out`.
 ///
@@ -31,7 +32,9 @@ pub fn deidentify(
 /// tables once, and writes nothing.
 #[doc(hidden)]
 pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, DatasetError> {
-    crate::pipeline::questions(request, &mut crate::prepare::for_run(request, job)?, job)
+    let record = StudyRecord::open(request)?;
+    let sources = &mut crate::prepare::for_run(request, job)?;
+    crate::pipeline::questions(request, sources, record.as_ref(), job)
 }
 
 /// As [`deidentify`]. Before the release is put in place, `deliver` gets its receipt and the folder
@@ -55,9 +58,13 @@ pub fn deidentify_and_deliver(
     }
     identity::check_plan(request)?;
     let crosswalk = identity::files::prepare(request, out, overwrite)?;
+    let mut record = StudyRecord::open(request)?;
     let sources = crate::prepare::for_run(request, job)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
-    let mut released = crate::withhold::release_readable(request, sources, stage.path(), job)?;
+    let mut released = match &mut record {
+        Some(record) => record.release(request, sources, stage.path(), job)?,
+        None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
+    };
     if let Some(first) = released.report.files.first_mut() {
         first.warnings.extend(crate::omitted::warnings(request.study));
     }
@@ -89,5 +96,8 @@ pub fn deidentify_and_deliver(
     deliver(&released.receipt, stage.path())
         .map_err(|reason| DatasetError::Undelivered { reason })?;
     stage.publish()?;
+    if let Some(record) = record {
+        record.close(request, &mut released);
+    }
     Ok(released)
 }

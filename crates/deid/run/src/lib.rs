@@ -18,6 +18,7 @@
 //! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
 //!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
+//! - `study_record` remembers a study's choices, so that its releases join.
 //! - `studies` checks that released DICOM studies are whole, and groups them by patient.
 //! - `linked.rs` and `earlier.rs` follow patients over several tables and earlier releases.
 //!   `cluster.rs` finds the tables whose passes run on Spark.
@@ -65,6 +66,7 @@ mod source;
 mod spool;
 mod stage;
 mod studies;
+mod study_record;
 mod tables;
 #[doc(hidden)]
 pub mod temporary;
@@ -113,6 +115,8 @@ pub use source::{
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
+#[doc(hidden)]
+pub use study_record::confirm_trial;
 pub use terms::file_keys;
 pub use verify::{Check, Rerun, Verification, verify};
 pub use withhold::ScannedInputs;

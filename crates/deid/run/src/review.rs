@@ -86,7 +86,7 @@ impl<'a> Review<'a> {
             if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
                 warnings.push(common_dates(column));
             }
-            warnings.extend(column.pad.map(|_| zeros(column)));
+            warnings.extend(column.pad.filter(|_| !column.trim).map(|_| zeros(column)));
             warnings.extend(self.torn_join(
                 table,
                 column,

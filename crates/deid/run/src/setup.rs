@@ -12,8 +12,9 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
-use medveil_deid_core::plan::{Plan, PlanError};
-use medveil_deid_core::study::{MasterKey, Study};
+use medveil_deid_core::plan::{Plan, PlanError, builtin};
+use medveil_deid_core::rules::Rules;
+use medveil_deid_core::study::{MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
 use medveil_schema::Schema;
@@ -27,7 +28,8 @@ use crate::registered;
 #[derive(Default)]
 #[non_exhaustive]
 pub struct RunOptions {
-    /// The key file. Without one, a random key is used once and discarded.
+    /// The key file, beside which the study's record is kept. Without one, a random key is used
+    /// once and discarded.
     pub key: Option<PathBuf>,
     /// A list of people whom `clean-text` must find in any text.
     pub known: Option<PathBuf>,
@@ -59,6 +61,10 @@ pub struct RunOptions {
     pub plan_folder: Option<PathBuf>,
     /// The folders of earlier releases to the same recipient.
     pub earlier: Vec<PathBuf>,
+    /// Makes the run a trial. It follows the study's record, but leaves its own choices in this
+    /// file, for [`confirm_trial`](crate::confirm_trial).
+    #[doc(hidden)]
+    pub trial: Option<PathBuf>,
 }
 
 impl RunOptions {
@@ -76,6 +82,21 @@ impl RunOptions {
             return Err(SetupError::SchemaWithoutInference);
         }
         Ok(plan)
+    }
+
+    /// The earlier version of a built-in plan that its name means in this study. `None` if the
+    /// study has used none, or if these options need a later one.
+    #[doc(hidden)]
+    pub fn earlier_version(&self, newest: &Plan) -> Option<Plan> {
+        let name = &newest.head.name;
+        let study = self.study.as_deref().unwrap_or(name);
+        let version =
+            crate::study_record::plan_version(name, study, self.key.as_deref()?, &self.earlier)
+                .filter(|version| *version < newest.head.version)?;
+        let plan = Plan::from_toml(builtin::text(&format!("{name}@{version}"))?).ok()?;
+        let links_numbers = self.patients.is_some() || self.crosswalk.is_some();
+        let plan = self.apply(plan).ok()?;
+        (!links_numbers || Rules::of_plan(&plan).resolves_identity).then_some(plan)
     }
 
     fn read_key(&self, plan: &Plan) -> Result<MasterKey, SetupError> {
@@ -112,11 +133,14 @@ impl Run {
         let unix_seconds = now.timestamp().unsigned_abs();
         let id = options.study.as_deref().unwrap_or(&plan.head.name);
         let declared = Extract::declared(options.schema.unwrap_or_default());
+        let place =
+            options.key.clone().map(|key_file| RecordPlace { key_file, trial: options.trial });
         let study = Study::new(&key, id, plan.head.suite, options.seed)
             .in_year_of(unix_seconds)
             .registered(options.key.as_ref().is_some_and(|key| registered::is_noted(key, id)))
             .with_extract(declared.requiring_review(options.require_reviewed))
             .with_crosswalk(options.crosswalk.map(Crosswalk::new))
+            .with_record_place(place)
             .with_recipient(options.recipient)
             .with_workload(options.workload)
             .reviewing_images(options.review_images)
@@ -201,8 +225,6 @@ fn random() -> Result<Zeroizing<[u8; 32]>, SetupError> {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid_core::plan::builtin;
-
     use super::*;
 
     fn plan(name: &str) -> Plan {

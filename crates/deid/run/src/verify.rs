@@ -465,7 +465,7 @@ fn run_again(
         file: phrase!("temporary folder", "临时文件夹").into(),
         error,
     })?;
-    let released = match release_readable(request, sources, again.path(), job) {
+    let released = match release_readable(request, sources, None, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
             result.add(
                 phrase!("the plan can be run on the raw data", "按方案可由原始数据生成发布包"),

@@ -22,12 +22,14 @@ use crate::intake::Scope;
 use crate::request::{Released, Request};
 use crate::scan::{Scanned, scan_checked, scan_sources};
 use crate::source::{Source, Sources};
+use crate::study_record::StudyRecord;
 use crate::{intake, pipeline};
 
 /// Runs the plan into the empty `folder`, without unreadable files if the plan allows that.
 pub(super) fn release_readable(
     request: &Request<'_>,
     mut sources: Sources,
+    record: Option<&StudyRecord>,
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
@@ -38,7 +40,7 @@ pub(super) fn release_readable(
     let mut withheld = sources.take_unreadable();
     let mut is_probed = false;
     let mut released = loop {
-        let error = match pipeline::run(request, &mut sources, folder, job) {
+        let error = match pipeline::run(request, &mut sources, record, folder, job) {
             Ok(released) => break released,
             Err(error) => error,
         };
@@ -154,7 +156,8 @@ fn probe(
     }
     clear(folder)?;
     let mut alone = Sources { files: vec![source.clone()], ..Sources::default() };
-    let outcome = pipeline::run(&Request { earlier: &[], ..*request }, &mut alone, folder, job);
+    let outcome =
+        pipeline::run(&Request { earlier: &[], ..*request }, &mut alone, None, folder, job);
     Ok(outcome.err().and_then(|error| fault(&error, source)))
 }
 
@@ -210,7 +213,7 @@ pub(super) fn is_malformed(trouble: &Trouble) -> bool {
 }
 
 /// Removes what an abandoned attempt has written.
-fn clear(folder: &Path) -> Result<(), DatasetError> {
+pub(super) fn clear(folder: &Path) -> Result<(), DatasetError> {
     let remove = |entry: std::io::Result<std::fs::DirEntry>| {
         let path = entry?.path();
         if path.is_dir() { std::fs::remove_dir_all(path) } else { std::fs::remove_file(path) }

@@ -86,6 +86,10 @@ pub struct Column {
     /// The width to which lost leading zeros are restored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pad: Option<u8>,
+    /// Whether leading zeros beyond the width of `pad` are removed.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub trim: bool,
     /// For ages: `days`, `weeks`, `months`, or the column that has the unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unit: Option<String>,
@@ -362,7 +366,8 @@ impl Column {
         match self.pad.map(usize::from) {
             _ if cell::is_missing(&identity) => Cow::Borrowed(""),
             Some(width) if crate::text::is_digits(&identity) => {
-                Cow::Owned(format!("{identity:0>width$}"))
+                let digits = if self.trim { identity.trim_start_matches('0') } else { &identity };
+                Cow::Owned(format!("{digits:0>width$}"))
             }
             _ => identity,
         }

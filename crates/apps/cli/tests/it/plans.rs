@@ -188,3 +188,22 @@ fn one_of_a_thing_is_told_in_the_singular() {
         assert!(said.contains(wanted), "{said}");
     }
 }
+
+#[test]
+fn a_plan_name_means_the_version_of_the_study_and_a_change_is_told() {
+    let home = Home::new();
+    let row = |at: u32| format!("P73{at:03},{at},2024-05-{at:02}\n");
+    let rows: String = (1..=12).map(row).collect();
+    home.write("visits.csv", format!("patient_id,visit_id,admit_date\n{rows}"));
+    let release = |plan: &str, out: &str| {
+        let options = ["--key", "k.key", "--study", "s", "--json", "--plan", plan, "--out", out];
+        home.ok(&[&["deid", "visits.csv"][..], &options].concat()).json()
+    };
+    release("hipaa-limited-data-set@2", "a");
+    assert_eq!(release("hipaa-limited-data-set", "b")["plan_version"], 2);
+    assert_eq!(home.text("b/visits.csv"), home.text("a/visits.csv"));
+    let warnings = release("hipaa-limited-data-set@4", "c")["warnings"].to_string();
+    assert!(warnings.contains("study-differs") && warnings.contains("visits.visit_id"));
+    assert!(home.text("c.steward.html").contains("releases under the plan"));
+    assert!(!home.text("c/report.html").contains("releases under the plan"));
+}

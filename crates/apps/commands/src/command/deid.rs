@@ -49,9 +49,9 @@ pub fn check(args: &DeidArgs) -> Result<(), Failure> {
 pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
     let plan = load_plan(&args.plan)?;
-    let plan = image_review::with_decisions(plan, args.image_decisions.as_deref())?;
     let options = options(args)?;
-
+    let plan = version_of_study(plan, &options, args, console);
+    let plan = image_review::with_decisions(plan, args.image_decisions.as_deref())?;
     let plan = options.apply(plan).map_err(Failure::invalid)?;
     #[cfg(feature = "node")]
     if plan.links() {
@@ -125,6 +125,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&json!({
             "out": args.out,
             "plan": plan.head.name,
+            "plan_version": plan.head.version,
             "plan_sha256": hex(&receipt.plan_sha256),
             "study": study.id(),
             "day": receipt.day,
@@ -193,6 +194,18 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     Ok(())
 }
 
+/// The name of a built-in plan means the version that the study already uses.
+fn version_of_study(plan: Plan, options: &RunOptions, args: &DeidArgs, console: &Console) -> Plan {
+    let is_name = plan_folder(&args.plan).is_none() && args.plan == plan.head.name;
+    let Some(earlier) = is_name.then(|| options.earlier_version(&plan)).flatten() else {
+        return plan;
+    };
+    // Before the run, since that version may refuse what the newest accepts.
+    let label = console.text("the plan of this study:", "本研究所用方案：");
+    console.note(format_args!("{label} {}@{}", earlier.head.name, earlier.head.version));
+    earlier
+}
+
 fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {
     let mut options = RunOptions::default();
     options.key.clone_from(&args.key);
@@ -211,6 +224,7 @@ fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {
     options.review_images = true;
     options.plan_folder = plan_folder(&args.plan).map(Path::to_path_buf);
     options.earlier.clone_from(&args.earlier);
+    options.trial.clone_from(&args.trial);
     Ok(options)
 }
 
@@ -310,6 +324,9 @@ const TOLD: [&str; 3] = [IDENTIFIERS_REMOVED, "identifiers-inside", Warning::REC
 fn summary(released: &Released, plan: &Plan, console: &Console) {
     const FEW_TABLES: usize = 5;
     urgent(&released.report, console);
+    for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
+        console.wrapped(note.words.in_language(console.language()));
+    }
     extract_summary::attention(&released.report, console);
     let schema = released.receipt.schema().unwrap_or_default();
     if !schema.tables().is_empty() {

@@ -14,6 +14,8 @@ pub(super) fn review(report: &Report) -> BTreeMap<&str, Vec<&Warning>> {
             || [Warning::JOIN_CHECKED, Warning::COLUMNS_LOST, Warning::RECODED]
                 .contains(&warning.code)
             || [Warning::QUESTION, Warning::GUESSED].contains(&warning.code)
+            || [Warning::STUDY_DIFFERS, Warning::STUDY_RECORD, Warning::STUDY_FOLLOWED]
+                .contains(&warning.code)
     };
     let files = report.files.iter();
     files.map(|file| (file.path.as_str(), file.warnings.iter().filter(counts).collect())).collect()

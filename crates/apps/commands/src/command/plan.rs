@@ -59,7 +59,7 @@ fn show(name: &str, json: bool, console: &Console) -> Result<(), Failure> {
     if json {
         return console.json(&load_plan(name)?.to_json());
     }
-    console.print(text.trim_end())
+    console.print(medveil_deid_core::rules::stating_rules(text).trim_end())
 }
 
 fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {

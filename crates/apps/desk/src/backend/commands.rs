@@ -8,7 +8,7 @@ use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
 
-use super::{Deid, Input, REFUSED_REPORT, STEWARD_REPORT, library::spawn};
+use super::{Deid, Input, REFUSED_REPORT, STEWARD_REPORT, TRIAL_CHOICES, library::spawn};
 use crate::tools::{Failed, Tools};
 use crate::{run::Output, sample::words, scan::Scan, work::json};
 
@@ -39,6 +39,7 @@ pub(super) async fn deidentify(
     let mut paths = vec![
         ("--steward-report", deid.path(STEWARD_REPORT)),
         ("--refused-report", deid.path(REFUSED_REPORT)),
+        ("--trial", deid.path(TRIAL_CHOICES)),
         ("--out", deid.path("release")),
         ("--key", deid.key.clone()),
     ];

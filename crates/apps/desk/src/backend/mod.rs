@@ -84,6 +84,8 @@ impl Deid {
 
 pub(crate) const SETTINGS: &str = "settings";
 pub(crate) const STEWARD_REPORT: &str = "steward.html";
+/// The choices of a preview, which enter the study's record only with its release.
+pub(crate) const TRIAL_CHOICES: &str = "choices.json";
 pub(crate) const REFUSED_REPORT: &str = "refused.html";
 
 impl Backend {

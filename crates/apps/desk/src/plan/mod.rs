@@ -182,7 +182,8 @@ impl Plan {
 
     /// Whether a run of this plan uses the schema.
     pub fn infers_schema(&self) -> bool {
-        parts::items(&self.parsed["rule"]).iter().any(|rule| name_of(&rule["action"]) == INFER)
+        let infers = |action: &Value| name_of(action) == INFER && action[INFER]["rules"] != 2;
+        parts::items(&self.parsed["rule"]).iter().any(|rule| infers(&rule["action"]))
     }
 
     /// The first rule that matches decides. As in a run, `infer` comes last wherever it stands.

@@ -36,12 +36,19 @@ def new_key(path: AnyPath) -> None:
 class Plan:
     """A plan: what becomes of each kind of data, and how private the result must be."""
 
+    # The text of a built-in plan that was named without a version.
+    _newest_text: str | None = None
+
     def __init__(self, source: AnyPath) -> None:
-        """Takes a built-in plan as `NAME` or `NAME@VERSION`, or the path of a plan file."""
+        """Takes a built-in plan as `NAME` or `NAME@VERSION`, or the path of a plan file.
+
+        `NAME` is the newest version, except in a study that already uses an earlier one.
+        """
         path = Path(source)
         built_in = run("built-in-plan", {"name": str(source)})
         if not path.is_file() and built_in is not None:
             self.text, self._folder = built_in, None
+            self._newest_text = None if "@" in str(source) else built_in
         elif path.is_file():
             self.text, self._folder = text_of(path), str(path.absolute().parent)
         else:
@@ -130,7 +137,7 @@ class Plan:
         Args:
             data: The tables or files.
             key: The key file of the hospital. Without it, the release can never be extended,
-                restored or proven.
+                restored or proven. The study's record is kept beside it, and later runs follow it.
             study: Pseudonyms and date shifts agree within a study, and nowhere else. The default is
                 the plan's name.
             subject: The column that names the patients, if it is not found by what it holds.
@@ -170,6 +177,7 @@ class Plan:
             {
                 "plan": self.text,
                 "folder": self._folder,
+                "unversioned": self.text == self._newest_text,
                 "key": path_or_none(key),
                 "known": path_or_none(known),
                 "patients": path_or_none(patients),

@@ -149,6 +149,7 @@ def deidentify(
     options: dict[str, Any] = {
         "plan": plan.text,
         "folder": plan._folder,
+        "unversioned": plan.text == plan._newest_text,
         "key": os.fspath(key),
         "study": study,
         "subject": subject,

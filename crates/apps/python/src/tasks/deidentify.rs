@@ -22,6 +22,9 @@ pub(super) struct Deidentify {
     /// The text of the plan, and the folder of its hierarchy files.
     plan: String,
     folder: Option<PathBuf>,
+    /// Whether it is a built-in plan that was named without a version.
+    #[serde(default)]
+    unversioned: bool,
     key: Option<PathBuf>,
     known: Option<PathBuf>,
     patients: Option<PathBuf>,
@@ -74,7 +77,8 @@ impl Run for Deidentify {
             Brief::check(&plan)?;
         }
         let options = self.options()?;
-        let seed = options.seed;
+        let earlier = self.unversioned.then(|| options.earlier_version(&plan)).flatten();
+        let (plan, seed) = (earlier.unwrap_or(plan), options.seed);
         let run = dataset::Run::new(plan, options)?;
         let request = run.request(inputs.paths(), Language::En)?;
         let Request { plan, key, study, .. } = request;

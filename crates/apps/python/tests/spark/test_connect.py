@@ -34,7 +34,7 @@ def test_a_release_equals_that_of_one_machine(remote, visits, key, tmp_path):
     assert release.table.count() == 1200
     assert medveil.verify(out, raw=visits, key=key)
     assert medveil.spark.verify(out, raw=frame, key=key)
-    assert sorted(os.listdir(tmp_path)) == ["hospital.key", out.name]
+    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "hospital.key.studies", out.name]
 
 
 def test_a_search_reads_times_in_the_zone_of_the_session(connect, remote, tmp_path):

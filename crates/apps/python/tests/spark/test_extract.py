@@ -104,7 +104,7 @@ def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled,
     with pytest.raises(medveil.Refused) as raised:
         medveil.spark.deidentify(spread["sexes"], plan, key, out=out, study="b", earlier=first.uri)
     assert raised.value.reasons == single.value.reasons
-    assert sorted(os.listdir(tmp_path)) == ["first", "hospital.key"]
+    assert sorted(os.listdir(tmp_path)) == ["first", "hospital.key", "hospital.key.studies"]
 
 
 def numbered(visits):

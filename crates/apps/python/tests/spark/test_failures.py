@@ -71,7 +71,7 @@ def test_a_worker_that_keeps_dying_leaves_earlier_output(spread, visits, plan, k
         medveil.spark.deidentify(dying, plan, key, out=out, overwrite=True)
     assert (raised.value.code, raised.value.__context__) == ("run.cluster", None)
     assert receipt["mac"] in (out / "receipt.json").read_text()
-    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "out"]
+    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "hospital.key.studies", "out"]
 
 
 def test_missing_and_mismatched_parts_are_named(spread, visits, plan, key, tmp_path):

@@ -112,7 +112,7 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     for file in filter(os.path.isfile, logs.rglob("*")):
         for form in (secret.encode(), bytes.fromhex(secret), b"Ashby"):
             assert form not in file.read_bytes()
-    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "release"]
+    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "hospital.key.studies", "release"]
 
 
 def random_frame(seed, spark, folder):

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::kind::Text;
 use crate::plan::Unmatched;
-use crate::rules::{self, NEWEST, UNSTATED};
+use crate::rules::{self, NEWEST, OLDEST, UNSTATED};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -48,11 +48,11 @@ pub(crate) const METHOD: Method = Method {
         },
         Parameter {
             name: "rules",
-            shape: Shape::Integer(UNSTATED as i64, NEWEST as i64),
+            shape: Shape::Integer(OLDEST as i64, NEWEST as i64),
             default: Some("3"),
             doc: Text {
-                en: "the version of the rules for inference and checks; new plans should state 4",
-                zh: "推断与检查所用的规则版本；新方案应写 4",
+                en: "the version of the rules; new plans should state 4, and 2 infers nothing",
+                zh: "规则版本；新方案应写 4，写 2 则不做推断",
             },
         },
     ],
@@ -73,8 +73,8 @@ fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
     if !rules::is_known(infer.rules) {
         let message = message!(
             "plan.parameter",
-            "`rules` must be from {UNSTATED} to {NEWEST} in this version of Medveil",
-            "在当前版本的 Medveil 中，`rules` 须在 {UNSTATED} 到 {NEWEST} 之间"
+            "`rules` must be from {OLDEST} to {NEWEST} in this version of Medveil",
+            "在当前版本的 Medveil 中，`rules` 须在 {OLDEST} 到 {NEWEST} 之间"
         );
         return Err(ParameterError(message.into()));
     }

@@ -3,18 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::Findings;
 use super::index::Entry;
 use super::matching::Node;
+use super::{Findings, Precedent};
 
 /// Gives each node the id of its patient. No two patients get the same id.
 pub(super) fn assign(
     nodes: Vec<Node>,
     roots: &[usize],
     pins: &BTreeMap<usize, Arc<str>>,
+    precedent: Precedent,
     findings: &mut Findings,
 ) -> Vec<Entry> {
-    let order = by_patient(&nodes, roots);
+    let order = by_patient(&nodes, roots, precedent);
     let mut ids: Vec<Option<Arc<str>>> = vec![None; nodes.len()];
     let (mut best, mut duplicates) = (Vec::new(), BTreeSet::<usize>::new());
     for members in order.chunk_by(|a, b| roots[*a] == roots[*b]) {
@@ -55,7 +56,7 @@ pub(super) fn assign(
 }
 
 /// The nodes of each patient in turn, the best id first.
-fn by_patient(nodes: &[Node], roots: &[usize]) -> Vec<usize> {
+fn by_patient(nodes: &[Node], roots: &[usize], precedent: Precedent) -> Vec<usize> {
     let key = |at: usize| (roots[at], &*nodes[at].id.value);
     let retired: BTreeSet<_> =
         (0..nodes.len()).filter(|at| nodes[*at].evidence.is_retired).map(key).collect();
@@ -63,7 +64,8 @@ fn by_patient(nodes: &[Node], roots: &[usize]) -> Vec<usize> {
     order.sort_by_cached_key(|at| {
         let Node { id, evidence } = &nodes[*at];
         let flaws = (evidence.is_placeholder, !evidence.is_primary, retired.contains(&key(*at)));
-        (roots[*at], flaws, id.origin, evidence.is_secondary, &id.value, !id.issuer.contains('&'))
+        let format = precedent.rank(id.origin);
+        (roots[*at], flaws, format, evidence.is_secondary, &id.value, !id.issuer.contains('&'))
     });
     order
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Crosswalk, Identifier, Mention, Origin};
+use super::{Crosswalk, Identifier, Mention, Origin, Precedent};
 use crate::action::{Cell, Effect, Merged, Reads, Refusal, Secret, Transform};
 use crate::cell::identity;
 use crate::kind::Kind;
@@ -14,6 +14,7 @@ pub struct PatientIndex {
     /// The entries that differ from their canonical id, sorted by it.
     aliases: Vec<usize>,
     crosswalk: Option<Arc<Crosswalk>>,
+    precedent: Precedent,
 }
 
 pub(super) struct Entry {
@@ -52,11 +53,15 @@ impl NumberColumn {
 }
 
 impl PatientIndex {
-    pub(super) fn new(entries: Vec<Entry>, crosswalk: Option<Arc<Crosswalk>>) -> PatientIndex {
+    pub(super) fn new(
+        entries: Vec<Entry>,
+        crosswalk: Option<Arc<Crosswalk>>,
+        precedent: Precedent,
+    ) -> PatientIndex {
         let mut aliases: Vec<usize> = (0..entries.len()).collect();
         aliases.retain(|at| *entries[*at].patient != *entries[*at].id.value);
         aliases.sort_by_key(|at| &entries[*at].patient);
-        PatientIndex { entries, aliases, crosswalk }
+        PatientIndex { entries, aliases, crosswalk, precedent }
     }
 
     /// Whether a run needs the index at all.
@@ -191,6 +196,11 @@ impl Transform for Resolving {
         let in_table = |kind| self.index.patient(&Identifier::in_table(number, kind));
         let patient = match self.column {
             NumberColumn::Subject(kind) => in_table(kind).or(Some(number)),
+            NumberColumn::Other(Some(Kind::MedicalRecordNumber))
+                if self.index.precedent.record_numbers_apart =>
+            {
+                None
+            }
             // A number under which no record is filed keeps the pseudonym that it has alone.
             NumberColumn::Other(kind) => in_table(kind).filter(|_| {
                 let mut equal = self.index.equal(&identity(number)).iter();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::matching::{Evidence, Node};
 use super::mention::{Identifier, Mention, Origin, is_placeholder};
-use super::{Crosswalk, PatientIndex, Roster, canonical};
+use super::{Crosswalk, PatientIndex, Precedent, Roster, canonical};
 use crate::cell::is_missing;
 
 /// Collects the mentions of a run. Memory grows with the identifiers, not with the records.
@@ -20,6 +20,7 @@ pub struct Linker {
     pins: BTreeMap<Arc<str>, Vec<usize>>,
     /// The count of the roster's identifiers, which have the first numbers.
     pinned: usize,
+    precedent: Precedent,
 }
 
 /// What the steward should know about the identities of a run.
@@ -48,6 +49,13 @@ impl Linker {
         }
         linker.pinned = linker.count();
         linker
+    }
+
+    /// Chooses canonical ids as the study's earlier releases did.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn following(self, precedent: Precedent) -> Linker {
+        Linker { precedent, ..self }
     }
 
     /// Adds the patient of a record.
@@ -128,8 +136,8 @@ impl Linker {
             findings.mixed += u64::from(is_mixed);
             findings.separated += u64::from(patients.len() > 1 && is_new);
         }
-        let entries = canonical::assign(nodes, &roots, &pins, &mut findings);
-        (PatientIndex::new(entries, crosswalk), findings)
+        let entries = canonical::assign(nodes, &roots, &pins, self.precedent, &mut findings);
+        (PatientIndex::new(entries, crosswalk, self.precedent), findings)
     }
 
     fn number(&mut self, identifier: &Identifier) -> usize {

@@ -3,13 +3,15 @@
 use std::num::NonZeroU64;
 
 use medveil_schema::dates;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::cell;
 use crate::kind::Kind;
 
 /// The format in which an identifier occurs. Earlier ones are preferred as canonical ids.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Origin {
     /// CSV or Parquet.

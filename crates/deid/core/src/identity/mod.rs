@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `mention` | identifiers and demographics, as one record states them |
 //! | `linker`, `matching`, `canonical` | groups identifiers, and chooses the canonical ids |
+//! | `precedent` | the choices that a study's earlier releases have made |
 //! | `index` | applies the result during the run |
 //! | `roster`, `crosswalk` | the steward's tables that a run reads and writes |
 //! | `inline` | keeps identifiers out of plans, which receipts quote |
@@ -20,6 +21,7 @@ pub(crate) mod inline;
 mod linker;
 mod matching;
 mod mention;
+mod precedent;
 mod roster;
 #[cfg(test)]
 mod tests;
@@ -28,5 +30,7 @@ pub use crosswalk::Crosswalk;
 pub use index::{NumberColumn, PatientIndex};
 pub use linker::{Findings, Linker};
 pub use mention::{Demographics, Identifier, Mention, Origin};
+#[doc(hidden)]
+pub use precedent::Precedent;
 pub(crate) use roster::Enrolment;
 pub use roster::{Roster, RosterError};

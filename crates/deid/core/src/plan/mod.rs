@@ -42,6 +42,7 @@ use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
+use crate::rules;
 use crate::study::Suite;
 
 pub mod builtin;
@@ -369,12 +370,12 @@ impl Plan {
 
     /// Reads the TOML form.
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        parse::from_toml(text).map(Plan::with_own_text_model)
+        parse::from_toml(text).map(rules::without_implied_rules).map(Plan::with_own_text_model)
     }
 
     /// Reads the JSON form.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
-        parse::from_json(text).map(Plan::with_own_text_model)
+        parse::from_json(text).map(rules::without_implied_rules).map(Plan::with_own_text_model)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.
@@ -441,9 +442,10 @@ impl Plan {
         (self.rules[rule].action.parameters()["content"] == "keep").then_some(rule)
     }
 
-    /// Whether a run infers the schema of its input: the plan has a rule with the action `infer`.
+    /// Whether a run infers the schema of its input: the plan has a rule with the action `infer`,
+    /// and that does not state the rules of version 2.
     pub fn infers_schema(&self) -> bool {
-        self.rules.iter().any(Rule::infers)
+        rules::infers_schema(rules::version(self))
     }
 
     /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
@@ -452,7 +454,7 @@ impl Plan {
         let top = |kind| self.rules[self.rule_for_column("", Some(kind))?].action.top();
         top(Kind::EventDate)
             .and(top(Kind::Age))
-            .filter(|_| crate::rules::Rules::of_plan(self).removes_implied_ages)
+            .filter(|_| rules::Rules::of_plan(self).removes_implied_ages)
     }
 
     /// The rules for named columns that match none of these columns, by index.

@@ -21,7 +21,7 @@ impl Plan {
 
     /// The built-in plans of Medveil 0.2 keep their model, because contracts name them.
     pub(super) fn with_own_text_model(self) -> Plan {
-        let first_model = self.text_model().is_some() && crate::rules::is_builtin_of_0_2(&self);
+        let first_model = self.text_model().is_some() && crate::rules::follows_0_2(&self);
         self.with_text_rules(first_model)
     }
 

@@ -19,6 +19,16 @@ impl Samples {
         self.0.insert(file.to_owned(), columns.collect());
     }
 
+    pub(crate) fn headers(&self, file: &str) -> Vec<&str> {
+        self.table(file).iter().map(|column| column.name.as_str()).collect()
+    }
+
+    /// A sample of the distinct values of a column.
+    pub(crate) fn values(&self, file: &str, column: usize) -> Vec<&str> {
+        let column = self.table(file).get(column);
+        column.map(|column| column.values.texts.iter().collect()).unwrap_or_default()
+    }
+
     /// The columns of a file; none if it was not sampled.
     pub(super) fn table(&self, file: &str) -> &[ColumnSample] {
         self.0.get(file).map_or(&[], Vec::as_slice)

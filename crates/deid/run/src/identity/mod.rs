@@ -32,7 +32,8 @@ pub(super) fn resolve(
         return Ok((study.clone(), Vec::new()));
     }
     let job = &Job { progress: &|_| (), ..*job };
-    let mut linker = Linker::new(study.roster().map(|roster| &**roster));
+    let mut linker =
+        Linker::new(study.roster().map(|roster| &**roster)).following(study.precedent());
     for source in sources.iter().take_while(|_| job.check().is_ok()) {
         link(source, job, &mut linker)?;
     }

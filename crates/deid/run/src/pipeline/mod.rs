@@ -35,31 +35,35 @@ use crate::check::Question;
 use crate::error::DatasetError;
 use crate::request::{Released, Request};
 use crate::source::Sources;
+use crate::study_record::StudyRecord;
 
 /// Writes the released files into `folder`, and returns their receipt and report. This is the part
 /// of a run that `verify` repeats.
 pub(crate) fn run(
     request: &Request<'_>,
     sources: &mut Sources,
+    record: Option<&StudyRecord>,
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
-    let inputs = Inputs::new(request, sources, job)?;
+    let inputs = Inputs::new(request, sources, record, job)?;
     let profile = Profile::new(inputs)?;
     let schema = Schema::new(profile)?;
     let bound_plan = BoundPlan::new(&schema)?;
     let recoding = Recoding::new(bound_plan)?;
     let release = Release::write(recoding, folder)?;
     let check = Check::new(release)?;
-    receipt::seal(check)
+    receipt::seal(check, record)
 }
 
 /// Runs the stages only as far as the questions about the schema.
 pub(crate) fn questions(
     request: &Request<'_>,
     sources: &mut Sources,
+    record: Option<&StudyRecord>,
     job: &Job<'_>,
 ) -> Result<Vec<Question>, DatasetError> {
-    let Profile { inputs, inference, samples } = Profile::new(Inputs::new(request, sources, job)?)?;
+    let Profile { inputs, inference, samples } =
+        Profile::new(Inputs::new(request, sources, record, job)?)?;
     Ok(schema::decide(&inputs, inference, samples)?.1.questions().to_vec())
 }

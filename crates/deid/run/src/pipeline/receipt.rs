@@ -7,9 +7,13 @@ use serde_json::Value;
 use super::check::Check;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released};
+use crate::study_record::StudyRecord;
 use crate::{registered, residual};
 
-pub(super) fn seal(check: Check<'_>) -> Result<Released, DatasetError> {
+pub(super) fn seal(
+    check: Check<'_>,
+    record: Option<&StudyRecord>,
+) -> Result<Released, DatasetError> {
     let Check { schema, folder, report, mut files, assessments, linked, earlier, details } = check;
     let request = &schema.request();
     registered::bind(&mut files, &schema.sources.files, request.study, schema.job)?;
@@ -22,6 +26,10 @@ pub(super) fn seal(check: Check<'_>) -> Result<Released, DatasetError> {
     let published = |file: &FileReceipt| {
         file.leaving(&request.study.prf(&["input-checkpoints", &release, &file.path]))
     };
+    let mut utility = by_file(&|found| found.leaving().utility_json());
+    if let Some((record, first)) = record.zip(files.first()) {
+        record.add_to_receipt(request, &mut utility, &first.path);
+    }
     let receipt = Draft {
         plan: request.plan,
         key: request.key,
@@ -29,7 +37,7 @@ pub(super) fn seal(check: Check<'_>) -> Result<Released, DatasetError> {
         output_leaf_key: request.output_leaf_key,
         files: files.iter().map(published).collect(),
         risk: by_file(&|found| found.leaving().risk_json()),
-        utility: by_file(&|found| found.leaving().utility_json()),
+        utility,
         linked,
         earlier,
     }

@@ -42,7 +42,7 @@ impl<'a> Schema<'a> {
         check::require_review(inputs.request, &findings)?;
         let (extract, high_ages) = extract(&inputs, model, &findings)?;
         let extract = Arc::new(extract);
-        let Inputs { request, sources, job } = inputs;
+        let Inputs { request, sources, job, .. } = inputs;
         let (study, identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
         let study = study
@@ -79,6 +79,9 @@ pub(super) fn decide(
     let declared = given.map_or(&nothing, |given| given.schema());
     check::check_answers(declared, &samples)?;
     let tables = Tables::of_run(request, sources, inputs.job);
+    if let Some(record) = inputs.record {
+        return record.decide_schema(request, sources, (&tables, inference), declared, &samples);
+    }
     let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
     Ok(check::inspect(request, sources, (declared, &inferred), &samples))
 }

@@ -23,6 +23,7 @@ mod order;
 mod pinned;
 mod statistical;
 mod structure;
+mod study_record;
 mod times;
 mod together;
 mod typed_times;

@@ -1,0 +1,413 @@
+//! The releases of a study join, whatever changes in its input, or the run says that they do not.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::rules::stating_rules;
+use medveil_deid_core::study::MasterKey;
+use medveil_report::Warning;
+use medveil_run::{DatasetError, Released, Run, RunOptions, deidentify, deidentify_and_deliver};
+use medveil_schema::Schema;
+use medveil_table::Job;
+
+use crate::common::runs;
+
+const PLAN: &str = "hipaa-limited-data-set";
+
+/// A file's name and text.
+type Input = (&'static str, String);
+
+/// A folder with a key. The release `NAME` is made of `NAME.in`.
+struct Hospital(tempfile::TempDir);
+
+impl Hospital {
+    fn new() -> Hospital {
+        let hospital = Hospital(tempfile::tempdir().unwrap());
+        hospital.set_key(7);
+        hospital
+    }
+
+    fn set_key(&self, byte: u8) {
+        let text = MasterKey::from_bytes([byte; 32]).to_text();
+        fs::write(self.path("key"), text.as_bytes()).unwrap();
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn options(&self) -> RunOptions {
+        let mut options = RunOptions::default();
+        (options.key, options.study) = (Some(self.path("key")), Some("heart".into()));
+        options
+    }
+
+    fn after(&self, release: &str) -> RunOptions {
+        let mut options = self.options();
+        options.earlier.push(self.path(release));
+        options
+    }
+
+    fn write(&self, name: &str, files: &[Input]) -> [PathBuf; 1] {
+        let folder = self.path(&format!("{name}.in"));
+        fs::create_dir_all(&folder).unwrap();
+        files.iter().for_each(|(file, text)| fs::write(folder.join(file), text).unwrap());
+        [folder]
+    }
+
+    fn try_release(
+        &self,
+        name: &str,
+        files: &[Input],
+        plan: Plan,
+        options: RunOptions,
+    ) -> Result<Released, DatasetError> {
+        let (inputs, run) = (self.write(name, files), Run::new(plan, options).unwrap());
+        let request = run.request(&inputs, Language::En).unwrap();
+        deidentify(&request, &self.path(name), false, &runs::job(&AtomicBool::new(false)))
+    }
+
+    /// Returns the warnings that the release does not join.
+    fn release_with(&self, name: &str, files: &[Input], options: RunOptions) -> String {
+        differences(&self.try_release(name, files, plan(PLAN), options).unwrap())
+    }
+
+    fn release(&self, name: &str, files: &[Input]) -> String {
+        self.release_with(name, files, self.options())
+    }
+
+    /// Repeats a release without the record.
+    fn prove(&self, name: &str) {
+        let inputs = [self.path(&format!("{name}.in"))];
+        runs::prove(&inputs, &self.path(name), &runs::job(&AtomicBool::new(false)));
+    }
+
+    /// The distinct rows of a released file, reduced to these columns.
+    fn rows(&self, file: &str, columns: &[usize]) -> BTreeSet<Vec<String>> {
+        let cells = |line: &str| {
+            let cells: Vec<&str> = line.split(',').collect();
+            columns.iter().map(|at| cells[*at].to_owned()).collect()
+        };
+        fs::read_to_string(self.path(file)).unwrap().lines().skip(1).map(cells).collect()
+    }
+
+    fn segments(&self, release: &str) -> BTreeSet<String> {
+        let text = fs::read_to_string(self.path(release).join("adt.hl7")).unwrap();
+        text.split('\r').filter(|line| line.starts_with("PID")).map(str::to_owned).collect()
+    }
+
+    fn record(&self) -> PathBuf {
+        let files = self.path("key.studies").read_dir().unwrap();
+        let mut paths = files.map(|entry| entry.unwrap().path());
+        paths.find(|path| path.extension().is_some_and(|ending| ending == "json")).unwrap()
+    }
+
+    fn forget(&self) {
+        fs::remove_dir_all(self.path("key.studies")).unwrap();
+    }
+}
+
+fn plan(name: &str) -> Plan {
+    Plan::from_toml(builtin::text(name).unwrap()).unwrap()
+}
+
+fn warnings(released: &Released, code: &str) -> String {
+    released.report.warnings(code).map(|(_, warning)| warning.words.en.clone()).collect()
+}
+
+fn differences(released: &Released) -> String {
+    warnings(released, Warning::STUDY_DIFFERS)
+}
+
+fn table(name: &'static str, header: &str, row: impl Fn(u32) -> String) -> Input {
+    (name, format!("{header}\n{}\n", (1..=14).map(row).collect::<Vec<_>>().join("\n")))
+}
+
+fn patients(name: &'static str) -> Input {
+    let row = |at| format!("P73{at:03},M81{at:03},19{}-03-{at:02}", 50 + at);
+    table(name, "patient_id,mrn,birth_date", row)
+}
+
+fn labs() -> Input {
+    let row = |at| format!("M81{at:03},2024-05-{at:02},{at}.5");
+    table("labs.csv", "mrn,test_date,glucose", row)
+}
+
+fn messages() -> Input {
+    let message = |at| {
+        format!(
+            "MSH|^~\\&|HIS||||20240105||ADT^A01|1|P|2.5.1\r\
+             PID|1||M81{at:03}^^^N^MR~E55{at:03}^^^MPI^PI||||19{}03{at:02}\r",
+            50 + at
+        )
+    };
+    ("adt.hl7", (1..=14).map(message).collect())
+}
+
+#[test]
+fn an_added_table_keeps_every_date_shift() {
+    let hospital = Hospital::new();
+    hospital.release("a", &[patients("patients.csv")]);
+    let first = hospital.rows("a/patients.csv", &[0, 1, 2]);
+    assert_eq!(hospital.release("b", &[patients("cohort.csv"), labs()]), "");
+    assert_eq!(hospital.rows("b/cohort.csv", &[0, 1, 2]), first);
+    hospital.forget();
+    hospital.prove("b");
+
+    assert_eq!(hospital.release_with("c", &[patients("p.csv"), labs()], hospital.after("a")), "");
+    assert_eq!(hospital.rows("c/p.csv", &[0, 1, 2]), first);
+    assert_eq!(hospital.release("d", &[patients("p.csv"), labs()]), "", "the record is rebuilt");
+    assert_eq!(hospital.rows("d/labs.csv", &[0, 1]), hospital.rows("b/labs.csv", &[0, 1]));
+    let record = fs::read_to_string(hospital.record()).unwrap();
+    assert!(!record.contains("P730") && !record.contains("M810"));
+}
+
+#[test]
+fn a_release_without_the_patient_key_says_so_and_changes_no_later_one() {
+    let hospital = Hospital::new();
+    hospital.release("a", &[patients("patients.csv")]);
+    assert!(hospital.release("b", &[labs()]).contains("`mrn` identifies patients here"));
+    assert!(!fs::read_to_string(hospital.path("b/report.json")).unwrap().contains("study-"));
+    assert!(!hospital.release("c", &[patients("patients.csv"), labs()]).is_empty());
+    assert_eq!(hospital.rows("c/patients.csv", &[0, 2]), hospital.rows("a/patients.csv", &[0, 2]));
+}
+
+#[test]
+fn studies_under_one_key_do_not_follow_each_other() {
+    let (hospital, fresh) = (Hospital::new(), Hospital::new());
+    let mut other = hospital.options();
+    other.study = Some("../Heart".into());
+    hospital.release_with("a", &[patients("patients.csv")], other);
+    for hospital in [&hospital, &fresh] {
+        assert_eq!(hospital.release("b", &[patients("patients.csv"), labs()]), "");
+    }
+    assert_eq!(hospital.rows("b/labs.csv", &[0, 1]), fresh.rows("b/labs.csv", &[0, 1]));
+    let warned = hospital.release_with("c", &[patients("patients.csv")], hospital.after("a"));
+    assert!(warned.contains("use the same --study"));
+}
+
+#[test]
+fn keys_keep_their_pseudonyms_when_they_grow_or_change_their_zeros() {
+    let visits = |name, header: &str, width: usize, start: u32| {
+        let row = |at| format!("{:0width$},{},2024-05-{at:02}", 4700 + at, start + at);
+        table(name, &format!("patient_id,{header},admit_date"), row)
+    };
+    for (first, later) in [(1, 8), (8, 1), (6, 8)] {
+        let hospital = Hospital::new();
+        hospital.release("a", &[visits("visits.csv", "visit_id", first, 99_990)]);
+        let again = [visits("visits.csv", "encounter_id", later, 100_000)];
+        assert_eq!(hospital.release("b", &again), "");
+        hospital.forget();
+        assert_eq!(hospital.release_with("c", &again, hospital.after("a")), "");
+        let rows = |file, columns| hospital.rows(file, columns);
+        for file in ["b/visits.csv", "c/visits.csv"] {
+            assert_eq!(rows(file, &[0, 2]), rows("a/visits.csv", &[0, 2]), "{first} to {later}");
+            assert_eq!(rows(file, &[1]).intersection(&rows("a/visits.csv", &[1])).count(), 4);
+        }
+        hospital.prove("b");
+    }
+}
+
+#[test]
+fn answers_hold_for_later_releases_until_they_are_withdrawn() {
+    let scores = |name, more: &str| {
+        let row = |at| format!("P73{at:03},{}.5,{}{}", at % 5, at % 3, more.replace("extra", "1"));
+        [table(name, &format!("patient_id,score,ward{more}"), row)]
+    };
+    let declaring = |hospital: &Hospital, entry: &str| {
+        let text = format!("version = 1\n[[table]]\nfile = 'scores_2025.csv'\ncolumns = [{entry}]");
+        let mut options = hospital.options();
+        options.schema = Some(Schema::from_toml(&text).unwrap());
+        options
+    };
+    let hospital = Hospital::new();
+    let answer = "{ name = 'score', type = 'number', remove = true, reviewed = true }";
+    hospital.release_with("a", &scores("scores_2025.csv", ""), declaring(&hospital, answer));
+    hospital.release("b", &scores("Scores_2026.csv", ",extra"));
+    hospital.forget();
+    hospital.release_with("c", &scores("scores_2025.csv", ""), hospital.after("b"));
+    hospital.release_with(
+        "d",
+        &scores("scores_2025.csv", ""),
+        declaring(&hospital, "{name = 'score'}"),
+    );
+    hospital.release("e", &scores("scores_2025.csv", ""));
+    let files =
+        ["b/Scores_2026.csv", "c/scores_2025.csv", "d/scores_2025.csv", "e/scores_2025.csv"];
+    assert_eq!(files.map(|file| hospital.rows(file, &[1]).len()), [1, 1, 5, 5]);
+}
+
+#[test]
+fn another_format_keeps_the_pseudonyms_of_the_first() {
+    let both = [messages(), patients("patients.csv")];
+    let hospital = Hospital::new();
+    hospital.release("a", &both[..1]);
+    assert_eq!(hospital.release("b", &both), "");
+    assert_eq!(hospital.segments("b"), hospital.segments("a"));
+    hospital.prove("b");
+
+    let hospital = Hospital::new();
+    hospital.release("a", &both[1..]);
+    assert_eq!(hospital.release("b", &both), "");
+    let rows = |file| hospital.rows(file, &[0, 1, 2]);
+    assert_eq!(rows("b/patients.csv"), rows("a/patients.csv"));
+    hospital.prove("b");
+    assert!(hospital.release("c", &both[..1]).contains("by those in tables"));
+}
+
+#[test]
+fn plans_follow_the_version_of_the_study_and_another_plan_is_named() {
+    let (hospital, old) = (Hospital::new(), format!("{PLAN}@2"));
+    let edited = |from: &str, to: &str| {
+        Plan::from_toml(&builtin::text(&old).unwrap().replace(from, to)).unwrap()
+    };
+    let release = |name, plan| {
+        differences(&hospital.try_release(name, &[messages()], plan, hospital.options()).unwrap())
+    };
+    assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
+    release("a", plan(&old));
+    let followed = hospital.options().earlier_version(&plan(PLAN)).unwrap();
+    assert_eq!(followed.digest(), plan(&old).digest());
+
+    assert_eq!(release("b", edited("name = \"hipaa", "name = \"our")), "");
+    assert_eq!(hospital.segments("b"), hospital.segments("a"));
+    hospital.prove("b");
+    assert!(release("c", plan(PLAN)).contains("patients with several numbers"));
+    assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
+    let shorter = edited("\"shift-date\"", "{ shift-date = { max-days = 30 } }");
+    assert!(release("d", shorter).contains("date shifts differ"));
+}
+
+#[test]
+fn an_own_plan_keeps_the_pseudonyms_of_a_receipt_of_0_2() {
+    let own =
+        |text: &str| Plan::from_toml(&text.replace("name = \"hipaa", "name = \"our")).unwrap();
+    let (hospital, text) = (Hospital::new(), builtin::text(&format!("{PLAN}@2")).unwrap());
+    let release = |name, plan, options| hospital.try_release(name, &[messages()], plan, options);
+    // That version gave this release under a plan that states no rules.
+    let made = release("a", own(&stating_rules(text)), hospital.options()).unwrap().receipt;
+    let (plan, plan_sha256) = (own(text).to_json(), own(text).digest());
+    let engine = "medveil 0.2.0".to_owned();
+    let mut receipt = Receipt { engine, plan, plan_sha256, mac: [0; 32], ..made };
+    let mut json = serde_json::to_value(&receipt).unwrap();
+    json.sort_all_objects();
+    let study = runs::study(&own(text), "heart");
+    receipt.mac = study.prf(&["receipt"]).tag(&[json.to_string().as_bytes()]);
+    fs::write(hospital.path("a/receipt.json"), receipt.to_text()).unwrap();
+
+    hospital.forget();
+    assert_eq!(differences(&release("b", own(text), hospital.after("a")).unwrap()), "");
+    assert_eq!(hospital.segments("b"), hospital.segments("a"));
+    hospital.forget();
+    release("c", own(text), hospital.options()).unwrap();
+    assert_ne!(hospital.segments("c"), hospital.segments("a"));
+}
+
+#[test]
+fn a_damaged_record_is_refused_until_it_is_rebuilt() {
+    let (hospital, files) = (Hospital::new(), [patients("patients.csv"), labs()]);
+    hospital.release("a", &files[..1]);
+    let (path, text) = (hospital.record(), fs::read_to_string(hospital.record()).unwrap());
+    fs::write(&path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
+    assert_eq!(hospital.release("saved-by-an-editor", &files), "");
+    for damaged in
+        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v1", "-v2")]
+    {
+        fs::write(&path, damaged).unwrap();
+        let error =
+            hospital.try_release("b", &files, plan(PLAN), hospital.options()).err().unwrap();
+        assert!(error.to_string().contains("the study's record is"), "{error}");
+    }
+    fs::write(&path, "").unwrap();
+    hospital.release_with("b", &files, hospital.after("a"));
+    hospital.release("c", &files);
+    assert_eq!(hospital.rows("c/patients.csv", &[0, 2]), hospital.rows("a/patients.csv", &[0, 2]));
+}
+
+#[test]
+fn a_foreign_or_unwritable_record_is_a_warning() {
+    let (hospital, files) = (Hospital::new(), [patients("patients.csv")]);
+    let release = |name| {
+        let released = hospital.try_release(name, &files, plan(PLAN), hospital.options());
+        warnings(&released.unwrap(), Warning::STUDY_RECORD)
+    };
+    assert_eq!(release("a"), "");
+    hospital.set_key(8);
+    assert!(release("b").contains("another key"));
+    assert_eq!(release("c"), "");
+    hospital.forget();
+    fs::write(hospital.path("key.studies"), "").unwrap();
+    assert!(release("d").contains("were not recorded"));
+}
+
+#[test]
+fn failed_runs_and_trials_record_nothing() {
+    let hospital = Hospital::new();
+    let (inputs, cancelled) = (hospital.write("a", &[labs()]), AtomicBool::new(false));
+    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let (request, job) = (run.request(&inputs, Language::En).unwrap(), runs::job(&cancelled));
+    let refuse = &mut |_: &_, _: &_| Err("no".to_owned());
+    assert!(deidentify_and_deliver(&request, &hospital.path("a"), false, &job, refuse).is_err());
+    assert!(!hospital.path("key.studies").exists());
+
+    for name in ["b", "c"] {
+        let mut options = hospital.options();
+        options.trial = Some(hospital.path("trial"));
+        let file = if name == "b" { labs() } else { patients("patients.csv") };
+        assert_eq!(hospital.release_with(name, &[file], options), "");
+    }
+    medveil_run::confirm_trial(&hospital.path("key"), &hospital.path("trial")).unwrap();
+    assert!(hospital.release("d", &[labs()]).contains("`patient_id` did"));
+}
+
+#[test]
+fn a_run_follows_another_that_finishes_before_it() {
+    let hospital = Hospital::new();
+    let (is_overtaken, cancelled) = (AtomicBool::new(false), AtomicBool::new(false));
+    let overtake = |_| {
+        if !is_overtaken.swap(true, Ordering::Relaxed) {
+            hospital.release("a", &[patients("patients.csv")]);
+        }
+    };
+    let inputs = hospital.write("b", &[patients("patients.csv"), labs()]);
+    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let request = run.request(&inputs, Language::En).unwrap();
+    let job = Job { progress: &overtake, ..runs::job(&cancelled) };
+    assert_eq!(differences(&deidentify(&request, &hospital.path("b"), false, &job).unwrap()), "");
+    assert_eq!(hospital.rows("b/patients.csv", &[0, 2]), hospital.rows("a/patients.csv", &[0, 2]));
+}
+
+#[test]
+fn records_beside_a_key_among_the_data_are_no_input() {
+    let (hospital, files) = (Hospital::new(), [patients("patients.csv")]);
+    let key = hospital.write("a", &files)[0].join("hospital.key");
+    fs::copy(hospital.path("key"), &key).unwrap();
+    let release = || {
+        let mut options = hospital.options();
+        options.key = Some(key.clone());
+        let released = hospital.try_release("a", &files, plan(PLAN), options).unwrap();
+        fs::remove_dir_all(hospital.path("a")).unwrap();
+        (released.receipt.files.len(), released.skipped)
+    };
+    assert_eq!(release(), release());
+}
+
+#[test]
+fn visits_keep_their_pseudonyms_when_later_rules_find_a_reference_to_them() {
+    let visit = |at| format!("{at},P73{at:03},2024-05-{at:02}");
+    let files = [
+        table("ward_prescription_record.csv", "id,patient_id,visit_date", visit),
+        table("items.csv", "prescription_id,dose", |at| format!("{},{at}.5", 1 + at / 2)),
+    ];
+    let released = [format!("{PLAN}@3"), PLAN.to_owned()].map(|name| {
+        let hospital = Hospital::new();
+        hospital.try_release("a", &files, plan(&name), hospital.options()).unwrap();
+        hospital.rows(&format!("a/{}", files[0].0), &[0, 1, 2])
+    });
+    assert_eq!(released[0], released[1]);
+}
