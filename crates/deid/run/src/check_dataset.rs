@@ -3,7 +3,7 @@
 use medveil_deid_core::job::Job;
 use medveil_schema::{Column, Index, Schema, Table};
 
-use crate::check::Question;
+use crate::check::{Question, require_review};
 use crate::error::DatasetError;
 use crate::pipeline;
 use crate::request::Request;
@@ -26,14 +26,16 @@ pub struct CheckedDataset {
 /// them. It writes nothing.
 ///
 /// # Errors
-/// An input cannot be read, or the request's declarations do not fit it.
+/// An input cannot be read, the request's declarations do not fit it, or one number stands for
+/// several patients.
 pub fn check_dataset(
     request: &Request<'_>,
     registered: &Schema,
     job: &Job<'_>,
 ) -> Result<CheckedDataset, DatasetError> {
     let mut sources = discover_plain(request.inputs)?;
-    let (schema, questions) = pipeline::schema_and_questions(request, &mut sources, job)?;
+    let (schema, findings) = pipeline::checked_schema(request, &mut sources, None, job)?;
+    require_review(request, &findings)?;
     let needs_index = |table: &Table| {
         let before = registered.table(&table.file);
         let was_date = |column: &Column| {
@@ -51,5 +53,5 @@ pub fn check_dataset(
     } else {
         Index::default()
     };
-    Ok(CheckedDataset { schema, index, questions })
+    Ok(CheckedDataset { schema, index, questions: findings.questions().to_vec() })
 }

@@ -31,36 +31,39 @@ use self::profile::Profile;
 use self::recoding::Recoding;
 use self::release::Release;
 use self::schema::Schema;
-use crate::check::Question;
+use crate::check::Findings;
 use crate::error::DatasetError;
 use crate::request::{Released, Request};
 use crate::source::Sources;
+use crate::study_record::StudyRecord;
 
 /// Writes the released files into `folder`, and returns their receipt and report. This is the part
 /// of a run that `verify` repeats.
 pub(crate) fn run(
     request: &Request<'_>,
     sources: &mut Sources,
+    record: Option<&StudyRecord>,
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
-    let inputs = Inputs::new(request, sources, job)?;
+    let inputs = Inputs::new(request, sources, record, job)?;
     let profile = Profile::new(inputs)?;
     let schema = Schema::new(profile)?;
     let bound_plan = BoundPlan::new(&schema)?;
     let recoding = Recoding::new(bound_plan)?;
     let release = Release::write(recoding, folder)?;
     let check = Check::new(release)?;
-    receipt::seal(check)
+    receipt::seal(check, record)
 }
 
 /// Runs the stages only as far as the checked schema.
-pub(crate) fn schema_and_questions(
+pub(crate) fn checked_schema(
     request: &Request<'_>,
     sources: &mut Sources,
+    record: Option<&StudyRecord>,
     job: &Job<'_>,
-) -> Result<(medveil_schema::Schema, Vec<Question>), DatasetError> {
-    let Profile { inputs, inference, samples } = Profile::new(Inputs::new(request, sources, job)?)?;
-    let (model, findings) = schema::decide(&inputs, inference, samples)?;
-    Ok((model, findings.questions().to_vec()))
+) -> Result<(medveil_schema::Schema, Findings), DatasetError> {
+    let Profile { inputs, inference, samples } =
+        Profile::new(Inputs::new(request, sources, record, job)?)?;
+    schema::decide(&inputs, inference, samples)
 }
