@@ -43,7 +43,10 @@ complete bash bash-completion/completions/medveil
 complete zsh zsh/vendor-completions/_medveil
 complete fish fish/vendor_completions.d/medveil.fish
 
-install -D -m 644 -t "$share/medveil/plans" plans/*.toml
+mkdir -p "$share/medveil/plans"
+while read -r _ plan; do
+  "$program" plan show "$plan" >"$share/medveil/plans/$plan.toml"
+done <plans/SHA256SUMS
 install -D -m 644 -t "$share/medveil" packaging/prometheus-alerts.yml
 install -D -m 644 -t "$share/doc/medveil" README.md README.zh-CN.md NOTICE crates/deid/notes/src/words/SCOWL-COPYRIGHT
 install -m 644 LICENSE "$share/doc/medveil/copyright"

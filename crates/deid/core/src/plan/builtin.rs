@@ -1,7 +1,7 @@
 //! The built-in plans.
 //!
-//! Each plan is a file in the folder `plans/`, and can be read and copied:
-//! `medveil plan show NAME > my-plan.toml`. Those of [`list`] decide about every
+//! `medveil plan show NAME > my-plan.toml` copies a plan. The build expands those of [`list`] from
+//! one table, `plans/builtin.txt`. They decide about every
 //! [`Kind`](crate::kind::Kind) and every type of FHIR element, and drop anything unknown.
 //! The others are for images alone. Each rule names the clause that requires it. A test pins the
 //! digest of each plan, so that nobody changes one by accident.
@@ -58,54 +58,21 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
     texts.filter_map(|text| Plan::from_toml(text).ok()).find(|plan| plan.digest() == *digest)
 }
 
-macro_rules! earlier {
-    ($($name:literal)*) => {
-        /// Built-in plans of earlier versions. A released plan is never edited. Whoever changes a
-        /// built-in plan adds the old file here.
-        const EARLIER: &[&str] =
-            &[$(include_str!(concat!("../../../../../plans/earlier/", $name, ".toml")),)*];
-    };
-}
-
-earlier! {
-    "hipaa-safe-harbor-1"
-    "hipaa-limited-data-set-1"
-    "gbt-37964-public-1"
-    "gbt-37964-controlled-1"
-    "gbt-37964-enclave-1"
-    "tele-consultation-1"
-    "public-health-report-1"
-    "diabetes-research-1"
-    "hipaa-safe-harbor-2"
-    "hipaa-limited-data-set-2"
-    "gbt-37964-public-2"
-    "gbt-37964-controlled-2"
-    "gbt-37964-enclave-2"
-    "tele-consultation-2"
-    "public-health-report-2"
-    "diabetes-research-2"
-    "hipaa-safe-harbor-3"
-    "hipaa-limited-data-set-3"
-    "gbt-37964-public-3"
-    "gbt-37964-controlled-3"
-    "gbt-37964-enclave-3"
-    "tele-consultation-3"
-    "public-health-report-3"
-    "diabetes-research-3"
-}
+/// The earlier versions of the built-in plans. A released version never changes.
+const EARLIER: &[&str] = include!(concat!(env!("OUT_DIR"), "/earlier.rs"));
 
 macro_rules! builtins {
-    ($list:ident: $($name:literal, $en:literal, $zh:literal;)*) => {
+    ($list:ident in $folder:expr; $($name:literal, $en:literal, $zh:literal;)*) => {
         const $list: &[Builtin] = &[$(Builtin {
             name: $name,
             title: Text { en: $en, zh: $zh },
-            text: include_str!(concat!("../../../../../plans/", $name, ".toml")),
+            text: include_str!(concat!($folder, "/", $name, ".toml")),
         },)*];
     };
 }
 
 builtins! {
-    BUILTINS:
+    BUILTINS in env!("OUT_DIR");
     "hipaa-safe-harbor", "De-identified data under the Safe Harbor method of HIPAA",
         "按 HIPAA 安全港方法去标识化的数据";
     "hipaa-limited-data-set", "A limited data set under HIPAA, for recipients with a data use \
@@ -125,7 +92,7 @@ builtins! {
 }
 
 builtins! {
-    FOR_IMAGES:
+    FOR_IMAGES in "../../../../../plans";
     "dicom-basic", "Images alone, by the Basic Profile of DICOM PS3.15",
         "仅用于图像，按 DICOM PS3.15 基本保密配置去标识化";
     "imaging-research", "Images for research, with acquisition parameters and shifted dates",
@@ -169,7 +136,7 @@ mod tests {
     /// Contracts and receipts name these digests.
     #[test]
     fn built_in_plans_of_before_are_found_by_their_digests() {
-        let pinned = include_str!("../../../../../plans/earlier/SHA256SUMS");
+        let pinned = include_str!("../../../../../plans/SHA256SUMS.earlier");
         assert_eq!(pinned.lines().count(), EARLIER.len());
         for line in pinned.lines() {
             let (digest, file) = line.split_once("  ").unwrap();
