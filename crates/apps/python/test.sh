@@ -31,8 +31,8 @@ else
 fi
 # From their folder, so that the installed package is tested and not its sources.
 (cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider --durations 5 "${selection[@]}")
-scripts=(../../../packaging ../../../.ci)
+scripts=(../../../packaging ../../../.ci ../../testing/released)
 "$bin/ruff" format --check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/ruff" check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches \
-  ../../../packaging ../../../.ci/check.py
+  ../../../packaging ../../../.ci/check.py ../../testing/released

@@ -306,8 +306,8 @@ def use_item(scope: Scope, item: Item) -> Iterable[bool]:
 def use_tree(output: Output, tree: Tree) -> Iterator[bool]:
     """Uses all items. Says for each whether its types could be written down, too."""
     for item, paths in list(tree.paths.items()):
-        for module, _, name in (path.rpartition("::") for path in paths if "::" in path):
-            output.paths[module].add(name)
+        for parent, _, name in (path.rpartition("::") for path in paths if "::" in path):
+            output.paths[parent].add(name)
         try:
             yield from use_item(Scope(output, tree, item.parent), item) if item.parent else ()
         except Unnamable:

@@ -83,7 +83,9 @@ class Tree:
                     self._load(self.crates[name], self._parse(root / "lib.rs"), root)
         # The public paths of each item, the shortest first.
         self.paths: dict[Item, list[str]] = defaultdict(list)
-        pending = deque((name, crate, (crate,)) for name, crate in self.crates.items())
+        pending: deque[tuple[str, Item, tuple[Item, ...]]] = deque(
+            (name, crate, (crate,)) for name, crate in self.crates.items()
+        )
         while pending:
             path, module, above = pending.popleft()
             self.paths[module].append(path)

@@ -62,7 +62,7 @@ const DEID_OPTIONS: &[Group] = &[
         "require_reviewed need earlier recipient workload seed",
     ),
     Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
-    Group::new("Other output", "其他输出", "stdout refused_report steward_report"),
+    Group::new("Other output", "其他输出", "stdout refused_report steward_report trial"),
     Group::new("Performance", "性能", "threads memory max_record"),
     Group::new("Record linkage", "跨机构记录关联", "node seen account account_id genesis"),
 ];
