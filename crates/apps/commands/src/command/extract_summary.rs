@@ -93,7 +93,9 @@ fn more(count: usize, console: &Console) {
 pub(super) fn totals(released: &Released, console: &Console) {
     let (report, files) = (&released.report, &released.figures.files);
     let unreadable = places(report, |item| item.counts.invalid > 0);
-    list(console.text("unreadable values removed", "已删除无法解析的值"), &unreadable, console);
+    let title =
+        console.text("values removed that the plan cannot change", "已删除方案无法处理的值");
+    list(title, &unreadable, console);
     let searches =
         report.files.iter().filter_map(|file| Some((file, &file.search.as_ref()?.found)));
     let (mut coarser, mut recoded) = (Vec::new(), Vec::new());

@@ -127,6 +127,10 @@ impl Inspection<'_> {
             Change::Coarser => words!("it is generalised", "予以泛化"),
             Change::Shifted => words!("its dates are shifted", "平移其日期"),
             change if change.is_token() => words!("it gets pseudonyms", "替换为假名"),
+            _ if treatment.action.is_some_and(|action| action.is_heuristic()) => words!(
+                "it is released without the identifiers that the text cleaner finds",
+                "删除文本清理检出的标识符后发布"
+            ),
             _ => words!("its values are changed", "变换其取值"),
         }
     }

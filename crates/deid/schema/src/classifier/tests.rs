@@ -395,3 +395,13 @@ fn copies_of_ages_and_dates_are_protected_under_any_header() {
     let kinds = ["t.score", "t.level", "t.dose"].map(|place| column(&schema, place).kind);
     assert_eq!(kinds, [Some(Kind::Age), Some(Kind::EventDate), Some(Kind::Measure)]);
 }
+
+#[test]
+fn whoever_is_in_charge_of_something_is_a_person() {
+    let names = |n: usize| ["李建军", "罗姐", "周晓梅"][n % 3].to_owned();
+    for header in ["dept_leader", "ward_manager", "科室主任"] {
+        assert_eq!(judge(header, names).kind, Some(Kind::PersonName), "{header}");
+    }
+    let causes = |n: usize| ["感染", "外伤", "药物"][n % 3].to_owned();
+    assert_ne!(judge("caused_by", causes).kind, Some(Kind::PersonName));
+}

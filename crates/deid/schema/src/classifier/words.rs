@@ -24,7 +24,7 @@ word_lists! {
     area_code area place_endings ward_endings vague_place any_place town
     relative beside_relative episode credential clinical_code
     table_filler code_list template diagnosis_table
-    lifetime not_a_lifetime site staff name_part maker remark clinical_text
+    lifetime not_a_lifetime site staff in_charge name_part maker remark clinical_text
 }
 
 #[derive(Deserialize)]

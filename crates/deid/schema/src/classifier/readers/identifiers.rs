@@ -13,7 +13,7 @@ use crate::text;
 
 pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
     let Some(kind) = proposed(column).filter(|kind| fits(column, *kind)) else {
-        return record_number(column);
+        return person_in_charge(column).or_else(|| record_number(column));
     };
     let clues = match column.profile.finding.confidence {
         _ if column.is_named => NAMED,
@@ -73,6 +73,19 @@ fn fits(column: &Candidate<'_>, kind: Kind) -> bool {
         _ => false,
     };
     !is_refuted
+}
+
+/// A name under a header such as `dept_leader`, whose first word names something else.
+fn person_in_charge(column: &Candidate<'_>) -> Option<Reading> {
+    // Staff often appear under a Chinese nickname.
+    let is_name = |value: &str| {
+        text::is_name(value)
+            || (2..=3).contains(&value.chars().count())
+                && value.chars().all(|letter| ('一'..='鿿').contains(&letter))
+                && !text::is_common(value)
+    };
+    (column.header.ends(&words().in_charge) && column.profile.rough_percent(is_name) >= 60)
+        .then(|| column.reading(ValueType::Text, Kind::PersonName, NAMED))
 }
 
 /// The number of a patient, a visit or another record.
