@@ -15,17 +15,13 @@ fn unpack(home: &Home, name: &str) {
 
 #[test]
 fn stored_releases_are_repeated_from_their_raw_data() {
-    let home = Home::new();
-    unpack(&home, "releases-52e9655f");
-    for release in ["hipaa-limited-data-set", "hipaa-safe-harbor"] {
-        home.ok(&[
-            "verify",
-            &format!("{release}/receipt.json"),
-            "--raw",
-            "raw",
-            "--key",
-            "test-key",
-        ]);
+    for archive in ["releases-1e283d49", "releases-52e9655f"] {
+        let home = Home::new();
+        unpack(&home, archive);
+        for release in ["hipaa-limited-data-set", "hipaa-safe-harbor"] {
+            let receipt = format!("{release}/receipt.json");
+            home.ok(&["verify", &receipt, "--raw", "raw", "--key", "test-key"]);
+        }
     }
 }
 
@@ -58,11 +54,19 @@ fn a_receipt_of_parquet_has_the_registered_root() {
 #[cfg(feature = "node")]
 #[test]
 fn a_stored_network_keeps_its_records_and_goes_on() {
+    continue_network("network-ac77c8d", "b189a16c0d4cba2c");
+    continue_network("network-1e283d49", "e3fd4f8737ca64e2");
+    continue_network("network-52e9655f", "37d17ba46d0f022f");
+}
+
+/// `third_block` is the start of the digest that the earlier program gave for that block.
+#[cfg(feature = "node")]
+fn continue_network(archive: &str, third_block: &str) {
     let mut network = Network::new(1);
     let settings = |network: &Network| network.home.text("network/hospital-1/node.toml");
     let fresh: toml::Table = settings(&network).parse().unwrap();
     std::fs::remove_dir_all(network.home.path("network")).unwrap();
-    unpack(&network.home, "network-52e9655f");
+    unpack(&network.home, archive);
     let stored: toml::Table = settings(&network).parse().unwrap();
     for name in ["listen", "http"] {
         let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());
@@ -71,7 +75,7 @@ fn a_stored_network_keeps_its_records_and_goes_on() {
     network.start(0);
     network.reach(0, 20);
     let block = network.get(0, "/api/v1/blocks/3").unwrap();
-    assert!(block["digest"].as_str().unwrap().starts_with("37d17ba46d0f022f"));
+    assert!(block["digest"].as_str().unwrap().starts_with(third_block), "{archive}");
     assert!(network.note(0, 1) > 20);
 
     // Its dataset was registered before labels were noted beside the key.
