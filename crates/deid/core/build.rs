@@ -40,9 +40,10 @@ impl<'a> Plans<'a> {
         match self.directive {
             ("@plan", arguments) => {
                 let [alias, name, versions] = fields(arguments, " ")?;
+                let [first, last] = fields(versions, "-")?;
                 self.aliases.insert(alias, vec![name]);
                 let empty = |version| ((name, version), String::new());
-                self.texts.extend((1..=versions.parse()?).map(empty));
+                self.texts.extend((first.parse()?..=last.parse()?).map(empty));
             }
             ("@group", arguments) => {
                 let [alias, members] = fields(arguments, " ")?;

@@ -6,6 +6,7 @@ use medveil_deid_core::assess::Joined;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::search::SearchedColumn;
 use medveil_identifiers::kind::Kind;
+use medveil_report::Conclusion;
 use medveil_web::Look;
 use serde::Deserialize;
 
@@ -17,6 +18,7 @@ use crate::{corrections::is_identifier, scan::Table};
 pub(crate) struct Figures {
     pub(crate) files: Vec<FileReceipt>,
     risk: BTreeMap<String, FileRisk>,
+    pub(crate) conclusion: Option<Conclusion>,
     pub(crate) utility: BTreeMap<String, Utility>,
     linked: Vec<Joined>,
     pub(crate) lost_columns: BTreeMap<String, Vec<String>>,
@@ -29,29 +31,11 @@ pub(crate) struct Figures {
 struct FileRisk {
     identified: Vec<String>,
     after: Option<Risk>,
-    found: Option<Found>,
 }
 
 #[derive(Deserialize)]
 struct Risk {
     min_class: u64,
-    prosecutor: Prosecutor,
-}
-
-#[derive(Deserialize)]
-struct Prosecutor {
-    average: Estimate,
-}
-
-#[derive(Deserialize)]
-struct Estimate {
-    value: f64,
-}
-
-#[derive(Deserialize)]
-struct Found {
-    certain: f64,
-    guess: f64,
 }
 
 #[derive(Deserialize)]
@@ -100,7 +84,7 @@ impl Note {
 /// Risk and usefulness of the whole release. `None` means not measured.
 #[derive(Clone, Copy)]
 pub(crate) struct Totals {
-    /// The average risk or the chance of a best guess, whichever is higher in any table.
+    /// The share of patients who are found with the knowledge that the plan assumes.
     pub(crate) risk: Option<f64>,
     /// The smallest class in any table, or over linked tables.
     pub(crate) smallest_class: Option<u64>,
@@ -113,13 +97,7 @@ pub(crate) struct Totals {
 impl Figures {
     pub(crate) fn totals(&self) -> Totals {
         let measured = || self.risk.values().filter_map(|file| file.after.as_ref());
-        // Without quasi-identifiers the attack has nothing to use, and finds nobody.
-        let attack = |file: &FileRisk| {
-            let found = file.found.as_ref()?;
-            (file.after.is_some() || found.certain > 0.0).then_some(found.guess)
-        };
-        let guesses = self.risk.values().filter_map(attack);
-        let risks = measured().map(|risk| risk.prosecutor.average.value).chain(guesses);
+        let guess = self.conclusion.as_ref().and_then(|conclusion| conclusion.guess);
         let linked = self.linked.iter().map(|joined| joined.min_class);
         let classes = measured().map(|risk| risk.min_class).chain(linked);
         // For FHIR, HL7 and DICOM only a few patient attributes are measured, so only tables count.
@@ -132,7 +110,7 @@ impl Figures {
             .collect();
         let identifies = !self.identifiers().is_empty();
         Totals {
-            risk: if identifies { Some(1.0) } else { risks.reduce(f64::max) },
+            risk: if identifies { Some(1.0) } else { guess },
             smallest_class: if identifies { Some(1) } else { classes.min() },
             records_in: self.files.iter().map(|file| file.input.records).sum(),
             records_out: self.files.iter().map(|file| file.output.records).sum(),
@@ -145,11 +123,6 @@ impl Figures {
     pub(crate) fn identifiers(&self) -> Vec<String> {
         let names = self.risk.values().flat_map(|file| &file.identified);
         names.collect::<BTreeSet<_>>().into_iter().cloned().collect()
-    }
-
-    /// Whether several tables were measured, but not their combination.
-    pub(crate) fn lacks_linked_risk(&self) -> bool {
-        self.linked.is_empty() && self.risk.values().filter(|it| it.after.is_some()).count() > 1
     }
 
     /// The released file of a table. If the run renamed it, all files with the same columns.

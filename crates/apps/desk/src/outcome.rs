@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning};
+use medveil_report::{Conclusion, IDENTIFIERS_REMOVED, LocalRecoding, Warning};
 use medveil_web::Look;
 
 use crate::{
@@ -75,8 +75,8 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         figure(
             look.say("Re-identification risk", "重标识风险"),
             look.say(
-                "best guess, also using dates; worst table",
-                "结合日期等猜中的概率，取各表最高",
+                "patients found with the knowledge that the plan assumes",
+                "按方案假定的背景知识可找出的患者",
             ),
             &|it| it.risk.map(percent),
         ),
@@ -124,12 +124,8 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     html! {
         (named_people(look, &figures.identifiers()))
         (questions::notice(look, work, output.questions.len()))
-        @if figures.lacks_linked_risk() {
-            p .note { (look.say(
-                "Each table was measured separately, and joining them can raise the risk. Set k \
-                 to protect patients across linked tables.",
-                "各表的风险是分别评估的，关联后可能更高。设置 k 值可对关联的各表整体保护。"
-            )) }
+        @for sentence in figures.conclusion.iter().flat_map(Conclusion::sentences) {
+            p .conclusion { (look.say(&sentence.en, &sentence.zh)) }
         }
         (parts::notices(
             look.say("Columns that lose most of their information", "丢失大部分信息的列"),
@@ -165,6 +161,9 @@ fn is_urgent(note: &Note) -> bool {
     Warning::ATTENTION.iter().chain(OTHERS).any(|code| *code == note.code)
 }
 
+/// The reasons for which local recoding empties a column.
+const REMOVED: [&str; 3] = ["dates-removed", "left-out", "unlinked"];
+
 /// What happened to the column at this position. Of several files, the worst one is shown.
 pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at: usize) -> Markup {
     let measured = files.iter().filter_map(|file| {
@@ -178,7 +177,7 @@ pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at:
     let (name, search) = (&column.column, file.search.as_ref());
     let recoded = column.recoding(file);
     let treatment = match column.treatment.as_str() {
-        _ if recoded.is_some_and(|it| it.hierarchy == "dates-removed") => "removed",
+        _ if recoded.is_some_and(|it| REMOVED.contains(&&*it.hierarchy)) => "removed",
         _ if file.rules[at].action == "clean-text" => "cleaned",
         "kept" if recoded.is_some() => "generalised",
         "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",

@@ -42,9 +42,9 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let columns = scan.columns();
     let images = if scan.has_only_images() { IMAGES } else { &[] };
     let groups = if look.is_chinese() {
-        [images, CHINA, SPECIFIC, HIPAA]
+        [images, RESEARCH, CHINA, SPECIFIC, HIPAA]
     } else {
-        [images, HIPAA, CHINA, SPECIFIC]
+        [images, RESEARCH, HIPAA, CHINA, SPECIFIC]
     };
     let (revision, draft) = work.draft();
     let title = look.say("What is the data for?", "这份数据的用途是什么？");
@@ -141,7 +141,7 @@ fn effects(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
 /// The purpose of a built-in plan, or the title of another.
 pub(crate) fn title(look: &Look, plan: &Plan) -> String {
     let name = plan.name();
-    let mut purposes = [CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten();
+    let mut purposes = [RESEARCH, CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten();
     match purposes.find(|purpose| purpose.plan == name.trim_end_matches("-adapted")) {
         Some(purpose) => look.text(&purpose.title).to_owned(),
         None => plan.head(look.say("title", "title-zh")).as_str().unwrap_or(&name).to_owned(),
@@ -213,13 +213,24 @@ pub(crate) fn text_form(look: &Look, work: &Work, revision: Option<usize>, text:
     }
 }
 
+const RESEARCH: &[Purpose] = &[Purpose {
+    plan: "research-cohort",
+    title: Text { en: "Study patients over time", zh: "开展队列研究" },
+    about: Text {
+        en: "Keeps diagnoses, drugs, results and intervals exact. The release is still personal \
+             data, and needs a contract.",
+        zh: "诊断、用药、检验结果和时间间隔保持不变。发布的数据仍属个人信息，须签订协议。",
+    },
+}];
+
 const CHINA: &[Purpose] = &[
     Purpose {
         plan: "gbt-37964-controlled",
         title: Text { en: "Share with a research partner", zh: "提供给合作单位做研究" },
         about: Text {
-            en: "For named recipients under contract. Follows China's GB/T 37964.",
-            zh: "接收方明确且已签订协议。对应 GB/T 37964 的受控公开共享。",
+            en: "Also protects against a recipient who knows a visit, but changes histories. \
+                 Follows China's GB/T 37964.",
+            zh: "可防范知道某次就诊的接收方，但会改变病史。对应 GB/T 37964 的受控公开共享。",
         },
     },
     Purpose {
@@ -315,7 +326,8 @@ mod tests {
 
     #[test]
     fn every_built_in_plan_has_a_purpose() {
-        let offered = [CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten().map(|it| it.plan);
+        let offered =
+            [RESEARCH, CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten().map(|it| it.plan);
         assert_eq!(offered.collect::<BTreeSet<_>>(), builtin::all().map(|it| it.name).collect());
     }
 }

@@ -9,7 +9,7 @@
 //! | 2 | `infer = { rules = 2 }` | nothing: the behaviour of Medveil 0.2 |
 //! | 2 | a plan without `infer` | text model 2 and linked numbers, unless it is a built-in plan |
 //! | 3 | `infer` | the schema stage; safe file names and cells |
-//! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check of output against input |
+//! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check; the measured risk |
 
 use medveil_schema::Classifier;
 use serde::Deserialize;
@@ -39,6 +39,9 @@ pub struct Rules {
     pub classifier: Classifier,
     /// Whether the release is compared with the input, and protected further where it falls short.
     pub checks_release: bool,
+    /// Whether `max-risk` limits the risk that is measured on the joined release. Earlier rules
+    /// limit an estimate for each table, and only report the measured risk.
+    pub limits_measured_risk: bool,
     /// Whether an extract with too many tables or columns is refused.
     pub limits_size: bool,
     /// Whether files are taken for data by their content, and not only by their names.
@@ -109,6 +112,7 @@ impl Rules {
             version,
             classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
             checks_release: version >= 4,
+            limits_measured_risk: version >= 4,
             limits_size: version >= 4,
             finds_data_by_content: version >= 3,
             lists_discs_by_name: is_other_engine,

@@ -24,7 +24,7 @@
 use std::cell::OnceCell;
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use chacha20::ChaCha20Rng;
 use hkdf::Hkdf;
@@ -34,7 +34,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use crate::assess::Recipient;
+use crate::assess::{Measurement, Recipient};
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
@@ -187,6 +187,7 @@ pub struct Study {
     record_place: Option<RecordPlace>,
     publishes_plan: bool,
     recipient: Recipient,
+    measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     is_registered: bool,
@@ -236,6 +237,7 @@ impl Study {
             record_place: None,
             publishes_plan: false,
             recipient: Recipient::default(),
+            measurement: Arc::default(),
             workload: None,
             image_review: None,
             is_registered: false,
@@ -269,6 +271,18 @@ impl Study {
     #[doc(hidden)]
     pub fn recipient(&self) -> Recipient {
         self.recipient
+    }
+
+    /// What the last run of this study, or of a clone of it, measured on its release. It is kept
+    /// here because programs build a `Report` from its public fields, so that cannot gain one.
+    #[doc(hidden)]
+    pub fn measurement(&self) -> Option<Measurement> {
+        self.measurement.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    #[doc(hidden)]
+    pub fn set_measurement(&self, measurement: Option<Measurement>) {
+        *self.measurement.lock().unwrap_or_else(PoisonError::into_inner) = measurement;
     }
 
     /// Lets a run measure its effect on these analyses. The release does not change.

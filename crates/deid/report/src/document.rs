@@ -2,19 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid_core::assess::{Recipient, level};
+use medveil_deid_core::assess::{Measurement, Recipient, level};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::study::Study;
 use medveil_deid_core::workload::TableWorkload;
 use serde::Serialize;
 
-use crate::{FileReport, Grading, Report, html};
+use crate::{Conclusion, FileReport, Grading, Report, html};
 
 /// The content of `report.json` and `report.html`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Document {
     #[serde(flatten)]
     pub(super) report: Report,
+    /// `None` if the run ended before it measured its release.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub conclusion: Option<Conclusion>,
     /// The level under GB/T 42460-2023.
     pub grading: Grading,
     /// The [lost columns](FileReport::lost_columns) of each file that has some.
@@ -27,26 +31,45 @@ pub struct Document {
 impl Document {
     /// The steward's document on a run, with the recipient and the workload of its study.
     pub fn new(report: &Report, study: &Study) -> Self {
-        let mut document = Document::for_recipient(report, study.recipient());
+        let measurement = study.measurement();
+        let mut document = Document::for_recipient(report, study.recipient(), measurement.as_ref());
+        if !report.exact {
+            document.conclusion = document.conclusion.map(Conclusion::leaving);
+        }
         if let Some(trial) = study.workload().filter(|_| report.exact) {
             document.workload = trial.results();
         }
         document
     }
 
-    pub(super) fn for_recipient(report: &Report, recipient: Recipient) -> Self {
+    pub(super) fn for_recipient(
+        report: &Report,
+        recipient: Recipient,
+        measurement: Option<&Measurement>,
+    ) -> Self {
         let mut report = report.clone();
+        let conclusion = measurement.map(|measurement| Conclusion::new(&report, measurement));
+        let has_dates = measurement.is_some_and(|measurement| measurement.has_dates);
+        let grading = Grading::new(&report, recipient, conclusion.as_ref(), has_dates);
         for file in &mut report.files {
-            if let (Some(assessment), Some(evaluation)) = (&file.assessment, &mut file.evaluation) {
-                evaluation.level = level(assessment, report.plan.release_model, &recipient);
-            }
+            let Some((assessment, evaluation)) =
+                file.assessment.as_ref().zip(file.evaluation.as_mut())
+            else {
+                continue;
+            };
+            let own = level(assessment, report.plan.release_model, &recipient);
+            // A table is no safer than the release to which it can be joined.
+            evaluation.level = grading.cap().map_or(own, |cap| cap.min(own));
+            let has_estimate = assessment.found.is_some() && report.exact;
+            measurement.into_iter().filter(|_| has_estimate).for_each(|all| file.adopt(all));
         }
         let lost = |file: &FileReport| {
             let columns: Vec<_> = file.lost_columns().into_iter().map(str::to_owned).collect();
             (!columns.is_empty()).then(|| (file.path.clone(), columns))
         };
         Document {
-            grading: Grading::new(&report, recipient),
+            conclusion,
+            grading,
             lost_columns: report.files.iter().filter_map(lost).collect(),
             workload: BTreeMap::new(),
             report,
@@ -57,7 +80,8 @@ impl Document {
     /// with the steward.
     #[must_use]
     pub fn leaving(self) -> Self {
-        Document { report: self.report.leaving(), workload: BTreeMap::new(), ..self }
+        let conclusion = self.conclusion.map(Conclusion::leaving);
+        Document { report: self.report.leaving(), conclusion, workload: BTreeMap::new(), ..self }
     }
 
     /// The text of `report.json`.

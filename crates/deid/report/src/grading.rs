@@ -1,11 +1,13 @@
 //! The level of a whole release under GB/T 42460-2023.
 
-use medveil_deid_core::assess::{Context, Level, OverallRisk, Recipient, convention, level};
+use medveil_deid_core::assess::{
+    Context, Knowledge, Level, OverallRisk, Recipient, convention, level,
+};
 use medveil_deid_core::plan::ReleaseModel;
 use medveil_words::Words;
 use serde::Serialize;
 
-use crate::Report;
+use crate::{Conclusion, Report};
 
 /// The level of a release under GB/T 42460-2023, with the calculation of Annex D.
 #[derive(Clone, Debug, Serialize)]
@@ -19,9 +21,17 @@ pub struct Grading {
     pub(super) class_size: u64,
     pub(super) threshold: f64,
     pub(super) parts: Vec<GradedPart>,
-    /// The files without equivalence classes, which the level does not cover.
+    /// The files that were not measured.
     pub(super) not_measured: Vec<String>,
+    /// The knowledge with which the joined release is graded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) knows: Option<Knowledge>,
+    #[serde(skip)]
+    cap: Option<Level>,
 }
+
+/// The name of the part that is the joined release.
+pub(super) const RELEASE: &str = "*";
 
 /// A table, or a join of tables or releases.
 #[derive(Clone, Debug, Serialize)]
@@ -33,7 +43,13 @@ pub(super) struct GradedPart {
 }
 
 impl Grading {
-    pub(super) fn new(report: &Report, recipient: Recipient) -> Self {
+    /// `has_dates` says whether dates of events are released.
+    pub(super) fn new(
+        report: &Report,
+        recipient: Recipient,
+        conclusion: Option<&Conclusion>,
+        has_dates: bool,
+    ) -> Self {
         let model = report.plan.release_model;
         let (mut parts, mut not_measured) = (Vec::new(), Vec::new());
         for file in &report.files {
@@ -59,9 +75,33 @@ impl Grading {
                 });
             }
         }
+        let knows = conclusion.map(|conclusion| match conclusion.knows {
+            Knowledge::NamedColumns => Knowledge::NamedColumns,
+            _ if model == ReleaseModel::Public => Knowledge::Everything,
+            // Annex B counts dates among the quasi-identifiers.
+            Knowledge::Demographics if has_dates => Knowledge::OneVisit,
+            assumed => assumed,
+        });
+        let mut cap = None;
+        if let Some((conclusion, knows)) = conclusion.zip(knows) {
+            let grade = conclusion.grade(knows).filter(|_| is_measured || has_dates);
+            let risk = grade.map(|grade| OverallRisk::from_grade(grade, model, &recipient));
+            let part =
+                |risk: OverallRisk| GradedPart { name: RELEASE.into(), risk, level: risk.level() };
+            parts.extend(risk.map(part));
+            not_measured.clone_from(&conclusion.not_measured);
+            // What was not measured is not shown to be acceptable.
+            let unmeasured = (!not_measured.is_empty()).then_some(Level::WithoutDirectIdentifiers);
+            cap = unmeasured.or(risk.map(|risk| risk.level()));
+        }
         let levels = report.files.iter().filter_map(|file| Some(file.evaluation.as_ref()?.level));
+        let identifying = levels.clone().filter(|level| *level == Level::Identifying);
+        let level =
+            parts.iter().map(|part| part.level).chain(identifying).min().or_else(|| levels.min());
         Grading {
-            level: parts.iter().map(|part| part.level).min().or_else(|| levels.min()),
+            level: level.map(|level| cap.map_or(level, |cap| cap.min(level))),
+            knows,
+            cap,
             release_model: model,
             recipient,
             context: recipient.context(model),
@@ -72,13 +112,18 @@ impl Grading {
         }
     }
 
+    /// The highest level that the measure of the joined release supports.
+    pub(super) fn cap(&self) -> Option<Level> {
+        self.cap
+    }
+
     /// The level and the figures of the part that decides it; `None` if nothing was measured.
     pub fn summary(&self) -> Option<Words> {
-        let GradedPart { risk, level, .. } = self
+        let GradedPart { risk, .. } = self
             .parts
             .iter()
             .min_by(|a, b| a.level.cmp(&b.level).then(b.risk.r.total_cmp(&a.risk.r)))?;
-        let level = level.number();
+        let level = self.level?.number();
         let mut en = format!("GB/T 42460 level {level}: {risk}");
         let mut zh = format!("GB/T 42460 第 {level} 级：{risk}");
         if let files @ 1.. = self.not_measured.len() {
@@ -92,6 +137,7 @@ impl Grading {
     pub fn needs_recipient(&self) -> bool {
         self.release_model != ReleaseModel::Public
             && self.recipient.is_incomplete()
+            && (self.knows.is_none() || self.not_measured.is_empty())
             && self.parts.iter().all(|part| part.risk.ra == Some(0.0))
             && self.parts.iter().any(|part| part.risk.r >= self.threshold)
     }

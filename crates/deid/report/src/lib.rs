@@ -7,14 +7,14 @@
 //! names of columns and files, counts, shares and distances. This module has no clock, so the
 //! caller gives the time of the run.
 //!
-//! `search` reports on a search without a plan. `generalised` explains why a generalisation was
+//! `conclusion` sums a release up. `search` reports on a search without a plan. `generalised` explains why a generalisation was
 //! chosen. `warning` has the warnings, `leaving` makes the report for the release, and `html`
 //! writes the pages. `grading` finds the level under GB/T 42460, and `lost` the lost columns.
 //! `recoding` describes local recoding.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
-    Assessment, Breach, Earlier, Evaluation, Joined, Recipient, evaluate,
+    Assessment, Breach, Earlier, Evaluation, Joined, Measurement, Recipient, evaluate,
 };
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::{Counts, Side};
@@ -31,6 +31,7 @@ pub use medveil_words::{Words, counted};
 use serde::Serialize;
 use serde_json::Value;
 
+mod conclusion;
 mod contact_sheet;
 mod document;
 mod generalised;
@@ -42,6 +43,8 @@ mod recoding;
 mod search;
 mod warning;
 
+#[doc(hidden)]
+pub use conclusion::{Conclusion, NextStep, changed_analyses, excess_risk, knowledge, of_hundred};
 pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
@@ -344,12 +347,12 @@ impl Report {
 
     /// The text of `report.json` for an unknown recipient.
     pub fn to_json_text(&self) -> String {
-        Document::for_recipient(self, Recipient::default()).to_json_text()
+        Document::for_recipient(self, Recipient::default(), None).to_json_text()
     }
 
     /// The text of `report.html` for an unknown recipient. It opens in the language `first`.
     pub fn to_html(&self, first: Language) -> String {
-        Document::for_recipient(self, Recipient::default()).to_html(first)
+        Document::for_recipient(self, Recipient::default(), None).to_html(first)
     }
 }
 
@@ -402,6 +405,16 @@ impl Verdict {
 }
 
 impl FileReport {
+    /// Gives a table the figures of the whole release, in place of an estimate of its own.
+    #[doc(hidden)]
+    pub fn adopt(&mut self, measurement: &Measurement) {
+        let grade = measurement.grade(measurement.assumed);
+        let assessment = self.assessment.as_mut().filter(|table| table.identified.is_empty());
+        if let Some(assessment) = assessment.filter(|_| measurement.files.contains(&self.path)) {
+            assessment.found = grade.map(|grade| grade.found());
+        }
+    }
+
     /// Whether direct identifiers are released unchanged.
     fn identifies(&self) -> bool {
         self.assessment

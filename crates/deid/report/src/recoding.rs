@@ -17,20 +17,18 @@ impl<'a> LocalRecoding<'a> {
              first, so their counts are too low. A suppressed cell is an asterisk; it is empty in \
              numeric columns and in classes with a missing value, so an empty cell need not have \
              been missing in the source. Further diagnoses and procedures are omitted where their \
-             number would identify a visit, so comorbidities are undercounted. The stated chance \
-             of a right guess is too low for a recipient who weighs all dates of a patient. \
+             number would identify a visit, so comorbidities are undercounted. \
              Bands can overlap: 80+ beside 80-89 means any age from 80. A mean birth date is \
-             moved back where a death in its class would precede it, which overstates ages. \
-             It can still follow a patient's early visits.",
+             moved back where an event in its class would precede it, which overstates ages. \
+             Under plans before version 4 it can still follow a patient's early visits.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
              类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
              被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
              因此空单元格不一定表示原始数据缺失。\
              若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
-             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。\
              区间可能重叠：与 80-89 并存的 80+ 表示 80 岁及以上的任何年龄。\
-             出生日期的均值若晚于类内的死亡日期，则相应提前，年龄因此偏大；\
-             它仍可能晚于患者早年的就诊。",
+             出生日期的均值若晚于类内的事件日期，则相应提前，年龄因此偏大；\
+             第 4 版之前的方案中，它仍可能晚于患者早年的就诊。",
     };
 
     /// `None` if the search generalised whole columns.
@@ -91,6 +89,16 @@ fn method(column: &SearchedColumn) -> Text {
         "dates-removed" => {
             ("removed: too few patients to hide these dates", "已删除：患者太少，无法隐藏这些日期")
         }
+        "left-out" => {
+            ("removed: it would let too many patients be found", "已删除：否则可被找出的患者过多")
+        }
+        "unlinked" => {
+            ("removed: a public release links no records", "已删除：公开发布的记录之间不作关联")
+        }
+        "moved-with-stays" => (
+            "moved with the recoded stays; the days between stays are exact",
+            "随重编码后的住院天数移动，各次住院之间的间隔不变",
+        ),
         "renumbered" => (
             "the first stays; the others are renumbered, common codes first",
             "首位不变，其余按编码的常见程度重新编号",

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use medveil_deid_core::action::labels;
+use medveil_deid_core::assess::LinkedFigure;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_report::LocalRecoding;
 use medveil_schema::{Schema, Table, ValueType};
+use medveil_words::Words;
 
 /// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
 pub(super) const FILE: &str = "data-dictionary.md";
@@ -27,9 +29,14 @@ impl<'a> Dictionary<'a> {
         self.0.iter_mut().for_each(|edition| edition.add(file));
     }
 
-    pub(super) fn markdown(self) -> String {
+    /// `usefulness` is what the release does to analyses across tables.
+    pub(super) fn markdown(self, usefulness: &[LinkedFigure]) -> String {
+        let warning = medveil_report::changed_analyses(usefulness);
         let notice = self.0[1].language.say("English follows below.", "中文版见下文。");
-        format!("{notice}\n\n{}", self.0.map(Edition::markdown).join("\n"))
+        format!(
+            "{notice}\n\n{}",
+            self.0.map(|edition| edition.markdown(warning.as_ref())).join("\n")
+        )
     }
 }
 
@@ -86,11 +93,14 @@ impl<'a> Edition<'a> {
         self.sections.entry(text).or_default().push(escaped(&file.path));
     }
 
-    fn markdown(self) -> String {
+    fn markdown(self, warning: Option<&Words>) -> String {
         let mut sections: Vec<_> =
             self.sections.into_iter().map(|(text, files)| (files, text)).collect();
         sections.sort();
         let mut out = TITLE.in_language(self.language).to_owned();
+        if let Some(warning) = warning {
+            let _ = writeln!(out, "\n**{}**", warning.in_language(self.language));
+        }
         for (files, text) in sections {
             let _ = write!(out, "\n## {}\n\n{text}", files.join(", "));
         }

@@ -46,6 +46,7 @@ mod kinds;
 mod limits;
 mod linked;
 mod listing;
+mod measurement;
 mod notes;
 mod omitted;
 mod own_files;
@@ -121,5 +122,7 @@ pub use studies::layout::group_images_by_patient;
 #[doc(hidden)]
 pub use study_record::confirm_trial;
 pub use terms::file_keys;
+#[doc(hidden)]
+pub use verify::verify_and_measure;
 pub use verify::{Check, Rerun, Verification, verify};
 pub use withhold::ScannedInputs;

@@ -13,6 +13,7 @@ use medveil_deid_core::receipt::{
 use medveil_deid_core::search::{Comparison, Searched};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_report::{Conclusion, Document};
 use medveil_table::{IN_PARTS, ParquetDescription, TableFormat, Written, hash_parts};
 use serde::Serialize;
 
@@ -100,6 +101,17 @@ pub fn verify(
     rerun: Option<&Rerun<'_>>,
     job: &Job<'_>,
 ) -> Result<Verification, DatasetError> {
+    verify_and_measure(path, rerun, job).map(|(verification, _)| verification)
+}
+
+/// Like [`verify`]. If the raw data give the same release, it is also measured as a new one is.
+#[doc(hidden)]
+pub fn verify_and_measure(
+    path: &Path,
+    rerun: Option<&Rerun<'_>>,
+    job: &Job<'_>,
+) -> Result<(Verification, Option<Conclusion>), DatasetError> {
+    let mut conclusion = None;
     let shown = path.display().to_string();
     let text = std::fs::read_to_string(path)
         .map_err(|error| DatasetError::File { file: shown.clone(), error })?;
@@ -149,7 +161,10 @@ pub fn verify(
                 language: Language::En,
                 settled: &Settled::of_receipt(&receipt),
             };
-            let outcome = repeat(&request, &receipt, folder, job);
+            let outcome = repeat(&request, &receipt, folder, job).map(|(checks, measured)| {
+                conclusion = measured.filter(|_| checks.holds());
+                checks
+            });
             let is_same = outcome.as_ref().is_ok_and(Verification::holds);
             if is_same || repeats(&receipt.engine) || job.check().is_err() {
                 result.checks.append(&mut outcome?.checks);
@@ -160,7 +175,7 @@ pub fn verify(
             }
         }
     }
-    Ok(result)
+    Ok((result, conclusion))
 }
 
 /// Checks that every file of the receipt exists with the listed records, and that there are no
@@ -437,17 +452,19 @@ fn repeat(
     receipt: &Receipt,
     folder: &Path,
     job: &Job<'_>,
-) -> Result<Verification, DatasetError> {
+) -> Result<(Verification, Option<Conclusion>), DatasetError> {
     let attempt = |as_stored| {
         let mut result = Verification { checks: Vec::new(), repeated_by: None };
-        run_again(request, as_stored, receipt, folder, job, &mut result).map(|()| result)
+        let conclusion = run_again(request, as_stored, receipt, folder, job, &mut result)?;
+        Ok((result, conclusion))
     };
+    let holds = |(result, _): &(Verification, _)| result.holds();
     let as_stored = prepare::read_as_stored(receipt, request.study);
     let first = attempt(as_stored.unwrap_or(false));
-    if as_stored.is_some() || first.as_ref().is_ok_and(Verification::holds) {
+    if as_stored.is_some() || first.as_ref().is_ok_and(holds) {
         return first;
     }
-    attempt(true).ok().filter(Verification::holds).map_or(first, Ok)
+    attempt(true).ok().filter(holds).map_or(first, Ok)
 }
 
 /// Runs the plan again and compares inputs, outputs and counts.
@@ -458,7 +475,7 @@ fn run_again(
     folder: &Path,
     job: &Job<'_>,
     result: &mut Verification,
-) -> Result<(), DatasetError> {
+) -> Result<Option<Conclusion>, DatasetError> {
     let sources =
         prepare::for_receipt(receipt, request.inputs, request.plan, request.study, as_stored, job)?;
     let again = crate::temporary::PrivateFolder::new().map_err(|error| DatasetError::File {
@@ -471,7 +488,7 @@ fn run_again(
                 phrase!("the plan can be run on the raw data", "按方案可由原始数据生成发布包"),
                 vec![error.to_message()],
             );
-            return Ok(());
+            return Ok(None);
         }
         other => other?,
     };
@@ -487,7 +504,7 @@ fn run_again(
             phrase!("the raw data are those of the receipt", "原始数据与回执一致"),
             vec![message],
         );
-        return Ok(());
+        return Ok(None);
     }
     for (then, now) in receipt.files.iter().zip(&now.files) {
         compare_file(receipt, (then, now), (folder, again.path()), result);
@@ -496,7 +513,7 @@ fn run_again(
         }
     }
     compare_joined_figures(request, receipt, now, result);
-    Ok(())
+    Ok(Document::new(&released.report, request.study).conclusion)
 }
 
 /// Compares a file of the release in `folder` with its repetition in `again`.

@@ -30,6 +30,7 @@ use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::persons::SubjectColumn;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{NoiseKey, Record, Study};
+use medveil_risk::Linker;
 
 use crate::bind::{Binding, Fate};
 use crate::execute::{Rows, Transformed, Value, by_name, transform};
@@ -127,6 +128,8 @@ pub struct Alike {
     pub(super) changed: ChangedNumbers,
     /// Delimited files whose rows were all looked at, and all are records.
     plain: BTreeSet<String>,
+    /// The records that were released so far, for the measure of risk.
+    linker: Option<Linker>,
 }
 
 /// The facts about the people of a run, on their way between the machines of a cluster.
@@ -166,6 +169,22 @@ impl Alike {
     pub fn new(contributions: Option<u32>) -> Alike {
         let noised = contributions.map(|most| Groups::new(MOST_NOISED, most as usize + 1));
         Alike { noised, ..Alike::default() }
+    }
+
+    /// Lets the tables that are released from now on feed this measure. Returns the one before.
+    #[doc(hidden)]
+    pub fn replace_linker(&mut self, linker: Option<Linker>) -> Option<Linker> {
+        std::mem::replace(&mut self.linker, linker)
+    }
+
+    pub(super) fn linker(&self) -> Option<&Linker> {
+        self.linker.as_ref()
+    }
+
+    /// Tells the measure that all records of a table were released.
+    #[doc(hidden)]
+    pub fn end_table(&mut self, file: &str) {
+        self.linker.iter_mut().for_each(|linker| linker.end_table(file));
     }
 
     /// Whether every row of a delimited file is known to be a record.
@@ -454,6 +473,11 @@ pub(super) trait Visitor: Sync {
 
     /// Whether it needs the random choices of the records, which cost a hash each.
     fn draws(&self) -> bool;
+
+    /// Whether it needs more than the first block.
+    fn reads_all(&self, _binding: &Binding) -> bool {
+        true
+    }
 
     /// The number of leading columns that it reads, if not all.
     fn front(&self, binding: &Binding) -> usize {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use medveil_deid_core::action::{
     Action, Cell, Change, Effect, Method, Output, ParameterError, Secret, Site, Transform,
 };
-use medveil_deid_core::assess::{ColumnSpec, Known, Spec, Whose};
+use medveil_deid_core::assess::{ColumnSpec, Knowledge, Known, Spec, Whose};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::detect::ColumnFinding;
@@ -15,9 +15,11 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::identity::{Identifier, NumberColumn, PatientIndex};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 
-use crate::alike::Terms;
+use crate::alike::{self, Terms};
+use crate::knowledge;
 use crate::modelled::{Modelled, Screen};
 use crate::names;
 use crate::names::plan_spelling;
@@ -38,6 +40,12 @@ pub struct Binding {
     pub sensitive: Vec<usize>,
     /// The values of one record that a recipient may know; `None` if the plan doesn't say.
     pub known: Option<Known>,
+    /// The quasi-identifiers as they are before any recoding.
+    pub(super) known_columns: Vec<usize>,
+    /// The column with the visit of a record, by which it joins those of other tables.
+    pub(super) visit: Option<usize>,
+    /// Whether each record is a whole visit, and no detail of one.
+    pub(super) lists_visits: bool,
     /// The columns of ages that put the oldest into one class, with the name of the class.
     pub(super) oldest: Vec<(usize, String)>,
     /// The columns whose values get noise with a stated epsilon.
@@ -173,6 +181,8 @@ impl Binding {
         let named =
             |name: &str| binding.columns.iter().position(|column| column.finding.name == name);
         binding.patient = binding.patient.or_else(|| terms.beside.patient.and_then(named));
+        binding.visit =
+            binding.visit.filter(|at| binding.model.is_some() || binding.patient != Some(*at));
         Ok(binding)
     }
 
@@ -284,8 +294,9 @@ impl Binding {
             _ => of_kind(&|_, kind| kind.class() == Class::Sensitive),
         };
         let sensitive = sensitive.into_iter().filter(|i| !quasi_identifiers.contains(i)).collect();
+        let has_estimate = !is_reference && !Rules::of_plan(plan).limits_measured_risk;
         let known =
-            privacy.and_then(|privacy| privacy.knows).filter(|_| !is_reference).map(|knows| {
+            privacy.and_then(|privacy| privacy.knows).filter(|_| has_estimate).map(|knows| {
                 let named = privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty());
                 known(plan, &columns, knows, named.then_some(&quasi_identifiers))
             });
@@ -304,7 +315,7 @@ impl Binding {
                 .map(|key| key.kind),
             None => subject.map(|subject| columns[subject].finding.kind),
         };
-        Ok(Binding {
+        let mut binding = Binding {
             index: study.patients().cloned().zip(kind),
             watched: Watched::in_columns(plan, &columns),
             screen: model.as_ref().map(|_| Screen::new(plan, study, &columns)),
@@ -312,14 +323,56 @@ impl Binding {
             columns,
             subject,
             patient: subject,
+            known_columns: quasi_identifiers.clone(),
             quasi_identifiers,
             sensitive,
             known,
+            visit: None,
+            lists_visits: false,
             oldest,
             noisy,
             typed: Vec::new(),
             date_orders: Vec::new(),
-        })
+        };
+        binding.find_visits();
+        if is_local && !is_reference && Rules::of_plan(plan).limits_measured_risk {
+            binding.add_known_columns(Knowledge::assumed_by(plan));
+        }
+        Ok(binding)
+    }
+
+    fn find_visits(&mut self) {
+        let model = self.model.as_ref();
+        let main = model.and_then(Modelled::main_visit).or_else(|| alike::visit(self));
+        self.visit = main.or_else(|| model?.episode());
+        self.lists_visits = match (model, self.visit) {
+            (Some(model), Some(at)) => model.table.columns[at].primary || model.is_only_table(),
+            (Some(model), None) => model.is_only_table(),
+            (None, visit) => visit.is_none(),
+        };
+    }
+
+    /// Adds the quasi-identifiers that the measure of risk counts, although their kind is none.
+    fn add_known_columns(&mut self, knowledge: Knowledge) {
+        let is_known = |at: &usize| {
+            let column = &self.columns[*at];
+            let (name, kind) = (&column.finding.name, column.finding.kind);
+            self.known_columns.contains(at)
+                || column.released()
+                    && match knowledge {
+                        Knowledge::OneVisit => {
+                            self.lists_visits && kind == Some(Kind::Amount)
+                                || knowledge::is_type_of_visit(name, kind, self.lists_visits)
+                        }
+                        Knowledge::Everything => {
+                            knowledge::is_public_content(kind, Change::of(column.action()))
+                        }
+                        _ => false,
+                    }
+        };
+        self.known_columns = (0..self.columns.len()).filter(is_known).collect();
+        self.sensitive.retain(|at| !self.known_columns.contains(at));
+        self.quasi_identifiers.clone_from(&self.known_columns);
     }
 
     /// The patient that a cell of the patients' column stands for. That column may hold visits.

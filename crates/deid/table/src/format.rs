@@ -223,6 +223,18 @@ pub trait TableFormat: Debug + Sync {
         Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
     }
 
+    /// Feeds the run's measure of risk as [`deidentify`](Self::deidentify) would, and writes nothing.
+    #[doc(hidden)]
+    fn rehearse(
+        &self,
+        _input: File,
+        _terms: &Terms<'_>,
+        _generalisation: Option<&Generalisation>,
+        _job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        Ok(())
+    }
+
     /// Searches for the generalisation that satisfies the plan's models; `None` if the plan has
     /// none. `folder` has the hierarchy files.
     fn search(
@@ -406,6 +418,17 @@ macro_rules! reader_methods {
         ) -> Result<crate::Observations, TableError> {
             let input = $input(self, input)?;
             crate::local::observe::<$reader>(input, terms, job)
+        }
+
+        fn rehearse(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            generalisation: Option<&crate::Generalisation>,
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            let chosen = generalisation.map(|found| &found.chosen);
+            crate::linking::rehearse::<$reader>($input(self, input)?, terms, chosen, job)
         }
     };
 }

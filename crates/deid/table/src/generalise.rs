@@ -175,6 +175,13 @@ impl Generalisation {
 }
 
 impl Chosen {
+    pub(super) fn labels(&self) -> Option<&Labels> {
+        match self {
+            Chosen::Global(_) => None,
+            Chosen::Local(labels) => Some(labels),
+        }
+    }
+
     /// A small copy that can only [mark](Chosen::mark) a binding.
     pub(super) fn outline(&self) -> Chosen {
         match self {

@@ -19,6 +19,7 @@
 //! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
+//! | `knowledge`, `linking` | what a recipient knows of each column; feeds the measure of risk |
 //! | `copy`, `trial`, `sample` | copies cells; samples records for a workload; samples columns |
 //! | `alike`, `repeated`, `linkage`, `contributions` | several tables in one run |
 //! | `measure`, `columns`, `distinct`, `dictionary` | risk, columns and values, without a release |
@@ -36,7 +37,9 @@ mod execute;
 mod format;
 mod generalise;
 mod high_ages;
+mod knowledge;
 mod linkage;
+mod linking;
 mod local;
 mod measure;
 mod modelled;
@@ -80,6 +83,8 @@ pub use crate::generalise::Generalisation;
 #[doc(hidden)]
 pub use crate::high_ages::HighAges;
 pub use crate::linkage::{Tie, fingerprint_in};
+#[doc(hidden)]
+pub use crate::local::Tightening;
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::description::ParquetDescription;

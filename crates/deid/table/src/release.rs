@@ -19,6 +19,7 @@ use crate::contributions::{self, Contributions};
 use crate::execute::{self, Rows, Transformed};
 use crate::generalise::{Chosen, Generalisation};
 use crate::linkage::{Follow, Tie, patient_columns};
+use crate::linking::Linking;
 use crate::outcome::TableOutcome;
 use crate::trial::sample_block;
 
@@ -31,6 +32,7 @@ pub(crate) struct Executor<'a> {
     pub(crate) binding: &'a Binding,
     chosen: Option<&'a Chosen>,
     follow: Option<Follow<'a>>,
+    linking: Option<Linking<'a>>,
     spec: Spec,
     followed: Followed,
     /// `None` if the records keep their order.
@@ -101,7 +103,8 @@ impl<'a> Executor<'a> {
         let assessor = Assessor::new(spec.clone());
         let follow = ties.and_then(|ties| Follow::new(binding, ties));
         let followed = assessor.followed();
-        (Executor { terms, binding, chosen, follow, spec, followed, order }, assessor)
+        let linking = Linking::new(terms, binding, chosen);
+        (Executor { terms, binding, chosen, follow, linking, spec, followed, order }, assessor)
     }
 
     /// Empty totals. `header` is the first leaf of the input, if it has a header.
@@ -159,6 +162,9 @@ impl<'a> Executor<'a> {
         let people = execute::people(binding, rows);
         let known = (people.as_slice(), done);
         let part = execute::assess(&self.spec, &self.followed, binding, rows, known, first);
+        if let Some(linking) = &self.linking {
+            linking.add(binding, rows, known, first);
+        }
         if let Some(trial) = study.workload() {
             sample_block(trial, binding, rows, done, first);
         }

@@ -136,6 +136,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "earlier": receipt.earlier,
             "linkage": released.report.linkage,
             "utility": figures.utility,
+            "conclusion": document.conclusion,
             "grading": document.grading,
             "lost_columns": document.lost_columns,
             "workload": document.workload,
@@ -359,27 +360,12 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
         if let Some((before, after)) = risks {
             console.note(format_args!(
                 "  {}: {:.1} % -> {:.1} %; {}: {} -> {}",
-                console.text("average re-identification risk", "平均重标识风险"),
+                console.text("average risk by its classes alone", "仅按等价类计的平均风险"),
                 before.prosecutor.average.value * 100.0,
                 after.prosecutor.average.value * 100.0,
                 console.text("smallest class", "最小等价类"),
                 before.min_class,
                 after.min_class,
-            ));
-        }
-        // Without quasi-identifiers the attack has nothing to use, and finds nobody.
-        let attack = measured.and_then(|table| {
-            table.found.as_ref().filter(|found| table.after.is_some() || found.certain > 0.0)
-        });
-        if let Some(found) = attack {
-            console.note(format_args!(
-                "  {}: {:.1} % / {:.1} %",
-                console.text(
-                    "identified by a linkage attack, with certainty / by best guess",
-                    "链接攻击可识别的患者比例（确定 / 最佳猜测）"
-                ),
-                found.certain * 100.0,
-                found.guess * 100.0,
             ));
         }
         for warning in file.warnings.iter().filter(|warning| {

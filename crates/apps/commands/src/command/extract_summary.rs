@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_report::{Document, Item, LocalRecoding, Report, Verdict, Warning};
+use medveil_report::{
+    Conclusion, Document, Item, LocalRecoding, Report, Verdict, Warning, knowledge, of_hundred,
+};
 use medveil_run::Released;
 
 use crate::console::Console;
@@ -65,6 +67,10 @@ pub(super) fn verdict(report: &Report, console: &Console) {
         );
         console.wrapped(format_args!("{reason} ({})", report.plan.requirements.join(", ")));
     }
+    // Under earlier rules, a release can be written although it breaches its plan.
+    for reason in &report.reasons {
+        console.wrapped(reason.in_language(console.language()));
+    }
     for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
         console.wrapped(open.words.in_language(console.language()));
     }
@@ -118,13 +124,6 @@ pub(super) fn totals(released: &Released, console: &Console) {
         console.count(files.len() as u64, ["file", "files", "个文件"]),
         console.count(written, ["record", "records", "条记录"])
     ));
-    let risks = report.files.iter().filter_map(|file| {
-        Some((file.assessment.as_ref()?.after.as_ref()?.prosecutor.average.value, &file.path))
-    });
-    if let Some((risk, file)) = risks.max_by(|a, b| a.0.total_cmp(&b.0)) {
-        let title = console.text("highest average re-identification risk", "最高的平均重标识风险");
-        console.note(format_args!("  {title}: {:.1} % ({file})", risk * 100.0));
-    }
 }
 
 /// Prints every lost column, the effect on the analyses, and the level.
@@ -137,6 +136,9 @@ pub(super) fn conclusions(document: &Document, console: &Console) {
             console.note(format_args!("{file}: {}", line.in_language(console.language())));
         }
     }
+    if let Some(conclusion) = &document.conclusion {
+        conclusion_lines(conclusion, console).iter().for_each(|line| console.wrapped(line));
+    }
     if let Some(summary) = document.grading.summary() {
         console.note(summary.in_language(console.language()));
     }
@@ -148,6 +150,26 @@ pub(super) fn conclusions(document: &Document, console: &Console) {
              说明的情况按最不利情形计算",
         ));
     }
+}
+
+/// The patients who are found with each knowledge, and then the conclusion in words.
+pub(super) fn conclusion_lines(conclusion: &Conclusion, console: &Console) -> Vec<String> {
+    let title = console
+        .text("patients found, of 100, by what is known:", "每 100 名患者中可被找出的人数：");
+    let mut lines = Vec::from_iter((!conclusion.grades.is_empty()).then(|| title.to_owned()));
+    for grade in &conclusion.grades {
+        let knows = knowledge(grade.knows).in_language(console.language());
+        let [low, high] = grade.interval.map(of_hundred);
+        let interval = if grade.complete { String::new() } else { format!(" ({low}-{high})") };
+        lines.push(format!(
+            "  {knows}{}{}{interval}",
+            console.text(": ", "："),
+            of_hundred(grade.guess)
+        ));
+    }
+    let sentences = conclusion.sentences();
+    lines.extend(sentences.iter().map(|words| words.in_language(console.language()).to_owned()));
+    lines
 }
 
 fn warnings(report: &Report, code: &str, console: &Console) -> Vec<String> {

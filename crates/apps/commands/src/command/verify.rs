@@ -10,6 +10,7 @@ use serde_json::json;
 
 #[cfg(feature = "node")]
 use super::consortium::emergency::report;
+use super::extract_summary::conclusion_lines;
 use super::job;
 use crate::args::VerifyArgs;
 use crate::console::{Console, interruptible};
@@ -58,8 +59,11 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         folder: args.hierarchies.as_deref(),
         earlier: &args.earlier,
     });
-    let result =
-        dataset::verify(&args.file, rerun.as_ref(), &job(&args.run, &cancelled, &progress))?;
+    let (result, conclusion) = dataset::verify_and_measure(
+        &args.file,
+        rerun.as_ref(),
+        &job(&args.run, &cancelled, &progress),
+    )?;
     let verdict = verdict(&result);
     if args.json {
         let error = |difference: &str| JsonError::new(&recall(difference), console.language());
@@ -71,6 +75,9 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
             "holds": result.verdict(), "checks": checks.collect::<Vec<_>>(),
             "repeated_by": result.repeated_by, "resources": Resources::since(start),
         });
+        if let Some(conclusion) = &conclusion {
+            printed["conclusion"] = json!(conclusion);
+        }
         if let Err(failure) = &verdict {
             printed["error"] = json!(failure.to_json(console.language()));
         }
@@ -88,6 +95,8 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
                 console.print(format_args!("        {}", console.translate(difference)))?;
             }
         }
+        let lines = conclusion.map(|conclusion| conclusion_lines(&conclusion, console));
+        lines.into_iter().flatten().for_each(|line| console.wrapped(line));
     }
     verdict
 }

@@ -123,6 +123,7 @@ impl Run for Deidentify {
                 "utility": released.figures.utility, "grading": document.grading,
                 "lost_columns": document.lost_columns, "workload": document.workload,
                 "verdict": released.report.verdict,
+                "conclusion": document.conclusion,
                 "open_questions": released.report.warnings(Warning::QUESTION).count()
             },
             "skipped": released.skipped,

@@ -7,8 +7,9 @@
 //! # Modules
 //! - `classes`, `risk` and `diversity` compute the risk figures. `tally`, `groups` and
 //!   `fingerprint` count in bounded memory, and `followed` tells the threads what is still counted.
-//! - `found` looks for single persons. `joined` and `views` join tables and releases. `population`
-//!   takes the table as a sample.
+//! - `measurement` has the risk of a whole release, which `medveil-risk` measures. `found` is the
+//!   estimate for one table that receipts of earlier rules contain.
+//! - `joined` and `views` join tables and releases. `population` takes the table as a sample.
 //! - `utility` computes the utility figures from a `sample`.
 //! - `check` compares the figures with the plan, and `threshold` has the usual limits. `assessment`
 //!   has the results. `share` carries the counts of a partition to another machine.
@@ -53,6 +54,7 @@ mod followed;
 mod found;
 mod identified;
 mod joined;
+mod measurement;
 mod numbers;
 mod overall;
 mod population;
@@ -75,6 +77,8 @@ pub use found::{Found, Known};
 #[doc(hidden)]
 pub use found::{Search, Sighting, Target};
 pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
+#[doc(hidden)]
+pub use measurement::{Analysis, Grade, Knowledge, LinkedFigure, Measurement};
 pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
 pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
 pub(crate) use medveil_anonymity::groups::Groups;

@@ -9,7 +9,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::threshold::{Level, convention};
-use super::{Joined, Recipient, Risk};
+use super::{Grade, Joined, Recipient, Risk};
 use crate::plan::ReleaseModel;
 
 /// The figures of Annex D for one table or join.
@@ -62,6 +62,13 @@ impl OverallRisk {
         let ra = (joined.min_class >= convention(model).cell_size).then_some(0.0);
         let highest = 1.0 / joined.min_class.max(1) as f64;
         Self::combine((ra, highest, highest), Basis::UpperBound, model, recipient)
+    }
+
+    /// The overall risk of a whole release. The best match of each search stands for a class.
+    #[doc(hidden)]
+    pub fn from_grade(grade: &Grade, model: ReleaseModel, recipient: &Recipient) -> Self {
+        let basis = if grade.complete { Basis::Exact } else { Basis::Sample };
+        Self::combine((Some(grade.exposed), grade.highest, grade.guess), basis, model, recipient)
     }
 
     fn combine(

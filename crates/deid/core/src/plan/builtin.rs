@@ -89,6 +89,8 @@ builtins! {
         "用于趋势分析与暴发预警的病例报告";
     "diabetes-research", "Diabetes research: noise on glucose and medication figures, names and \
         numbers masked", "糖尿病研究：血糖与用药数值加噪，姓名与证件号屏蔽";
+    "research-cohort", "A research cohort with exact medical histories, for recipients under \
+        contract", "保留完整病史的科研队列，供签约接收方使用";
 }
 
 builtins! {
@@ -150,7 +152,8 @@ mod tests {
     #[test]
     fn every_version_is_selectable_by_name() {
         for builtin in list() {
-            for version in 1..=builtin.plan().head.version {
+            let first = if builtin.name == "research-cohort" { 4 } else { 1 };
+            for version in first..=builtin.plan().head.version {
                 let found = text(&format!("{}@{version}", builtin.name)).unwrap();
                 let plan = Plan::from_toml(found).unwrap();
                 assert_eq!((plan.head.version, plan.infers_schema()), (version, version >= 3));

@@ -8,7 +8,8 @@ use medveil_deid_core::plan::ReleaseModel;
 use super::figure::risk;
 use super::section::release_model;
 use super::{name, say, text};
-use crate::{FileReport, Grading, Report};
+use crate::grading::RELEASE;
+use crate::{FileReport, Grading, Report, knowledge};
 
 pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
     let Some(level) = grading.level else { return html! {} };
@@ -54,8 +55,8 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
             )) }
         }
         @if !grading.not_measured.is_empty() {
-            p { (say("Not covered, because they have no equivalence classes: ",
-                "以下文件没有等价类，不在结论范围内：")) (name(&grading.not_measured.join(", "))) }
+            p { (say("Not measured, so their risk is not shown to be acceptable: ",
+                "以下文件未经度量，其风险尚未证明可接受：")) (name(&grading.not_measured.join(", "))) }
         }
         h3 { (say("5. Records", "五、评估记录")) }
         p { (say(
@@ -153,7 +154,13 @@ fn calculation(grading: &Grading) -> Markup {
             tbody { @for part in &grading.parts { tr {
                 @let basis = part.risk.basis;
                 @let sign = html! { @if basis != Basis::Exact { (basis.sign()) " " } };
-                th scope="row" { (name(&part.name)) }
+                th scope="row" { @match grading.knows.filter(|_| part.name == RELEASE) {
+                    Some(knows) => {
+                        (say("The joined release", "关联后的发布包"))
+                        small { (say("known: ", "已知：")) (text(knowledge(knows))) }
+                    }
+                    None => (name(&part.name)),
+                } }
                 td .n { (part.risk.ra.map_or_else(|| "≠ 0".to_owned(), risk)) }
                 td .n { (risk(part.risk.rb)) }
                 td .n { (sign) (risk(part.risk.rc)) }
@@ -165,9 +172,11 @@ fn calculation(grading: &Grading) -> Markup {
         p .note { (say(
             "Ra is the share of classes above the limit; if there is one, R = 1. Rb is the highest \
              risk of a class, and Rc the mean over classes. For a join, Rb serves as an upper \
-             bound on Rc.",
+             bound on Rc. For the joined release, the best match of each search stands for a \
+             class.",
             "Ra 为风险超过门限的等价类占比，只要存在这样的等价类，R 即为 1。Rb 为等价类风险的\
-             最大值，Rc 为各等价类风险的平均值。对于关联，以 Rb 作为 Rc 的上界。",
+             最大值，Rc 为各等价类风险的平均值。对于关联，以 Rb 作为 Rc 的上界。\
+             对于关联后的发布包，以每次查找的最佳匹配代替等价类。",
         )) }
     }
 }

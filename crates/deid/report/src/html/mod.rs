@@ -1,11 +1,12 @@
 //! Writes `report.html`, a single page that loads nothing from elsewhere.
 //!
-//! `section` has most sections of the page. `case`, `generalisation`, `idle`, `joined`,
+//! `section` has most sections of the page. `case`, `conclusion`, `generalisation`, `idle`, `joined`,
 //! `grading`, `risk`, `utility`, `warnings`, `workload` and `linkage` have one each.
 //! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
 
 mod case;
 mod chart;
+mod conclusion;
 mod figure;
 mod generalisation;
 mod grading;
@@ -34,7 +35,7 @@ use crate::{Document, SearchReport};
 pub(super) fn page(content: &Document, first: Language) -> String {
     let report = &content.report;
     let body = html! {
-        (section::head(report, &content.grading))
+        (section::head(content))
         (case::section(report))
         (linkage::section(report))
         (section::column_effects(report))

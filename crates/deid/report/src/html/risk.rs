@@ -5,9 +5,8 @@ use medveil_deid_core::assess::{
     Assessment, BENCHMARKS, Diverse, Estimate, Evaluation, Risk, convention,
 };
 use medveil_deid_core::plan::ReleaseModel;
-use medveil_deid_core::rounding::RoundingSteps;
 
-use super::figure::{about, count, risk as write_risk, share, stepped};
+use super::figure::{about, count, risk as write_risk, share};
 use super::{chart, name, say, text};
 use crate::{FileReport, Report};
 
@@ -18,14 +17,16 @@ pub(super) fn section(report: &Report) -> Markup {
     });
     html! {
         section {
-            h2 { (say("Risk of re-identification", "重标识风险")) }
+            h2 { (say("Equivalence classes of each table", "各表的等价类")) }
             p {
                 (say(
                     "An attacker who knows the quasi-identifiers of a person can narrow the \
                      release down to a class of records that agree on them. The risk of a record \
-                     is one over the size of its class.",
+                     is one over the size of its class. Dates and joins can raise it: see \
+                     the patients who can be found, above.",
                     "攻击者若知道某人的准标识符，就能把发布包缩小到这些准标识符取值相同的一组记录\
-                     （等价类）。一条记录的风险等于其等价类大小的倒数。",
+                     （等价类）。一条记录的风险等于其等价类大小的倒数。\
+                     日期和跨表关联会使风险升高，见上文“可被找出的患者”。",
                 ))
             }
             @for (i, file, assessment, evaluation)
@@ -47,12 +48,11 @@ fn table_risk(
 ) -> Markup {
     // In a release, the figures about the input are too coarse to be read as counts.
     let before = assessment.before.as_ref().filter(|_| exact);
-    let step = (!exact).then(|| RoundingSteps::of(assessment.records).found_step());
     let Some(after) = assessment.after.as_ref() else {
         return html! {
             h3 { (name(&file.path)) }
-            p { (say("Not measured: no quasi-identifier is named or was recognised, or no record \
-                is released.", "未度量：没有指定或识别出准标识符，或没有发布任何记录。")) }
+            p { (say("No classes: no quasi-identifier is named or was recognised, or no record \
+                is released.", "无等价类：没有指定或识别出准标识符，或没有发布任何记录。")) }
         };
     };
     let gauge = format!("gauge-{i}");
@@ -84,18 +84,6 @@ fn table_risk(
             }
         }
         (risk_table(before, after, evaluation))
-        @if let Some(found) = assessment.found.as_ref().filter(|_| assessment.identified.is_empty())
-        {
-            p {
-                (say("A recipient with the knowledge that the plan assumes would identify ",
-                    "若接收方具备方案假定的背景知识，可确定识别 "))
-                b { (stepped(found.certain, step)) }
-                (say(" of patients with certainty, and ", " 的患者，凭最佳猜测可识别 "))
-                b { (stepped(found.guess, step)) }
-                (say(" by a best guess.", " 的患者。"))
-                @if exact { (say(" Patients tested: ", "测试人数：")) (count(found.sought)) }
-            }
-        }
         figure {
             (chart::histogram(before.map(|risk| risk.histogram.as_slice()), &after.histogram,
                 &histogram))

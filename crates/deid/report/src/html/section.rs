@@ -7,13 +7,16 @@ use medveil_deid_core::kind::Text;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{ReleaseModel, Unmatched};
 
-use super::figure::{bytes, count, loss, risk as write_risk};
+use super::figure::{bytes, count, loss, percent};
 use super::{name, say, text, words};
-use crate::{FileReport, Grading, Item, LocalRecoding, Report, Verdict, Warning};
+use crate::{
+    Conclusion, Document, FileReport, Grading, Item, LocalRecoding, Report, Verdict, Warning,
+    knowledge,
+};
 
 /// The title, the verdict, the key figures and the warnings.
-pub(super) fn head(report: &Report, grading: &Grading) -> Markup {
-    let plan = &report.plan;
+pub(super) fn head(Document { report, grading, conclusion, .. }: &Document) -> Markup {
+    let (plan, conclusion) = (&report.plan, conclusion.as_ref());
     html! {
         header {
             p .kicker { (say("De-identification report", "去标识化报告")) }
@@ -36,8 +39,9 @@ pub(super) fn head(report: &Report, grading: &Grading) -> Markup {
                 "内部报告：含原始数据的精确指标，仅供数据管理员使用，请勿随发布包交付。",
             )) }
         }
-        (verdict(report))
-        (cards(report, grading))
+        (verdict(report, conclusion))
+        (cards(report, grading, conclusion))
+        @if let Some(conclusion) = conclusion { (super::conclusion::section(conclusion, report.exact)) }
         (super::warnings::section(report))
     }
 }
@@ -66,7 +70,7 @@ fn is_identified(report: &Report) -> bool {
     assessments.any(|assessment| !assessment.identified.is_empty())
 }
 
-fn verdict(report: &Report) -> Markup {
+fn verdict(report: &Report, conclusion: Option<&Conclusion>) -> Markup {
     let (class, mark, said) = match report.verdict {
         verdict if verdict != Verdict::Breached && is_identified(report) => (
             "verdict breached",
@@ -135,6 +139,9 @@ fn verdict(report: &Report) -> Markup {
                 stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
             div {
                 p .say { (said) }
+                @for sentence in conclusion.map(Conclusion::sentences).unwrap_or_default() {
+                    p { (words(&sentence)) }
+                }
                 @for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
                     p { (words(&open.words)) }
                 }
@@ -163,20 +170,13 @@ fn is_only_identified(report: &Report) -> bool {
         && report.files.iter().all(|file| file.reasons.is_empty())
 }
 
-fn cards(report: &Report, grading: &Grading) -> Markup {
+fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) -> Markup {
     // An entry without bytes is no file. The patients of FHIR files are measured together in such
     // an entry, which counts their records.
     let files = || report.files.iter().filter(|file| file.bytes_in > 0);
     let sum = |part: fn(&FileReport) -> u64| files().map(part).sum::<u64>();
     let (records_in, records_out) = (sum(|file| file.records_in), sum(|file| file.records_out));
-    // The table with the highest risk represents the release.
-    let worst = report
-        .files
-        .iter()
-        .filter_map(|file| {
-            Some((file.assessment.as_ref()?.after.as_ref()?, file.evaluation.as_ref()?))
-        })
-        .min_by(|(a, _), (b, _)| b.prosecutor.maximum.total_cmp(&a.prosecutor.maximum));
+    let found = conclusion.and_then(|conclusion| Some((conclusion.guess?, conclusion.knows)));
     html! {
         dl .cards {
             div {
@@ -185,19 +185,15 @@ fn cards(report: &Report, grading: &Grading) -> Markup {
                     (say("read", "条")) } }
             }
             div {
-                dt { (say("Highest record risk", "单条记录最高重标识风险")) }
+                dt { (say("Patients who can be found", "可被找出的患者")) }
                 dd {
-                    @match worst {
+                    @match found {
                         _ if is_identified(report) => {
                             "100 %" small { (say("direct identifiers kept", "保留了直接标识符")) }
                         }
-                        Some((risk, evaluation)) => {
-                            (write_risk(risk.prosecutor.maximum))
-                            small {
-                                (say("smallest class", "最小等价类")) " " (count(risk.min_class))
-                                    " · "
-                                (say("threshold", "阈值")) " " (evaluation.threshold)
-                            }
+                        Some((guess, knows)) => {
+                            (percent(guess))
+                            small { (say("known: ", "已知：")) (text(knowledge(knows))) }
                         }
                         None => { "–" small { (say("not measured", "未度量")) } }
                     }

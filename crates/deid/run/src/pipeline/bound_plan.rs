@@ -4,6 +4,7 @@ use std::fs::File;
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 use medveil_errors::phrase;
 use medveil_table::{Alike, Beside, Grain, Look, TableFormat, Terms, Wanted};
 
@@ -28,6 +29,8 @@ pub(super) struct BoundPlan<'a> {
 pub(super) struct BoundTables {
     /// The unit of a record of each source, such as a person or a visit.
     grains: Vec<Grain>,
+    /// The sources by index, in the order of writing.
+    order: Vec<usize>,
     pub(super) alike: Alike,
 }
 
@@ -98,15 +101,12 @@ impl BoundTables {
         if request.is_partial() {
             refuse_repeated(&alike)?;
         }
-        Ok(BoundTables { grains: looks.into_iter().map(|look| look.grain).collect(), alike })
+        let grains: Vec<Grain> = looks.into_iter().map(|look| look.grain).collect();
+        Ok(BoundTables { order: order(schema, &grains), grains, alike })
     }
 
-    /// The sources by index, in the order of writing. Tables of persons come first, then those of
-    /// visits. So the rest knows which persons and visits they leave out.
     pub(super) fn order(&self) -> Vec<usize> {
-        let mut order: Vec<usize> = (0..self.grains.len()).collect();
-        order.sort_by_key(|at| self.grains[*at]);
-        order
+        self.order.clone()
     }
 
     /// The facts that a table needs apart from its own content.
@@ -118,6 +118,21 @@ impl BoundTables {
             ..Beside::default()
         }
     }
+}
+
+/// Tables of persons come first, then those of visits. So the rest knows which persons and visits
+/// they leave out. The measure of risk samples by the first table, so that has the demographics.
+fn order(schema: &Schema<'_>, grains: &[Grain]) -> Vec<usize> {
+    let is_measured = schema.request().rules().limits_measured_risk;
+    let has_demographics = |at: usize| {
+        let table = schema.extract.schema().table(&schema.sources.files[at].name);
+        let mut kinds =
+            table.into_iter().flat_map(|table| &table.columns).map(|column| column.kind);
+        kinds.any(|kind| matches!(kind, Some(Kind::Sex | Kind::BirthDate)))
+    };
+    let mut order: Vec<usize> = (0..grains.len()).collect();
+    order.sort_by_key(|at| (grains[*at], is_measured && !has_demographics(*at)));
+    order
 }
 
 /// An auditor of single records could not tell how the same number was changed elsewhere.

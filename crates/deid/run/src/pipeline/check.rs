@@ -7,6 +7,7 @@ use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Coded, Message};
 use medveil_report::{FileReport, Report, Verdict, unmet_needs};
 use medveil_table::LocalRecoding;
+use medveil_words::Words;
 
 use super::release::{Details, Release, ReleasedPatients, compares_tables};
 use super::schema::Schema;
@@ -45,7 +46,16 @@ impl<'a> Check<'a> {
         if let Some(recoding) = recoding {
             add_recoding_refusals(request, recoding, &mut report);
         }
+        let excess = medveil_report::excess_risk(&release.measurement);
+        request.study.set_measurement(Some(release.measurement));
+        // A released plan keeps its releases, so under earlier rules the excess is only stated.
+        let (refused, stated) = match request.rules().limits_measured_risk {
+            true => (excess.filter(|_| report.reasons.is_empty()), None),
+            false => (None, excess),
+        };
+        add_breach(&mut report, refused);
         let mut report = refuse_if_breached(request, report)?;
+        add_breach(&mut report, stated);
         if report.verdict == Verdict::NotMeasured && schema.extract.open_questions().is_some() {
             withdraw_unmeasured(&mut report, &mut assessments);
         }
@@ -101,8 +111,12 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),
         refusals => refusals.to_vec(),
     };
-    for refusal in refusals {
-        report.reasons.push(refusal);
+    refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
+}
+
+fn add_breach(report: &mut Report, reason: Option<Words>) {
+    if let Some(reason) = reason {
+        report.reasons.push(reason);
         report.verdict = Verdict::Breached;
     }
 }

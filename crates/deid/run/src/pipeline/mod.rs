@@ -7,7 +7,7 @@
 //! | [`Schema`] | the kinds and keys of columns; the patients and their identifiers |
 //! | [`BoundPlan`] | the plan bound to each format; the facts that tables share |
 //! | [`Recoding`] | the classes of local recoding |
-//! | [`Release`] | the written files, with their counts |
+//! | [`Release`] | the written files, with their counts and their measured risk |
 //! | [`Check`] | the report; the run stops here if a requirement is not met |
 //! | [`receipt`] | the sealed receipt |
 
@@ -28,7 +28,7 @@ use self::bound_plan::BoundPlan;
 use self::check::Check;
 use self::inputs::Inputs;
 use self::profile::Profile;
-use self::recoding::Recoding;
+use self::recoding::{Recoding, Rehearse};
 use self::release::Release;
 use self::schema::Schema;
 use crate::check::Findings;
@@ -46,12 +46,18 @@ pub(crate) fn run(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
+    request.study.set_measurement(None);
     let inputs = Inputs::new(request, sources, record, job)?;
     let profile = Profile::new(inputs)?;
     let schema = Schema::new(profile)?;
-    let bound_plan = BoundPlan::new(&schema)?;
-    let recoding = Recoding::new(bound_plan)?;
-    let release = Release::write(recoding, folder)?;
+    let write =
+        |rehearse| Release::write(Recoding::new(BoundPlan::new(&schema)?, rehearse)?, folder);
+    let mut release = write(Rehearse::IfNeeded)?;
+    if release.needs_tightening() {
+        drop(release);
+        crate::withhold::clear(folder)?;
+        release = write(Rehearse::Always)?;
+    }
     let check = Check::new(release)?;
     receipt::seal(check, record)
 }

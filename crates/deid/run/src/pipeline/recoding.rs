@@ -1,14 +1,22 @@
 //! Stage 5: recodes all tables and the patients of the other formats together.
+//!
+//! Classes of k do not bound what dates and other columns give away. So under a limit on the
+//! measured risk, the recoding is rehearsed, and tightened until the measure is within the limit.
 
 use std::collections::BTreeMap;
 
-use medveil_deid_core::plan::Privacy;
-use medveil_table::{LocalRecoding, Observations};
+use medveil_deid_core::assess::Knowledge;
+use medveil_deid_core::job::Job;
+use medveil_risk::{Breakdown, Linker};
+use medveil_table::{LocalRecoding, Observations, Tightening};
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::recoding::{PatientTable, Recoded};
+
+/// After so many rehearsals the run gives up, and is refused.
+const MOST_REHEARSALS: usize = 24;
 
 /// The bound plan with the labels that replace quasi-identifiers.
 pub(super) struct Recoding<'a> {
@@ -17,46 +25,125 @@ pub(super) struct Recoding<'a> {
     pub(super) local: Option<LocalRecoding>,
     /// The result for the formats other than tables, by their names.
     pub(super) of_formats: BTreeMap<&'static str, Recoded>,
+    /// Whether a rehearsal was saved, which could still tighten the recoding.
+    pub(super) is_unrehearsed: bool,
+}
+
+/// When a recoding is rehearsed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rehearse {
+    /// Only if the models are unlikely to be enough, or the release cannot be written twice.
+    IfNeeded,
+    Always,
 }
 
 impl<'a> Recoding<'a> {
-    pub(super) fn new(bound: BoundPlan<'a>) -> Result<Self, DatasetError> {
-        let plan = bound.schema.request().plan;
-        let mut recoding = Recoding { bound, local: None, of_formats: BTreeMap::new() };
-        if let Some(privacy) = plan.privacy.as_ref().filter(|_| plan.recodes_locally()) {
-            recoding.local = Some(recoding.solve(privacy)?);
+    pub(super) fn new(bound: BoundPlan<'a>, rehearse: Rehearse) -> Result<Self, DatasetError> {
+        let recodes = bound.schema.request().plan.recodes_locally();
+        let mut recoding =
+            Recoding { bound, local: None, of_formats: BTreeMap::new(), is_unrehearsed: false };
+        if recodes {
+            recoding.local = Some(recoding.solve(rehearse)?);
         }
         Ok(recoding)
     }
 
-    fn solve(&mut self, privacy: &Privacy) -> Result<LocalRecoding, DatasetError> {
+    fn solve(&mut self, rehearse: Rehearse) -> Result<LocalRecoding, DatasetError> {
         let mut tables = self.observe_tables()?;
         let schema = self.bound.schema;
         let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
-        if let Some(cluster) = cluster::of(sources) {
-            let named = |at: usize| Some((sources[at].name.as_str(), sources[at].spread()?));
-            let tables: Vec<_> = self.bound.tables.order().into_iter().filter_map(named).collect();
-            return cluster.recode_locally(&tables).map_err(cluster::failed);
-        }
         let mut others = Vec::new();
         let formats = self.bound.formats.recodable();
         for (name, format) in formats.into_iter().filter(|_| !request.is_partial()) {
             let own = sources.iter().filter(|source| source.format.facts().name == name);
             let patients = PatientTable::collect(format, request, own, job)?;
-            let title = format!("{name} patients");
-            tables.extend(patients.observations(&title));
-            others.push((name, title, format, patients));
+            tables.extend(patients.observations(&title(name)));
+            others.push((name, patients));
         }
-        let privacy = &privacy.for_study(request.study);
         let has_tables = !tables.is_empty();
-        let mut local = LocalRecoding::new(tables, privacy, request.folder, request.study, job)
-            .map_err(|error| fault_of_all(sources, error))?;
-        if has_tables && local.refusals().is_empty() {
-            for (name, title, format, patients) in others {
-                self.of_formats.insert(name, patients.apply(local.take(&title).as_ref(), format));
+        let mut local = self.tighten(tables, rehearse)?;
+        let formats = self.bound.formats.recodable();
+        for ((name, patients), (_, format)) in others.into_iter().zip(formats) {
+            if has_tables && local.refusals().is_empty() {
+                let recoded = patients.apply(local.take(&title(name)).as_ref(), format);
+                self.of_formats.insert(name, recoded);
             }
         }
         Ok(local)
+    }
+
+    fn tighten(
+        &mut self,
+        tables: Vec<Observations>,
+        rehearse: Rehearse,
+    ) -> Result<LocalRecoding, DatasetError> {
+        let schema = self.bound.schema;
+        let request = &schema.request();
+        let limit = request.plan.privacy.as_ref().and_then(|privacy| privacy.max_risk);
+        let limit = limit.filter(|_| request.rules().limits_measured_risk);
+        let must_rehearse =
+            rehearse == Rehearse::Always || cluster::of(&schema.sources.files).is_some();
+        let assumed = Knowledge::assumed_by(request.plan);
+        let knows_visit = assumed == Knowledge::OneVisit;
+        let mut tightening = match assumed {
+            Knowledge::Demographics if limit.is_some() => {
+                let tables = schema.extract.schema().tables().iter();
+                Tightening::for_demographics(tables.filter(|table| table.link().is_some()).count())
+            }
+            _ => Tightening::default(),
+        };
+        let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
+            self.is_unrehearsed = limit.is_some();
+            return self.recode(tables, &tightening);
+        };
+        let mut local = self.recode(tables.clone(), &tightening)?;
+        self.is_unrehearsed = !must_rehearse && !local.has_dates();
+        for _ in 0..MOST_REHEARSALS {
+            if self.is_unrehearsed || !local.refusals().is_empty() {
+                break;
+            }
+            let found = self.rehearse(&local)?;
+            let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
+                break;
+            };
+            tightening = next;
+            local = self.recode(tables.clone(), &tightening)?;
+        }
+        Ok(local)
+    }
+
+    /// On a cluster, `tables` are empty, because the observations stay there.
+    fn recode(
+        &self,
+        tables: Vec<Observations>,
+        tightening: &Tightening,
+    ) -> Result<LocalRecoding, DatasetError> {
+        let schema = self.bound.schema;
+        let (request, sources) = (&schema.request(), &schema.sources.files);
+        if let Some(cluster) = cluster::of(sources) {
+            let named = |at: usize| Some((sources[at].name.as_str(), sources[at].spread()?));
+            let tables: Vec<_> = self.bound.tables.order().into_iter().filter_map(named).collect();
+            return cluster.recode_locally(&tables, tightening).map_err(cluster::failed);
+        }
+        let plan = (request.plan, request.folder);
+        LocalRecoding::of_plan(tables, plan, request.study, tightening, schema.job)
+            .map_err(|error| fault_of_all(sources, error))
+    }
+
+    /// Measures what the release would be under this recoding.
+    fn rehearse(&mut self, local: &LocalRecoding) -> Result<Option<Breakdown>, DatasetError> {
+        let (schema, tables) = (self.bound.schema, &mut self.bound.tables);
+        let (request, sources) = (&schema.request(), &schema.sources.files);
+        let job = &Job { progress: &|_| (), ..*schema.job };
+        tables.alike.replace_linker(Some(Linker::new(request.plan, request.study)));
+        for at in tables.order().into_iter().filter(|at| sources[*at].format.table().is_some()) {
+            let source = &sources[at];
+            read(request, source, tables.beside(at, source), job, |table, file, terms, job| {
+                table.rehearse(file, terms, local.get(&source.name), job)
+            })?;
+            tables.alike.end_table(&source.name);
+        }
+        Ok(tables.alike.replace_linker(None).and_then(|linker| linker.breakdown()))
     }
 
     /// Collects what the rules release in the quasi-identifiers of each table.
@@ -75,4 +162,9 @@ impl<'a> Recoding<'a> {
         }
         Ok(all)
     }
+}
+
+/// The name under which the patients of a format are recoded.
+fn title(format: &str) -> String {
+    format!("{format} patients")
 }

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::path::Path;
 
-use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::assess::{Assessment, Measurement};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_report::{FileReport, Warning};
+use medveil_risk::Linker;
 use medveil_table::{Beside, LocalRecoding, Protection, TableOutcome};
 use medveil_words::Words;
 
@@ -28,7 +29,7 @@ use crate::request::Request;
 use crate::review::Review;
 use crate::source::Source;
 use crate::terms::FileTerms;
-use crate::{intake, notes, tables};
+use crate::{intake, measurement, notes, tables};
 
 /// The written files, and what was counted while they were written.
 pub(super) struct Release<'a> {
@@ -42,6 +43,8 @@ pub(super) struct Release<'a> {
     pub(super) details: Details,
     pub(super) recoding: Option<LocalRecoding>,
     pub(super) earlier: EarlierReleases,
+    pub(super) measurement: Measurement,
+    is_unrehearsed: bool,
 }
 
 /// The patients of the tables, for the risk and the privacy loss over all of them.
@@ -77,14 +80,22 @@ impl<'a> Release<'a> {
             dictionary.add(&receipt);
             listing.push(at, report, receipt);
         }
+        let release = writer.finish(listing);
         if !model.tables().is_empty() {
-            std::fs::write(folder.join(dictionary::FILE), dictionary.markdown())
+            let text = dictionary.markdown(&release.measurement.usefulness);
+            std::fs::write(folder.join(dictionary::FILE), text)
                 .map_err(|error| DatasetError::File { file: dictionary::FILE.to_owned(), error })?;
         }
         if let Some((crosswalk, index)) = request.study.crosswalk().zip(request.study.patients()) {
             crosswalk.complete(index);
         }
-        Ok(writer.finish(listing))
+        Ok(release)
+    }
+
+    /// Whether the risk is above the plan's limit, and a tighter recoding might bring it down.
+    pub(super) fn needs_tightening(&self) -> bool {
+        let is_refused = self.recoding.as_ref().is_some_and(|local| !local.refusals().is_empty());
+        self.is_unrehearsed && !is_refused && self.measurement.excess().is_some()
     }
 }
 
@@ -135,8 +146,10 @@ struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    fn new(recoding: Recoding<'a>, folder: &'a Path) -> Self {
+    fn new(mut recoding: Recoding<'a>, folder: &'a Path) -> Self {
         let schema = recoding.bound.schema;
+        let Request { plan, study, .. } = schema.request();
+        recoding.bound.tables.alike.replace_linker(Some(Linker::new(plan, study)));
         Writer {
             recoding,
             folder,
@@ -172,6 +185,7 @@ impl<'a> Writer<'a> {
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
         self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.alike.leave_out(take(&mut outcome.left_out));
+        bound.tables.alike.end_table(&source.name);
         if let Some(trial) = request.study.workload() {
             trial.finish_table(&source.name);
         }
@@ -226,10 +240,12 @@ impl<'a> Writer<'a> {
     fn finish(self, listing: Listing) -> Release<'a> {
         let Writer { recoding, folder, columns, used_rules, joins, patients, mut details, .. } =
             self;
-        let Recoding { bound: BoundPlan { schema, formats, earlier, .. }, local, of_formats } =
-            recoding;
+        let Recoding { bound, local, of_formats, is_unrehearsed } = recoding;
+        let BoundPlan { schema, formats, earlier, mut tables } = bound;
         let request = &schema.request();
         let (mut reports, files) = listing.finish();
+        let linker = tables.alike.replace_linker(None).expect("the writer began with one");
+        let mut measurement = measurement::of_tables(&linker, request, &mut reports);
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(schema.identity_warnings.iter().cloned());
         }
@@ -247,6 +263,7 @@ impl<'a> Writer<'a> {
             if patients.assessment.records > 0 {
                 let report = patients.report(request.plan);
                 let assessment = report.assessment.clone();
+                measurement::add_format(&mut measurement, &report, request.plan);
                 assessments.extend(assessment.map(|found| (patients.name.to_owned(), found)));
                 reports.push(report);
             }
@@ -264,6 +281,8 @@ impl<'a> Writer<'a> {
             details,
             recoding,
             earlier,
+            measurement,
+            is_unrehearsed,
         }
     }
 }

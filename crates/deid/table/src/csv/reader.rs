@@ -71,9 +71,16 @@ impl<C: Content<Bytes: Send>> Reader for CsvReader<C> {
         let mut opened = open(input, job)?;
         let binding = bind(&mut opened, terms)?;
         let (dialect, columns) = (opened.dialect, opened.names.len());
+        let (reads_all, mut is_first) = (visitor.reads_all(&binding), true);
         pipeline::run(
             job.width(),
-            || opened.next_block(job),
+            || {
+                if std::mem::take(&mut is_first) || reads_all {
+                    opened.next_block(job)
+                } else {
+                    Ok(None)
+                }
+            },
             |raw: RawBlock| {
                 // A visitor that draws needs the hash of the whole record.
                 let front = if visitor.draws() { columns } else { visitor.front(&binding) };
@@ -95,7 +102,7 @@ impl<C: Content<Bytes: Send>> Reader for CsvReader<C> {
                 Ok(())
             },
         )?;
-        Ok(opened.is_plain())
+        Ok(reads_all && opened.is_plain())
     }
 }
 

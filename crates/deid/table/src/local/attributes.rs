@@ -77,6 +77,12 @@ pub(super) fn find(
         }
         attributes.push(attribute);
     }
+    let least = settings.least_class().max(1);
+    let growth = settings.tightening.class_size.max(least) as f64 / least as f64;
+    let is_diagnosis = |kind| matches!(kind, Some(Kind::Diagnosis | Kind::DiagnosisCode));
+    for attribute in attributes.iter_mut().filter(|attribute| is_diagnosis(attribute.kind)) {
+        attribute.weight *= growth;
+    }
     let has_age = attributes.iter().any(|a| a.of_patient && a.kind == Some(Kind::Age));
     let heaviest = attributes.iter().map(|attribute| attribute.weight).fold(1.0, f64::max);
     for attribute in &mut attributes {

@@ -1,6 +1,6 @@
-//! Keeps the mean birth date of a class from falling after a member's death.
+//! Keeps the birth date of a class from falling after a member's visit or death.
 //!
-//! Tables of visits set no limit: lifelong records would move every class to its oldest member.
+//! Under rules 3 and earlier, only tables with births or deaths set a limit.
 //! Only shifted dates count, so the limit reveals no true date of an event.
 
 use medveil_deid_core::code::calendar::Date;
@@ -23,20 +23,25 @@ pub(super) fn first_days(tables: &[Observations], cohort: &Cohort) -> Vec<Option
 
 /// Whether a table has dates beside a birth date, or dates of death.
 fn is_vital(table: &Observations) -> bool {
-    let is_death = |name: &str| name.to_lowercase().contains("death") || name.contains("死亡");
     !table.dates.firsts.is_empty()
         || table.headers.iter().any(|header| header.is_date && is_death(&header.name))
 }
 
-/// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`.
-pub(super) fn latest(scale: &Scale, node: u32, day: i32) -> Option<f64> {
+pub(super) fn is_death(name: &str) -> bool {
+    name.to_lowercase().contains("death") || name.contains("死亡")
+}
+
+/// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`. With
+/// `allows_shift`, that can be up to a year before the birth.
+pub(super) fn latest(scale: &Scale, node: u32, day: i32, allows_shift: bool) -> Option<f64> {
     let birth = scale.domain.number(node)?;
-    let limit = match scale.form {
-        Form::Number(_) => Date::from_day_number(day)?.year(),
-        Form::Date(_) => day,
+    let (limit, year) = match scale.form {
+        Form::Number(_) => (Date::from_day_number(day)?.year(), 1.0),
+        Form::Date(_) => (day, 366.0),
         Form::Band | Form::Category(_) => return None,
     };
     let is_upper_bound = scale.text(node).starts_with('<');
-    // An event before the birth is a placeholder or an error, or was shifted there.
-    Some(f64::from(limit)).filter(|limit| *limit >= birth || is_upper_bound)
+    // An event long before the birth is a placeholder or an error.
+    let earliest = if allows_shift { birth - year } else { birth };
+    Some(f64::from(limit)).filter(|limit| *limit >= earliest || is_upper_bound)
 }

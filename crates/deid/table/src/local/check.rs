@@ -1,17 +1,19 @@
 //! Checks the labels of single records, for an auditor who does not have the whole table.
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::SUPPRESSED;
+use medveil_deid_core::assess::{Knowledge, SUPPRESSED};
 use medveil_deid_core::cell::{is_missing, same_header};
 use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
+use medveil_deid_core::rules::Rules;
 use medveil_schema::Table;
 
 use super::observe::Role as Observed;
 use super::scale::{DATES, Form, band};
 use super::{dates, icd9, lists, names, stay};
+use crate::knowledge;
 
 /// Decides whether local recoding can have produced the cells of a record.
 ///
@@ -36,7 +38,14 @@ struct Column<'a> {
     oldest: Option<String>,
     /// Whether a suppressed cell holds 0 or a placeholder date, because its type allows no gap.
     is_required: bool,
+    /// Whether it may have been emptied to meet the plan's limit on the measured risk.
+    may_be_left_out: bool,
+    /// Whether it has shifted dates that may have moved with a recoded stay.
+    may_move: bool,
 }
+
+/// A moved date that equals the true one is taken for unshifted if it moved by more days than this.
+const USUAL_DRIFT: i32 = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
@@ -69,8 +78,18 @@ impl<'a> LabelCheck<'a> {
         };
         let change = |at: usize| action(at).map(|action| Change::of(action.method().name));
         let is_listed = |at: usize| recoded.iter().any(|name| same_header(name, columns[at].0));
-        let knows_stay =
-            privacy.knows == Some(Knows::OneVisit) && privacy.quasi_identifiers.is_empty();
+        let assumed = Knowledge::assumed_by(plan);
+        let knows_stay = assumed == Knowledge::OneVisit;
+        let is_measured = Rules::of_plan(plan).limits_measured_risk;
+        let is_also_known = |at: usize| match (columns[at], assumed) {
+            ((name, kind), Knowledge::OneVisit) => {
+                kind == Some(Kind::Amount) || knowledge::is_type_of_visit(name, kind, true)
+            }
+            ((_, kind), Knowledge::Everything) => {
+                knowledge::is_public_content(kind, change(at).unwrap_or(Change::Kept))
+            }
+            _ => false,
+        };
         let dates = (0..columns.len()).filter(|at| {
             columns[*at].1 == Some(Kind::EventDate) && change(*at) == Some(Change::Shifted)
         });
@@ -88,6 +107,7 @@ impl<'a> LabelCheck<'a> {
                 _ if is_listed(at) && is_attribute(privacy, columns, at, change(at)) => {
                     Some(Role::Attribute)
                 }
+                _ if is_listed(at) && is_measured && is_also_known(at) => Some(Role::Attribute),
                 Some(_) if ends.contains(&at) => Some(Role::Discharge),
                 Some(_) if stay::is_length(name) => Some(Role::Length),
                 _ if by_header == Some(Observed::Quantity) => Some(Role::Attribute),
@@ -114,6 +134,12 @@ impl<'a> LabelCheck<'a> {
                     .find_map(|(column, spec)| same_header(column, name).then_some(spec)),
                 oldest: action(at).and_then(|action| action.top()).map(|top| format!("{top}+")),
                 is_required: typed.is_some_and(|column| column.required),
+                may_be_left_out: is_measured && is_listed(at),
+                may_move: is_measured
+                    && knows_stay
+                    && is_listed(at)
+                    && (ends.contains(&at) || others.contains(&at))
+                    && stay.is_none_or(|(_, end)| end != at),
             }
         };
         let order = model.and_then(|model| model.date_order).unwrap_or(Order::Undeclared);
@@ -123,7 +149,8 @@ impl<'a> LabelCheck<'a> {
     /// The columns that may hold labels: the listed ones that the plan allows, and all that change
     /// with the length of a stay.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
-        self.columns.iter().filter(|column| column.role.is_some()).map(|column| &*column.name)
+        let may_change = |column: &&Column<'_>| column.role.is_some() || column.may_be_left_out;
+        self.columns.iter().filter(may_change).map(|column| &*column.name)
     }
 
     /// Whether the label in column `at` can stand for its value. `values` is the record after the
@@ -136,6 +163,8 @@ impl<'a> LabelCheck<'a> {
         let (column, value, label) = (&self.columns[at], values[at], labels[at]);
         match column.role {
             _ if value == label => true,
+            _ if column.may_be_left_out && column.is_blank(label) => true,
+            _ if column.may_move && self.has_moved(raw, value, label) => true,
             None => false,
             Some(_) if self.echoes_stay(at, values, labels) => true,
             Some(Role::Echo) => false,
@@ -158,6 +187,16 @@ impl<'a> LabelCheck<'a> {
                     || !is_missing(value) && self.columns.iter().enumerate().any(leads)
             }
             Some(_) => label.is_empty() || self.fits_stay(at, raw, values, labels),
+        }
+    }
+
+    /// How far a date moved depends on all of the patient's stays, so any day can be right. Only a
+    /// date that was not shifted at all stands out.
+    fn has_moved(&self, raw: &str, value: &str, label: &str) -> bool {
+        match stay::read(Some(self.order), value, label) {
+            Some((days, _)) => label != raw || days.abs() <= USUAL_DRIFT,
+            // Dates in other forms, such as numbers, keep their length.
+            None => label != raw && label.len() == value.len(),
         }
     }
 
@@ -199,6 +238,11 @@ impl<'a> LabelCheck<'a> {
 }
 
 impl Column<'_> {
+    fn is_blank(&self, label: &str) -> bool {
+        let is_filler = [SUPPRESSED, "0"].contains(&label) || label.starts_with(dates::PLACEHOLDER);
+        label.is_empty() || self.is_required && is_filler
+    }
+
     fn stands_for(&self, value: &str, label: &str, raw: &str, day: Date) -> bool {
         if [value, "", SUPPRESSED].contains(&label) || self.is_required && label == "0" {
             return true;

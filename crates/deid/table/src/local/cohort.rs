@@ -18,6 +18,8 @@ pub(super) struct Cohort {
     /// By patient: the person that counts towards k. Records with an empty patient cell are recoded
     /// one by one, but may all belong to one person.
     pub(super) persons: Vec<u32>,
+    /// By patient: the [`key`] under which other tables find them.
+    pub(super) keys: Vec<u64>,
 }
 
 /// A record, with the keys by which it is grouped.
@@ -32,6 +34,11 @@ struct Entry {
 
 const COUNTS: u64 = 1 << 63;
 
+/// The key of a patient with this fingerprint.
+pub(super) fn key(patient: u64) -> u64 {
+    patient | COUNTS
+}
+
 impl Cohort {
     /// Takes the fingerprints out of the tables.
     pub(super) fn new(tables: &mut [Observations]) -> Cohort {
@@ -43,7 +50,7 @@ impl Cohort {
                 let visit = table.visits.get(row).copied().filter(|visit| *visit != 0);
                 let event = visit.unwrap_or(own);
                 let patient = match table.patient(row) {
-                    Some(patient) => patient | COUNTS,
+                    Some(patient) => key(patient),
                     None if table.patients.is_empty() => event | COUNTS,
                     None => event & !COUNTS,
                 };
@@ -55,6 +62,7 @@ impl Cohort {
         entries.sort_unstable();
         for (patient, own) in (0..).zip(entries.chunk_by(|a, b| a.patient == b.patient)) {
             cohort.starts.push(cohort.patients.len() as u32);
+            cohort.keys.push(own[0].patient);
             cohort.persons.push(if own[0].patient & COUNTS == 0 { 0 } else { patient });
             for event in own.chunk_by(|a, b| a.event == b.event) {
                 for Entry { table, row, .. } in event {

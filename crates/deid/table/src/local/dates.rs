@@ -1,8 +1,9 @@
 //! What shifted dates add to a recipient's knowledge.
 //!
 //! A shifted date still shows roughly when a visit took place, so only part of a class fits a known
-//! date. If the plan has a `max-risk`, classes grow until the report's search for persons stays
-//! within it. Where even a single class would not, the table's dates are removed.
+//! date. Under rules 3 and earlier, classes grow until an estimate for each table stays within the
+//! plan's `max-risk`. Where even a single class would not, the table's dates are removed. Later rules
+//! use [`tightening`](super::tightening) instead.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::spread;
@@ -15,7 +16,7 @@ use medveil_deid_core::kind::Kind;
 use crate::bind::Binding;
 
 /// The date by which a recipient looks for a record.
-#[derive(Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Dates {
     /// The largest shift in days.
     pub(super) shift: i32,
@@ -23,6 +24,8 @@ pub(super) struct Dates {
     pub(super) days: Vec<[i32; 2]>,
     /// The earliest shifted day of each record, in a table with birth dates.
     pub(super) firsts: Vec<i32>,
+    /// The shifted day of admission of each record, in a table of stays.
+    pub(super) admissions: Vec<Option<i32>>,
 }
 
 /// What a required date holds when it is removed.

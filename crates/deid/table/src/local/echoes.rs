@@ -15,7 +15,7 @@ const SAMPLE: u64 = 20_000;
 const SHORTEST: i32 = 3;
 
 /// By column: its filled cells, and those that repeat the stay.
-#[derive(Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Echoes(Vec<(u32, u32)>);
 
 impl Echoes {

@@ -22,6 +22,10 @@ use super::lists::{self, List};
 use super::observe::{Observations, Observed, Role};
 use super::omissions::{self, Visit};
 use super::solve::{Problem, Recoded, Solution};
+use super::timeline::RecodedStay;
+
+/// The reason in a receipt for dates that are left out.
+pub(super) const DATES_REMOVED: &str = "dates-removed";
 
 struct Table<'a> {
     problem: &'a Problem<'a>,
@@ -38,6 +42,55 @@ pub(super) struct Finished {
     pub(super) figures: Searched,
     /// The factor by which classes should grow to hide the table's dates.
     pub(super) growth: f64,
+    pub(super) stays: Vec<RecodedStay>,
+}
+
+impl Finished {
+    /// The result for a table in which nothing is recoded.
+    pub(super) fn unchanged() -> Finished {
+        let figures = Searched {
+            metric: LOCAL.to_owned(),
+            score: 0.0,
+            suppressed: 0,
+            allowed: 0,
+            classes: 0,
+            columns: Vec::new(),
+            models: Vec::new(),
+            without_attribute: Vec::new(),
+            comparison: Comparison::default(),
+        };
+        Finished { labels: Labels::default(), figures, growth: 1.0, stays: Vec::new() }
+    }
+
+    /// Empties a column. `reason` stands for its hierarchy in the receipt.
+    pub(super) fn leave_out(&mut self, at: usize, name: &str, reason: &str) {
+        if !self.labels.leaves_out(at) {
+            self.labels.left_out.push(at);
+            self.figures.columns.retain(|figure| figure.column != name);
+            self.add_figure(name, reason, 1.0);
+        }
+    }
+
+    /// Lists a column as changed, unless it is listed so already.
+    pub(super) fn add_figure(&mut self, name: &str, reason: &str, loss: f64) {
+        let columns = &mut self.figures.columns;
+        columns.retain(|figure| figure.column != name || figure.level > 0);
+        if columns.iter().all(|figure| figure.column != name) {
+            let (column, hierarchy) = (name.to_owned(), reason.to_owned());
+            let (level, highest, values, labels) = (1, 1, 0, 0);
+            columns.push(SearchedColumn {
+                column,
+                hierarchy,
+                level,
+                highest,
+                values,
+                labels,
+                loss,
+            });
+        }
+        self.figures.score =
+            columns.iter().map(|column| column.loss).sum::<f64>() / columns.len() as f64;
+    }
 }
 
 /// Finishes table number `at`. `joined` has the class of each event over all tables.
@@ -101,19 +154,6 @@ pub(super) fn table(
             ..stay.figures(observed)
         }));
     }
-    for header in observed.headers.iter().filter(|header| header.is_date && growth.is_none()) {
-        let (column, hierarchy) = (header.name.clone(), "dates-removed".to_owned());
-        figures.retain(|figure| figure.column != column);
-        figures.push(SearchedColumn {
-            column,
-            hierarchy,
-            level: 1,
-            highest: 1,
-            values: 0,
-            labels: 0,
-            loss: 1.0,
-        });
-    }
     let models =
         problem.settings.texts.iter().zip(&problem.settings.models).map(|(text, model)| {
             let achieved = sizes.iter().min().and_then(|smallest| match model.kind {
@@ -134,16 +174,24 @@ pub(super) fn table(
         without_attribute: Vec::new(),
         comparison: Comparison::default(),
     };
+    let stays = columns.iter().filter(|column| column.observed.role == Role::Stay);
+    let stays = stays.flat_map(|column| table.stays(column)).collect();
     let keys = columns.iter().filter(|column| column.is_key).map(|column| column.observed.at);
     let labels = Labels {
         first: 0,
         quasi_identifiers: keys.collect(),
-        removes_dates: growth.is_none(),
+        left_out: Vec::new(),
+        timelines: None,
         echoes,
         omitted,
         columns: columns.into_iter().filter_map(Column::into_labels).collect(),
     };
-    Finished { labels, figures: searched, growth: growth.unwrap_or(1.0) }
+    let mut finished = Finished { labels, figures: searched, growth: growth.unwrap_or(1.0), stays };
+    let dates = observed.headers.iter().enumerate().filter(|(_, header)| header.is_date);
+    for (at, header) in dates.filter(|_| growth.is_none()) {
+        finished.leave_out(at, &header.name, DATES_REMOVED);
+    }
+    finished
 }
 
 impl<'a> Table<'a> {
@@ -153,6 +201,20 @@ impl<'a> Table<'a> {
 
     fn person(&self, row: u32) -> u32 {
         self.problem.cohort.person_of_event(self.event(row as usize))
+    }
+
+    /// The stays of the table, with their lengths before and after.
+    fn stays(&self, column: &Column<'_>) -> Vec<RecodedStay> {
+        let cohort = &self.problem.cohort;
+        let stay = |row: usize| {
+            Some(RecodedStay {
+                patient: cohort.keys[cohort.patient(self.at, row)],
+                start: (*self.observed.dates.admissions.get(row)?)?,
+                days: column.observed.text(row).parse().ok()?,
+                new_days: column.texts[column.cells[row].0 as usize].parse().unwrap_or(0),
+            })
+        };
+        self.rows.iter().filter_map(|row| stay(*row as usize)).collect()
     }
 
     /// The attribute's column with this number.

@@ -5,10 +5,13 @@ use std::fmt;
 use std::ops::Range;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_schema::ValueType;
 
 use super::dates;
 use super::stay::Stay;
+use super::timeline::Timelines;
 use crate::bind::Binding;
 use crate::execute::{Rows, Transformed};
 
@@ -16,15 +19,17 @@ use crate::execute::{Rows, Transformed};
 pub(super) const UNCHANGED: u32 = u32::MAX;
 
 /// The recoded cells of one table.
-#[derive(Clone, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Labels {
     /// The first record that has labels here.
     pub(super) first: u64,
     /// The columns that form the table's classes: one for each attribute.
     pub(super) quasi_identifiers: Vec<usize>,
     pub(super) columns: Vec<ColumnLabels>,
-    /// Whether the table has too few patients to show even shifted dates.
-    pub(super) removes_dates: bool,
+    /// The columns that are emptied.
+    pub(super) left_out: Vec<usize>,
+    /// The recoded stays with which the shifted dates move, if the table has such dates.
+    pub(super) timelines: Option<Timelines>,
     /// The columns that repeat a recoded stay.
     pub(super) echoes: Vec<usize>,
     /// The omitted records, in ascending order.
@@ -59,8 +64,9 @@ impl Labels {
                 binding.typed.extend(column.keeps_type.then_some(at));
             }
         }
-        let removed = dates::columns(binding).filter(|_| self.removes_dates);
-        for at in removed.chain(self.echoes.iter().copied()).collect::<Vec<_>>() {
+        let moved = dates::columns(binding).filter(|_| self.timelines.is_some());
+        for at in moved.chain(self.left_out.iter().chain(&self.echoes).copied()).collect::<Vec<_>>()
+        {
             binding.columns[at].level = 1;
             binding.typed.push(at);
         }
@@ -70,7 +76,7 @@ impl Labels {
         binding.quasi_identifiers.sort_unstable();
         if self.quasi_identifiers.is_empty() {
             binding.quasi_identifiers.clear();
-            binding.known.take_if(|known| self.removes_dates || known.shifted.is_empty());
+            binding.known.take_if(|known| !self.left_out.is_empty() || known.shifted.is_empty());
         }
         if let Some(known) = &mut binding.known {
             known.values.retain(|at| self.quasi_identifiers.contains(at));
@@ -84,15 +90,22 @@ impl Labels {
             let texts = if records.is_empty() { Vec::new() } else { all.texts.clone() };
             ColumnLabels { texts, codes: codes.unwrap_or_default().to_vec(), ..*all }
         };
+        let timelines =
+            |all: &Timelines| if records.is_empty() { Timelines::default() } else { all.clone() };
         let omitted = self.omitted.iter().filter(|record| records.contains(&u64::from(**record)));
         Labels {
             first: records.start,
             quasi_identifiers: self.quasi_identifiers.clone(),
             columns: self.columns.iter().map(column).collect(),
-            removes_dates: self.removes_dates,
+            left_out: self.left_out.clone(),
+            timelines: self.timelines.as_ref().map(timelines),
             echoes: self.echoes.clone(),
             omitted: omitted.copied().collect(),
         }
+    }
+
+    pub(crate) fn leaves_out(&self, column: usize) -> bool {
+        self.left_out.contains(&column)
     }
 
     /// The new text of a cell; `None` if it is unchanged.
@@ -139,16 +152,30 @@ impl Labels {
         let from = self.omitted.partition_point(|record| u64::from(*record) < first);
         let omitted = self.omitted[from..].iter().map(|record| *record as usize - first as usize);
         omitted.take_while(|row| *row < rows.rows()).for_each(|row| done.dropped[row] = true);
-        for at in dates::columns(binding).filter(|_| self.removes_dates) {
+        if let Some(timelines) = &self.timelines {
+            timelines.apply(binding, rows, done, &self.echoes);
+        }
+        for &at in &self.left_out {
             let filled = (0..rows.rows()).filter(|row| {
                 !done.dropped[*row] && !done.released(binding, rows, *row, at).is_empty()
             });
-            let table = binding.model.as_ref().map(|model| &model.table);
-            let is_required = table.is_some_and(|t| t.keep_types && t.columns[at].required);
-            let text = if is_required { dates::PLACEHOLDER } else { "" };
+            let text = filler(binding, at);
             let cells: Vec<_> = filled.map(|row| (row, Cow::from(text))).collect();
             done.overwrite(rows, at, cells.into_iter());
         }
         Ok(())
+    }
+}
+
+/// What an emptied cell holds. A column that the source's types require cannot be empty.
+fn filler(binding: &Binding, at: usize) -> &'static str {
+    let table = binding.model.as_ref().map(|model| &model.table).filter(|table| table.keep_types);
+    match table.map(|table| &table.columns[at]).filter(|column| column.required) {
+        None => "",
+        Some(_) if dates::columns(binding).any(|date| date == at) => dates::PLACEHOLDER,
+        Some(column) if matches!(column.value_type, ValueType::Text | ValueType::Category) => {
+            SUPPRESSED
+        }
+        Some(_) => "0",
     }
 }

@@ -21,8 +21,9 @@
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
 //! | `lists`, `names` | find the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
-//! | `births` | keep mean birth dates before deaths |
-//! | `dates` | measure what shifted dates give away |
+//! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
+//! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
+//! | `group`, `public` | recode some tables together; cut the links of a public release |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
@@ -36,17 +37,21 @@ mod dates;
 mod echoes;
 mod entries;
 mod finish;
+mod group;
 mod icd9;
 mod labels;
 mod lists;
-mod names;
+pub(crate) mod names;
 mod need;
 mod observe;
 mod omissions;
+mod public;
 mod scale;
 mod sensitive;
 mod solve;
-mod stay;
+pub(crate) mod stay;
+mod tightening;
+mod timeline;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -54,22 +59,26 @@ use std::path::Path;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
-use medveil_deid_core::assess::Joined;
+use medveil_deid_core::assess::{Joined, Knowledge};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::model::Model;
-use medveil_deid_core::plan::Privacy;
+use medveil_deid_core::plan::{Plan, Privacy};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::search::SearchResult;
 use medveil_deid_core::study::Study;
 use medveil_words::Words;
 
 pub use self::check::LabelCheck;
+use self::finish::{DATES_REMOVED, Finished};
 pub(super) use self::labels::Labels;
 pub use self::lists::may_omit_rows;
+use self::observe::Header;
 pub use self::observe::Observations;
 pub(super) use self::observe::observe;
-use self::solve::Problem;
+pub use self::tightening::Tightening;
+use self::timeline::Timelines;
 use crate::alike::Terms;
 use crate::generalise::{Generalisation, asked};
 use crate::reader::Reader;
@@ -81,10 +90,12 @@ pub struct LocalRecoding {
     joined: Option<Joined>,
     #[borsh(serialize_with = "write_words", deserialize_with = "read_words")]
     refusals: Vec<Words>,
+    /// The class size of the plan's models, and the number of patients.
+    least_class: usize,
+    patients: usize,
+    /// Whether any table has shifted dates that are not recoded.
+    has_dates: bool,
 }
-
-/// Shifted dates enlarge the classes to at most this multiple of the plan's k.
-const MOST_GROWTH: usize = 8;
 
 /// What the plan and the run say about the recoding.
 struct Settings<'a> {
@@ -98,6 +109,37 @@ struct Settings<'a> {
     day: Date,
     /// Whether `omissions` and `births` apply.
     omissions_and_births: bool,
+    /// Whether the plan's limit applies to the measured risk.
+    is_measured: bool,
+    /// Whether a recipient is assumed to know every released column.
+    knows_everything: bool,
+    tightening: &'a Tightening,
+}
+
+impl<'a> Settings<'a> {
+    fn new(
+        privacy: &'a Privacy,
+        folder: Option<&'a Path>,
+        study: &Study,
+        tightening: &'a Tightening,
+    ) -> Self {
+        let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
+        Settings {
+            privacy,
+            texts,
+            models,
+            folder,
+            day: study.day(),
+            omissions_and_births: study.recodes_omissions_and_births(),
+            is_measured: false,
+            knows_everything: false,
+            tightening,
+        }
+    }
+
+    fn least_class(&self) -> usize {
+        Requirement::class_size(&self.models)
+    }
 }
 
 impl LocalRecoding {
@@ -107,54 +149,88 @@ impl LocalRecoding {
     /// # Errors
     /// The plan names a column that no table has, a hierarchy does not fit, or the run was stopped.
     pub fn new(
-        mut tables: Vec<Observations>,
+        tables: Vec<Observations>,
         privacy: &Privacy,
         folder: Option<&Path>,
         study: &Study,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
-        let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
-        let (day, omissions_and_births) = (study.day(), study.recodes_omissions_and_births());
-        let settings = Settings { privacy, texts, models, folder, day, omissions_and_births };
-        let mut recoding =
-            LocalRecoding { refusals: need::check_names(privacy, &tables)?, ..Self::default() };
-        tables.retain(Observations::takes_part);
-        if tables.is_empty() {
-            return Ok(recoding);
-        }
-        let problem = Problem::new(tables, &settings)?;
-        let least = Requirement::class_size(&settings.models);
-        let (mut k, mut last) = (least, None);
-        loop {
-            let requirement = problem.requirement(k)?;
-            let Some(mut solution) = problem.solve(&requirement, None) else { break };
-            let mut joined = std::mem::take(&mut solution.refined);
-            let mut growth = 1.0_f64;
-            for (at, table) in problem.tables.iter().enumerate() {
-                job.check()?;
-                let finished = finish::table(&problem, &requirement, &solution, at, &mut joined);
-                growth = growth.max(finished.growth);
-                if !finished.figures.columns.is_empty() {
-                    let result = SearchResult::Found(Box::new(finished.figures));
-                    recoding
-                        .tables
-                        .insert(table.file.clone(), Generalisation::local(finished.labels, result));
+        let tightening = &Tightening::default();
+        LocalRecoding::solve(tables, &Settings::new(privacy, folder, study, tightening), job)
+    }
+
+    /// Like [`new`](Self::new), under the rules of a plan, and with what it must give up besides.
+    #[doc(hidden)]
+    pub fn of_plan(
+        tables: Vec<Observations>,
+        (plan, folder): (&Plan, Option<&Path>),
+        study: &Study,
+        tightening: &Tightening,
+        job: &Job<'_>,
+    ) -> Result<LocalRecoding, TableError> {
+        let Some(privacy) = &plan.privacy else { return Ok(LocalRecoding::default()) };
+        let privacy = &privacy.for_study(study);
+        let settings = Settings {
+            is_measured: Rules::of_plan(plan).limits_measured_risk,
+            knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
+            ..Settings::new(privacy, folder, study, tightening)
+        };
+        LocalRecoding::solve(tables, &settings, job)
+    }
+
+    fn solve(
+        tables: Vec<Observations>,
+        settings: &Settings<'_>,
+        job: &Job<'_>,
+    ) -> Result<LocalRecoding, TableError> {
+        let refusals = need::check_names(settings.privacy, &tables)?;
+        let headers: Vec<(String, Vec<Header>)> =
+            tables.iter().map(|table| (table.file.clone(), table.headers.clone())).collect();
+        let mut solved = match settings.knows_everything {
+            true => public::solve(tables, settings, job)?,
+            false => group::solve(tables, settings, job)?,
+        };
+        let stays = solved.tables.values_mut().flat_map(|table| std::mem::take(&mut table.stays));
+        let timelines = Timelines::new(stays.collect());
+        let mut recoding = LocalRecoding {
+            joined: solved.joined,
+            refusals: [refusals, solved.refusals].concat(),
+            least_class: settings.least_class(),
+            patients: solved.patients,
+            ..LocalRecoding::default()
+        };
+        for (file, headers) in headers {
+            let mut table = solved.tables.remove(&file).unwrap_or_else(Finished::unchanged);
+            for (at, header) in headers.iter().enumerate().filter(|(_, h)| !h.is_removed) {
+                let is_date = header.is_date && !settings.knows_everything;
+                recoding.has_dates |= is_date;
+                if is_date && settings.tightening.removes_dates {
+                    table.leave_out(at, &header.name, DATES_REMOVED);
+                } else if settings.tightening.left_out.contains(&(file.clone(), at)) {
+                    table.leave_out(at, &header.name, "left-out");
+                } else if is_date && !timelines.is_empty() {
+                    table.labels.timelines.get_or_insert_with(|| timelines.clone());
+                    table.add_figure(&header.name, "moved-with-stays", 0.0);
                 }
             }
-            last = Some((requirement, solution));
-            let most = (MOST_GROWTH * least).min(problem.cohort.count());
-            if growth <= 1.0 || k >= most {
-                break;
+            if !table.figures.columns.is_empty() {
+                let result = SearchResult::Found(Box::new(table.figures));
+                recoding.tables.insert(file, Generalisation::local(table.labels, result));
             }
-            k = ((k as f64 * growth).ceil() as usize).min(most);
         }
-        let Some((requirement, solution)) = last else {
-            recoding.refusals.push(need::unsatisfiable(problem.cohort.count(), least));
-            return Ok(recoding);
-        };
-        recoding.refusals.extend(need::advice(&problem, &requirement, &solution));
-        recoding.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
         Ok(recoding)
+    }
+
+    /// The recoding of one table; `None` if nothing in it is recoded.
+    #[doc(hidden)]
+    pub fn get(&self, file: &str) -> Option<&Generalisation> {
+        self.tables.get(file)
+    }
+
+    /// Whether the release has shifted dates, which the classes do not cover.
+    #[doc(hidden)]
+    pub fn has_dates(&self) -> bool {
+        self.has_dates
     }
 
     /// Takes the recoding of one table; `None` if it has no quasi-identifier.
@@ -184,10 +260,9 @@ pub(super) fn search<R: Reader>(
     folder: Option<&Path>,
     job: &Job<'_>,
 ) -> Result<Option<Generalisation>, TableError> {
-    let Some(privacy) = &terms.plan.privacy else { return Ok(None) };
-    let privacy = &privacy.for_study(terms.study);
-    let tables = vec![observe::<R>(input, terms, job)?];
-    let mut recoding = LocalRecoding::new(tables, privacy, folder, terms.study, job)?;
+    let (tables, tightening) = (vec![observe::<R>(input, terms, job)?], &Tightening::default());
+    let plan = (terms.plan, folder);
+    let mut recoding = LocalRecoding::of_plan(tables, plan, terms.study, tightening, job)?;
     Ok(recoding.take(terms.beside.file))
 }
 

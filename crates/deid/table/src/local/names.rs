@@ -25,7 +25,7 @@ const PRINCIPAL: &[&str] = &["principal", "primary", "main", "主"];
 const COUNTED: &[&str] = &["diagnoses", "diagnosis", "diag", "dx", "诊断"];
 
 /// The header in lower case, without separators.
-pub(super) fn folded(name: &str) -> String {
+pub(crate) fn folded(name: &str) -> String {
     name.to_lowercase().replace(['_', ' ', '-', '.'], "")
 }
 
@@ -55,13 +55,13 @@ pub(super) fn is_provisional(name: &str) -> bool {
     has(name, &["adm", "入院", "门诊", "门(急)", "门（急）", "ryzd", "mzzd", "c01c", "c02n"])
 }
 
-pub(super) fn has(name: &str, words: &[&str]) -> bool {
+pub(crate) fn has(name: &str, words: &[&str]) -> bool {
     let name = folded(name);
     words.iter().any(|word| name.contains(word))
 }
 
 /// Whether the column counts the diagnoses of a visit.
-pub(super) fn is_count(name: &str) -> bool {
+pub(crate) fn is_count(name: &str) -> bool {
     let name = folded(name);
     COUNTED.iter().any(|word| {
         name.strip_suffix(word).is_some_and(|rest| COUNT_BEFORE.contains(&rest))
@@ -83,7 +83,7 @@ pub(super) fn number(name: &str) -> Option<u32> {
 }
 
 /// Whether two headers differ only in their number.
-pub(super) fn are_series(a: &str, b: &str) -> bool {
+pub(crate) fn are_series(a: &str, b: &str) -> bool {
     numbered(a).zip(numbered(b)).is_some_and(|(a, b)| a.0 != b.0 && a.1 == b.1)
 }
 

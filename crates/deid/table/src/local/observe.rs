@@ -5,16 +5,18 @@ use std::fmt;
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::{NOBODY, person};
+use medveil_deid_core::assess::{Knowledge, NOBODY, person};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Record;
 use medveil_schema::ValueType;
 
+use super::births;
 use super::companions::family_of_kind;
 use super::dates::{self, Dates};
 use super::echoes::Echoes;
@@ -28,7 +30,7 @@ use crate::generalise::protected;
 use crate::reader::Reader;
 
 /// The quasi-identifiers of every record of a table, for [`LocalRecoding`](super::LocalRecoding).
-#[derive(Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub struct Observations {
     pub(super) file: String,
     pub(super) headers: Vec<Header>,
@@ -52,7 +54,7 @@ pub struct Observations {
 const SHORT_TABLE: usize = 20_000;
 
 /// Any column of the table.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(super) struct Header {
     pub(super) name: String,
     pub(super) kind: Option<String>,
@@ -60,10 +62,12 @@ pub(super) struct Header {
     pub(super) is_removed: bool,
     /// Whether it has shifted dates of events.
     pub(super) is_date: bool,
+    /// Whether it has pseudonyms, by which records can be linked.
+    pub(super) is_key: bool,
 }
 
 /// A column, with a dictionary of its values.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(super) struct Observed {
     /// The index in the table.
     pub(super) at: usize,
@@ -140,6 +144,7 @@ impl Observations {
             kind: column.kind.clone(),
             is_removed: false,
             is_date: false,
+            is_key: false,
         };
         let headers = columns.iter().map(header).collect();
         Observations { file: file.to_owned(), headers, columns, is_dated: true, ..Self::default() }
@@ -193,6 +198,7 @@ impl Observations {
         self.dates.shift = self.dates.shift.max(part.dates.shift);
         self.dates.days.extend(part.dates.days);
         self.dates.firsts.extend(part.dates.firsts);
+        self.dates.admissions.extend(part.dates.admissions);
         self.echoes.absorb(&part.echoes);
         self.left_out.extend(part.left_out);
     }
@@ -204,7 +210,16 @@ impl Observations {
     /// Whether the table may need recoding.
     pub(super) fn takes_part(&self) -> bool {
         let is_short = (1..=SHORT_TABLE).contains(&self.dates.days.len());
-        self.released.contains(&true) && (self.has_quasi_identifiers() || is_short)
+        let limits_births = !self.dates.firsts.is_empty();
+        self.released.contains(&true) && (self.has_quasi_identifiers() || is_short || limits_births)
+    }
+
+    /// The number of patients. If the table names none, each record counts as one.
+    pub(super) fn patient_count(&self) -> usize {
+        if self.patients.is_empty() {
+            return self.rows().count();
+        }
+        self.rows().map(|row| self.patients[row]).collect::<foldhash::HashSet<u64>>().len()
     }
 
     /// The released records.
@@ -264,19 +279,44 @@ pub(crate) fn observe<R: Reader>(
 ) -> Result<Observations, TableError> {
     let mut all = Observations::empty(terms.beside.file);
     if let Some(privacy) = &terms.plan.privacy {
-        R::visit(input, terms, job, &Observer { privacy }, |part| all.absorb(part))?;
+        let observer = Observer {
+            privacy,
+            is_measured: Rules::of_plan(terms.plan).limits_measured_risk,
+            knows_everything: Knowledge::assumed_by(terms.plan) == Knowledge::Everything,
+            drops_records: terms.plan.rules.iter().any(|rule| rule.action.drops_records()),
+        };
+        R::visit(input, terms, job, &observer, |part| all.absorb(part))?;
     }
     all.checked()
 }
 
 struct Observer<'a> {
     privacy: &'a Privacy,
+    /// Whether the plan's limit applies to the measured risk.
+    is_measured: bool,
+    /// If so, each record is recoded by itself, with all of its columns.
+    knows_everything: bool,
+    drops_records: bool,
 }
 
 impl Observer<'_> {
+    fn knows_visit(&self) -> bool {
+        self.privacy.knows == Some(Knows::OneVisit) && !self.knows_everything
+    }
+
+    /// The dates that no recoded birth date may follow.
+    fn after_birth(&self, binding: &Binding, columns: &[Observed]) -> Vec<usize> {
+        let has_births = columns.iter().any(|column| column.kind() == Some(Kind::BirthDate));
+        let is_event = |at: &usize| {
+            binding.lists_visits || births::is_death(&binding.columns[*at].finding.name)
+        };
+        let dates = dates::columns(binding).filter(|_| !self.knows_everything);
+        dates.filter(|at| has_births || self.is_measured && is_event(at)).collect()
+    }
+
     /// Whether the recipient knows a visit, and the plan leaves open which columns that means.
     fn infers_visit(&self) -> bool {
-        self.privacy.knows == Some(Knows::OneVisit) && self.privacy.quasi_identifiers.is_empty()
+        self.knows_visit() && self.privacy.quasi_identifiers.is_empty()
     }
 
     fn role(&self, binding: &Binding, protected: &[usize], at: usize) -> Option<Role> {
@@ -342,6 +382,15 @@ impl Visitor for Observer<'_> {
         true
     }
 
+    fn reads_all(&self, binding: &Binding) -> bool {
+        let columns = self.columns(binding);
+        !self.is_measured
+            || self.drops_records
+            || !columns.is_empty()
+            || !self.after_birth(binding, &columns).is_empty()
+            || self.infers_visit() && Stay::find(binding).is_some()
+    }
+
     fn block(
         &self,
         terms: &Terms<'_>,
@@ -350,15 +399,13 @@ impl Visitor for Observer<'_> {
         first: u64,
         records: &[Record<'_>],
     ) -> Result<Observations, TableError> {
-        let knows_visit = self.privacy.knows == Some(Knows::OneVisit);
         let stay = Stay::find(binding).filter(|_| self.infers_visit());
         let mut columns = self.columns(binding);
         let is_observed = !columns.is_empty() || stay.is_some();
         let date = dates::known(binding).filter(|_| {
             self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
         });
-        let has_births = columns.iter().any(|column| column.kind() == Some(Kind::BirthDate));
-        let after_birth: Vec<usize> = dates::columns(binding).filter(|_| has_births).collect();
+        let after_birth = self.after_birth(binding, &columns);
         let is_wanted = |at: usize| {
             date.is_some_and(|(date, _)| date == at)
                 || after_birth.contains(&at)
@@ -382,7 +429,7 @@ impl Visitor for Observer<'_> {
                 }),
             ..Observations::default()
         };
-        if !is_observed && date.is_none() {
+        if !is_observed && date.is_none() && after_birth.is_empty() {
             return Ok(part);
         }
         part.released = (0..rows.rows()).map(|row| done.is_somebody(row)).collect();
@@ -411,13 +458,15 @@ impl Visitor for Observer<'_> {
             for row in 0..rows.rows() {
                 let days = stay.days(|at| text(row, at));
                 column.push(&days.map(|days| days.to_string()).unwrap_or_default());
+                if self.is_measured {
+                    part.dates.admissions.push(stay.admission(|at| text(row, at)));
+                }
             }
             columns.push(column);
         }
-        let visits = visit(binding)
-            .or_else(|| binding.model.as_ref()?.episode())
-            .filter(|_| knows_visit)
-            .map(|at| ids(binding, at, rows));
+        let first_visit = || visit(binding).or_else(|| binding.model.as_ref()?.episode());
+        let visits = if self.is_measured { binding.visit } else { first_visit() };
+        let visits = visits.filter(|_| self.knows_visit()).map(|at| ids(binding, at, rows));
         let (patients, visits) = (people(binding, rows), visits.unwrap_or_default());
         Ok(Observations { columns, patients, visits, ..part })
     }
@@ -434,6 +483,7 @@ fn headers(binding: &Binding) -> Vec<Header> {
             kind: kind.map(|kind| kind.name().to_owned()),
             is_removed: !column.released() || change == Change::Removed || is_masked,
             is_date: kind == Some(Kind::EventDate) && change == Change::Shifted,
+            is_key: change.is_token(),
         }
     };
     binding.columns.iter().map(header).collect()

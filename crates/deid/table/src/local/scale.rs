@@ -160,8 +160,16 @@ impl Scale {
             Domain::ROOT if nodes.any(|node| self.is_missing(node)) => String::new(),
             Domain::ROOT => self.suppressed().to_owned(),
             Domain::NUMBERS => self.summary(nodes, limit).unwrap_or_default(),
+            node if self.is_too_late(node, limit) => self.summary(nodes, limit).unwrap_or_default(),
             node => self.text(node).to_owned(),
         }
+    }
+
+    /// Whether a birth date that a whole class shares must still be lowered to `limit`.
+    fn is_too_late(&self, node: u32, limit: Option<f64>) -> bool {
+        let is_later = |(birth, limit): (f64, f64)| birth > limit;
+        self.domain.number(node).zip(limit).is_some_and(is_later)
+            && !self.text(node).starts_with('<')
     }
 
     fn summary(

@@ -184,7 +184,12 @@ impl<'a> Problem<'a> {
         }
         let latest = |patient: &u32| {
             let day = (*self.first_days.get(*patient as usize)?)?;
-            births::latest(&attribute.scale, attribute.main(*patient), day)
+            births::latest(
+                &attribute.scale,
+                attribute.main(*patient),
+                day,
+                self.settings.is_measured,
+            )
         };
         patients.iter().filter_map(latest).reduce(f64::min)
     }

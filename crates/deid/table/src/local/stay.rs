@@ -56,6 +56,10 @@ impl Stay {
         })
     }
 
+    pub(super) fn start(&self) -> usize {
+        self.start
+    }
+
     pub(super) fn end(&self) -> usize {
         self.ends[0]
     }
@@ -67,6 +71,12 @@ impl Stay {
     /// The columns that change with the length.
     pub(super) fn columns(&self) -> impl Iterator<Item = usize> {
         self.ends.iter().chain(&self.lengths).copied()
+    }
+
+    /// The day of admission of a record that has a whole stay.
+    pub(super) fn admission<'a>(&self, cell: impl Fn(usize) -> &'a str) -> Option<i32> {
+        let (days, end) = read(self.order, cell(self.start), cell(self.end()))?;
+        Some(end.date.day_number() - days)
     }
 
     /// The length of a record's stay.
@@ -143,14 +153,14 @@ pub(super) fn read<'a>(
     })
 }
 
-pub(super) fn is_start(name: &str) -> bool {
+pub(crate) fn is_start(name: &str) -> bool {
     has(name, ADMISSION)
 }
 
-pub(super) fn is_end(name: &str, lists_visits: bool) -> bool {
+pub(crate) fn is_end(name: &str, lists_visits: bool) -> bool {
     has(name, DISCHARGE) || lists_visits && has(name, END)
 }
 
-pub(super) fn is_length(name: &str) -> bool {
+pub(crate) fn is_length(name: &str) -> bool {
     LENGTH.contains(&&*folded(name))
 }

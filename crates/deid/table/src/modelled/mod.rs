@@ -96,6 +96,27 @@ impl Modelled {
         self.link.into_iter().chain(0..self.table.columns.len()).find(is_episode)
     }
 
+    /// Of several visit numbers, such as those of a claim and its encounter, the one that the most
+    /// tables have. `None` unless there are several.
+    pub(super) fn main_visit(&self) -> Option<usize> {
+        let columns = &self.table.columns;
+        let is_visit = |at: &usize| columns[*at].kind == Some(Kind::VisitNumber);
+        let visits: Vec<usize> = (0..columns.len()).filter(is_visit).collect();
+        let tables = |at: usize| {
+            let has_key = |table: &&Table| table.columns.iter().any(|c| c.key == columns[at].key);
+            let all = self.extract.schema().tables().iter().filter(|_| columns[at].key.is_some());
+            all.filter(has_key).count()
+        };
+        let several = visits.iter().rev().copied().filter(|_| visits.len() > 1);
+        several.max_by_key(|at| (tables(*at), columns[*at].primary))
+    }
+
+    /// Whether no other table of the run has records of patients.
+    pub(super) fn is_only_table(&self) -> bool {
+        let mut tables = self.extract.schema().tables().iter();
+        !tables.any(|other| other.file != self.table.file && other.link().is_some())
+    }
+
     /// Whether a foreign key refers to this table's rows.
     pub(super) fn is_referenced(&self) -> bool {
         let mut own = self.table.columns.iter().filter(|c| c.primary && c.key.is_some());

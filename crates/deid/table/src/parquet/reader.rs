@@ -72,9 +72,16 @@ impl Reader for ParquetReader {
         let source = Source::open(input)?;
         let (binding, cut) = bind(&source, terms, job)?;
         let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
+        let (reads_all, mut is_first) = (visitor.reads_all(&binding), true);
         pipeline::run(
             width(job, cut),
-            || next(&mut batches, job),
+            || {
+                if std::mem::take(&mut is_first) || reads_all {
+                    next(&mut batches, job)
+                } else {
+                    Ok(None)
+                }
+            },
             |batch| {
                 let text = BatchText::new(&batch, job.max_record)?;
                 let leaves = match visitor.draws() {

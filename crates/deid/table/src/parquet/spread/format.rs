@@ -115,6 +115,16 @@ impl TableFormat for Spread {
         all.checked()
     }
 
+    fn rehearse(
+        &self,
+        head: File,
+        terms: &Terms<'_>,
+        generalisation: Option<&Generalisation>,
+        job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        self.rehearse_release(head, terms, generalisation.map(|found| found.chosen.clone()), job)
+    }
+
     fn search(
         &self,
         head: File,

@@ -22,6 +22,7 @@ use super::schema::SchemaErrand;
 use super::{Answers, decode, encode, incomplete, unsupported};
 use crate::ParquetTable;
 use crate::alike::Terms;
+use crate::local::Tightening;
 use crate::parquet::reader::ParquetReader;
 use crate::parquet::recode;
 use crate::recode::Roles;
@@ -48,7 +49,7 @@ pub(super) enum Errand {
     Schema(SchemaErrand),
     Plan(PlanErrand),
     ShareFacts,
-    RecodeLocally(Vec<(String, Vec<u64>)>),
+    RecodeLocally(Vec<(String, Vec<u64>)>, Tightening),
     Released(ReleasedErrand),
     ComparePatients {
         question: Vec<u8>,
@@ -129,7 +130,9 @@ impl Partition<'_> {
             Errand::Schema(errand) => errand.serve(task),
             Errand::Plan(errand) => errand.serve(task, (output, ranks)),
             Errand::ShareFacts => plan::share_facts(task),
-            Errand::RecodeLocally(tables) => plan::recode_locally(&tables, task),
+            Errand::RecodeLocally(tables, tightening) => {
+                plan::recode_locally(&tables, &tightening, task)
+            }
             Errand::Released(errand) => errand.serve(task),
             Errand::ComparePatients { question, tables } => {
                 released::compare_patients(&question, tables, task)

@@ -11,6 +11,7 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_risk::{Guide, Linker};
 use medveil_schema::Index;
 use medveil_schema::parts::SharedIndex;
 
@@ -20,12 +21,12 @@ use super::release::Release;
 use super::{Parts, Spread, decode, encode, incomplete, schema};
 use crate::alike::{Alike, Beside, Facts, Grain, Terms, Wanted};
 use crate::generalise::{Chosen, Generalisation};
-use crate::local::{LocalRecoding, Observations};
+use crate::local::{LocalRecoding, Observations, Tightening};
 use crate::parquet::file::Source;
 use crate::parquet::reader::ParquetReader;
 use crate::parquet::run::{self, bind, detect_first};
 use crate::survey::{Survey, SurveyPart};
-use crate::{alike, generalise, local, repeated};
+use crate::{alike, generalise, linking, local, repeated};
 
 /// A pass, with what the driver knows of the whole run.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -35,6 +36,8 @@ pub(super) struct PlanErrand {
     schema: String,
     index: SharedIndex,
     facts: Facts,
+    /// Only for a pass that feeds the measure of risk.
+    guide: Option<Guide>,
     grain: Grain,
     counted: bool,
     pass: Pass,
@@ -48,6 +51,8 @@ pub(super) enum Pass {
     Survey,
     /// Merges the surveys, and searches.
     Search,
+    /// Feeds the measure of risk as a release would.
+    Rehearse(Release),
     Release(Release),
     /// Merges the shares of the receipt.
     Total(Release),
@@ -67,11 +72,14 @@ impl Pass {
         let shared = self.reads_records().then_some(shared).into_iter().flatten();
         let extract = terms.study.extract().map_or(&none, |extract| &**extract);
         let (findings, _) = detect_first(head, Some(terms.keys), job)?;
+        let linker = terms.beside.alike.and_then(Alike::linker);
+        let is_measured = matches!(self, Pass::Rehearse(_) | Pass::Release(_));
         let errand = PlanErrand {
             kinds: findings.into_iter().map(|finding| (finding.name, finding.kind)).collect(),
             schema: extract.schema().to_toml(),
             index: extract.index().to_shared(),
             facts: terms.beside.alike.map(Alike::facts).unwrap_or_default(),
+            guide: linker.filter(|_| is_measured).map(|linker| linker.guide().clone()),
             grain: terms.beside.grain,
             counted: terms.beside.counted,
             pass: self,
@@ -96,9 +104,13 @@ impl Spread {
 
     /// Does what [`LocalRecoding::new`] does with the observations of these tables. Each partition
     /// gets its labels, and the driver only their outline.
-    pub fn recode_locally(&self, tables: &[(&str, &Spread)]) -> Result<LocalRecoding, TableError> {
+    pub fn recode_locally(
+        &self,
+        tables: &[(&str, &Spread)],
+        tightening: &Tightening,
+    ) -> Result<LocalRecoding, TableError> {
         let sizes = tables.iter().map(|(file, table)| ((*file).to_owned(), table.partitions()));
-        let step = Step::new(ONE, &Errand::RecodeLocally(sizes.collect()))?;
+        let step = Step::new(ONE, &Errand::RecodeLocally(sizes.collect(), tightening.clone()))?;
         self.one(&step.reading(tables.iter().map(|(file, _)| Topic::Observed(file))))
     }
 
@@ -134,6 +146,7 @@ impl PlanErrand {
             alike.learn(self.facts);
             task.each(Topic::Facts, |facts| alike.learn(facts))?;
             task.each(Topic::LeftOut, |gone| alike.leave_out(gone))?;
+            alike.replace_linker(self.guide.map(|guide| Linker::new(plan, study).guided_by(guide)));
         }
         let keys = &FileKeys {
             input_leaves: keys.input_leaves.clone(),
@@ -184,6 +197,11 @@ fn serve(
             }
             encode(&found)
         }
+        Pass::Rehearse(mut release) => {
+            release.receive_labels(task, file)?;
+            linking::rehearse::<ParquetReader>(input, terms, release.chosen.as_ref(), job)?;
+            encode(&alike.linker().map(Linker::take_table).unwrap_or_default())
+        }
         Pass::Release(release) => release.serve(task, terms, output),
         Pass::Total(release) => {
             let parts: Parts<'_> = &|each| task.read(Topic::Shares(file), each);
@@ -219,6 +237,7 @@ pub(super) fn share_facts(task: &Task<'_>) -> Result<Vec<u8>, TableError> {
 /// `tables` has the name of each table, and the sizes of its partitions.
 pub(super) fn recode_locally(
     tables: &[(String, Vec<u64>)],
+    tightening: &Tightening,
     task: &Task<'_>,
 ) -> Result<Vec<u8>, TableError> {
     let Terms { plan, study, .. } = task.terms()?;
@@ -228,9 +247,8 @@ pub(super) fn recode_locally(
         task.each(Topic::Observed(file), |part| all.absorb(part))?;
         observed.push(all.checked()?);
     }
-    let (privacy, folder) =
-        (plan.privacy.as_ref().ok_or_else(incomplete)?, task.executor()?.folder());
-    let mut recoding = LocalRecoding::new(observed, privacy, folder, study, task.job)?;
+    let plan = (plan, task.executor()?.folder());
+    let mut recoding = LocalRecoding::of_plan(observed, plan, study, tightening, task.job)?;
     for (file, sizes) in tables {
         let Some(found) = recoding.get_mut(file) else { continue };
         let Chosen::Local(labels) = &found.chosen else { continue };

@@ -12,14 +12,15 @@ use medveil_deid_core::job::{Counts, Job, Side};
 use medveil_deid_core::merkle::Stretch;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::{as_json, pipeline};
+use medveil_risk::{Linker, TableSample};
 use parquet::basic::Compression;
 
-use super::exchange::{ONE, Tasks, Topic};
+use super::exchange::{ONE, READ, Tasks, Topic};
 use super::partition::{Output, Task};
 use super::plan::Pass;
 use super::released::{Stretches, cutter};
 use super::{Parts, Round, Spread, decode, encode, incomplete, unsupported};
-use crate::alike::Terms;
+use crate::alike::{Alike, Terms};
 use crate::bind::{Binding, BoundColumn, Fate};
 use crate::contributions::Contributions;
 use crate::generalise::{Chosen, Generalisation};
@@ -35,7 +36,7 @@ use crate::{IN_PARTS, ParquetTable};
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(super) struct Release {
     /// With an exchange, only the outline.
-    chosen: Option<Chosen>,
+    pub(super) chosen: Option<Chosen>,
     ties: Option<Vec<TieRecipe>>,
 }
 
@@ -47,6 +48,8 @@ struct Sums {
     counts: Vec<Counts>,
     refused: Vec<Option<(Refusal, u64)>>,
     persons: Option<Persons>,
+    /// The records for the measure of risk, of a bounded size.
+    sample: TableSample,
 }
 
 /// What actions have noted on the side: short pseudonyms by column, and notices.
@@ -79,6 +82,20 @@ pub(super) struct Total {
 }
 
 impl Spread {
+    pub(super) fn rehearse_release(
+        &self,
+        head: File,
+        terms: &Terms<'_>,
+        chosen: Option<Chosen>,
+        job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        let Some(linker) = terms.beside.alike.and_then(Alike::linker) else { return Ok(()) };
+        let pass = Pass::Rehearse(Release { chosen, ties: None });
+        let step = pass.step(READ, &Source::open(head)?, terms, job)?;
+        let step = step.reading([Topic::Chosen(terms.keys.noise.file())]);
+        self.each(&step, |part| linker.add_table(part))
+    }
+
     pub(super) fn release(
         &self,
         head: File,
@@ -112,6 +129,9 @@ impl Spread {
             release.total(&head, records, terms, &|each| self.run(&step, each), job)?
         };
         noted.restore(&binding, terms);
+        if let Some(linker) = terms.beside.alike.and_then(Alike::linker) {
+            linker.add_table(sums.sample);
+        }
         let patients = patient_columns(&binding);
         let is_followed = ties.is_some() && patients.is_some();
         Ok(TableOutcome {
@@ -133,6 +153,15 @@ impl Spread {
 }
 
 impl Release {
+    /// With an exchange, replaces the outline by the partition's own labels: the last that were sent.
+    pub(super) fn receive_labels(&mut self, task: &Task<'_>, file: &str) -> Result<(), TableError> {
+        if task.executor.is_some() && self.chosen.take().is_some() {
+            task.each(Topic::Chosen(file), |own| self.chosen = Some(own))?;
+            self.chosen.as_ref().ok_or_else(incomplete)?;
+        }
+        Ok(())
+    }
+
     /// Releases a partition, and answers with its [`Share`].
     pub(super) fn serve(
         mut self,
@@ -141,10 +170,7 @@ impl Release {
         output: Output<'_>,
     ) -> Result<Vec<u8>, TableError> {
         let file = terms.beside.file;
-        if task.executor.is_some() && self.chosen.take().is_some() {
-            task.each(Topic::Chosen(file), |own| self.chosen = Some(own))?;
-            self.chosen.as_ref().ok_or_else(incomplete)?;
-        }
+        self.receive_labels(task, file)?;
         let tie = |recipe: &TieRecipe| recipe.tie(task.executor?.key()?);
         let ties: Option<Vec<Tie>> = self.ties.iter().flatten().map(tie).collect();
         let mut share = self.write(task, terms, &ties.ok_or_else(unsupported)?, output)?;
@@ -177,6 +203,7 @@ impl Release {
             share.noted.restore(&binding, terms);
             sums.add(share.sums)
         })?;
+        sums.sample.settle();
         let is_counted = terms.beside.counted && binding.patient.is_some();
         Ok(Total {
             input: input.finish()?,
@@ -233,12 +260,14 @@ impl Release {
                 ranks.extend(done.ranks);
                 let BlockFigures { followed, counts, refused, persons, .. } = done;
                 let released = records.num_rows() as u64;
-                sums.add(Sums { released, followed, counts, refused, persons })?;
+                sums.add(Sums { released, followed, counts, refused, persons, ..Sums::default() })?;
                 sink.write(&records)
             },
         )?;
         sink.finish()?;
         task.leave_out(&left_out)?;
+        let linker = terms.beside.alike.and_then(Alike::linker);
+        sums.sample = linker.map(Linker::take_table).unwrap_or_default();
         let (input, noted) = ((input.finish(), source.size), Noted::take(&binding, terms));
         Ok(Share { input, assessed: assessor.into_share(), patients, sums, noted })
     }
@@ -254,6 +283,7 @@ impl Sums {
     fn add(&mut self, later: Sums) -> Result<(), TableError> {
         self.released += later.released;
         self.followed += later.followed;
+        self.sample.merge(later.sample);
         self.counts.iter_mut().zip(later.counts).for_each(|(total, part)| *total += part);
         self.refused
             .iter_mut()

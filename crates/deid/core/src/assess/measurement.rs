@@ -1,0 +1,164 @@
+//! What a run finds when it links its own input to the joined release.
+
+use serde::{Deserialize, Serialize};
+
+use super::Found;
+use crate::plan::{Knows, Plan, ReleaseModel};
+use crate::rules::Rules;
+
+/// What a recipient knows about a patient whom they look for in a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Knowledge {
+    /// Sex, birth date, home and the like.
+    Demographics,
+    /// The columns that the plan names as quasi-identifiers, in one record.
+    NamedColumns,
+    /// Demographics, and the dates, type, department, diagnoses, procedures and bill of a visit.
+    OneVisit,
+    /// Demographics, and the days of two events.
+    TwoDates,
+    /// One visit with all that was recorded at it, such as drugs and results.
+    Chart,
+    /// Demographics, and as much of every visit as [`Knowledge::OneVisit`] has of one.
+    EveryVisit,
+    /// Every released value.
+    Everything,
+}
+
+impl Knowledge {
+    /// The knowledge to which the plan's `max-risk` applies.
+    pub fn assumed_by(plan: &Plan) -> Knowledge {
+        let privacy = plan.privacy.as_ref();
+        if privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty()) {
+            return Knowledge::NamedColumns;
+        }
+        // Anybody can get a public release, including whoever holds a patient's records.
+        let is_public = plan.head.release_model == ReleaseModel::Public;
+        if is_public && Rules::of_plan(plan).limits_measured_risk {
+            return Knowledge::Everything;
+        }
+        match privacy.and_then(|privacy| privacy.knows) {
+            None | Some(Knows::Demographics) => Knowledge::Demographics,
+            Some(Knows::OneVisit) => Knowledge::OneVisit,
+            Some(Knows::EveryVisit) => Knowledge::EveryVisit,
+        }
+    }
+}
+
+/// The patients whom a recipient with some knowledge finds.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Grade {
+    pub knows: Knowledge,
+    /// The share of patients for whom the most probable match is right.
+    pub guess: f64,
+    /// The 95 % interval of `guess`. It is a single point if every patient was looked for.
+    pub interval: [f64; 2],
+    /// The share of patients whose right match has a probability of 90 % or more.
+    pub certain: f64,
+    /// The highest probability of any match.
+    pub highest: f64,
+    /// The share of searches whose best match is more probable than the release model allows.
+    pub exposed: f64,
+    /// The number of patients who were looked for.
+    pub sought: u64,
+    /// Whether these are all patients.
+    pub complete: bool,
+}
+
+impl Grade {
+    /// The figures in the form that receipts have.
+    pub fn found(&self) -> Found {
+        Found { sought: self.sought, certain: self.certain, guess: self.guess }
+    }
+
+    /// The higher figures of two separate searches.
+    #[must_use]
+    pub fn or(self, other: Grade) -> Grade {
+        Grade {
+            certain: self.certain.max(other.certain),
+            highest: self.highest.max(other.highest),
+            exposed: self.exposed.max(other.exposed),
+            complete: self.complete && other.complete,
+            ..if other.guess > self.guess { other } else { self }
+        }
+    }
+
+    /// Whether more patients are found than `limit` allows.
+    pub fn exceeds(&self, limit: f64) -> bool {
+        // Classes of exactly k add up to the limit, give or take a rounding error.
+        self.guess > limit + 1e-9
+    }
+}
+
+/// A usual analysis that follows patients across tables.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Analysis {
+    /// The number of patients with each of the most common diagnoses, added up.
+    Cohorts,
+    /// The number of visits that follow another within 30 days.
+    Returns,
+    /// The mean number of different diagnoses.
+    CodesPerPatient,
+    /// The mean days from a common diagnosis to the drug that goes with it.
+    DaysToDrug,
+    /// The yearly change of a common result, in standard errors. Of several, it is the one that the
+    /// release changes most.
+    Trend,
+}
+
+/// The result of an analysis on the input and on the release.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct LinkedFigure {
+    pub analysis: Analysis,
+    /// Only the steward's report has the two results.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<f64>,
+    /// `None` also if the release does not allow the analysis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<f64>,
+    /// Whether the difference could change a study's conclusion.
+    pub changed: bool,
+}
+
+/// The risk and the usefulness of all tables of a release together.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Measurement {
+    pub assumed: Knowledge,
+    /// The plan's `max-risk`.
+    pub limit: Option<f64>,
+    /// One entry for each knowledge that the release has columns for.
+    pub grades: Vec<Grade>,
+    /// One entry for each analysis that the input allows.
+    pub usefulness: Vec<LinkedFigure>,
+    /// Whether dates of events are released.
+    pub has_dates: bool,
+    /// The files whose records were searched.
+    pub files: Vec<String>,
+}
+
+impl Measurement {
+    pub fn grade(&self, knows: Knowledge) -> Option<&Grade> {
+        self.grades.iter().find(|grade| grade.knows == knows)
+    }
+
+    /// The share of patients who are found with the knowledge that the plan assumes.
+    pub fn assumed_risk(&self) -> Option<f64> {
+        self.grade(self.assumed).map(|grade| grade.guess)
+    }
+
+    /// That share and the plan's limit, if it is above the limit.
+    pub fn excess(&self) -> Option<(f64, f64)> {
+        let (grade, limit) = (self.grade(self.assumed)?, self.limit?);
+        grade.exceeds(limit).then_some((grade.guess, limit))
+    }
+
+    /// Adds a separate search. Of two with the same knowledge, a recipient takes the better.
+    pub fn add(&mut self, grade: Grade) {
+        match self.grades.binary_search_by_key(&grade.knows, |other| other.knows) {
+            Ok(at) => self.grades[at] = self.grades[at].or(grade),
+            Err(at) => self.grades.insert(at, grade),
+        }
+    }
+}

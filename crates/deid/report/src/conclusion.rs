@@ -1,0 +1,288 @@
+//! What a release means, in the same words wherever it is shown: who can find how many patients,
+//! what a study loses, what is open, and what to do next.
+
+use medveil_deid_core::assess::{
+    Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
+};
+use medveil_deid_core::plan::ReleaseModel;
+use medveil_words::{Text, Words, counted};
+use serde::{Deserialize, Serialize};
+
+use crate::{FileReport, Report, Verdict, Warning};
+
+/// The conclusion on a whole release.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Conclusion {
+    /// The knowledge that the plan assumes of a recipient.
+    pub knows: Knowledge,
+    /// The share of patients whom such a recipient finds; `None` if it was not measured.
+    pub guess: Option<f64>,
+    /// The plan's limit on that share.
+    pub limit: Option<f64>,
+    /// The same for each knowledge that the release has columns for.
+    pub grades: Vec<Grade>,
+    /// What the release does to analyses across tables.
+    pub usefulness: Vec<LinkedFigure>,
+    /// The number of columns that lost most of their information.
+    pub lost_columns: usize,
+    /// The files in which no visit was searched for.
+    pub not_measured: Vec<String>,
+    pub open_questions: usize,
+    pub next_steps: Vec<NextStep>,
+}
+
+/// What the steward should do with a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum NextStep {
+    /// It does not satisfy its plan.
+    Withhold,
+    /// It is personal data, and needs a contract.
+    RequireControls,
+    /// It is meant for anybody, and patients can be found in it.
+    JudgePublication,
+    /// It is public, and has lost much.
+    UseNoisyTables,
+    /// It has changed the histories.
+    UseResearchCohort,
+}
+
+impl Conclusion {
+    pub(crate) fn new(report: &Report, measurement: &Measurement) -> Conclusion {
+        let mut grades = measurement.grades.clone();
+        if report.files.iter().any(FileReport::identifies) {
+            for grade in &mut grades {
+                let [guess, certain, highest, exposed] = [1.0; 4];
+                *grade = Grade { guess, certain, highest, exposed, interval: [1.0; 2], ..*grade };
+            }
+        }
+        // An entry without bytes stands for the patients of several files.
+        let files = report.files.iter().filter(|file| file.bytes_in > 0 && file.records_out > 0);
+        let files = files.map(|file| file.path.clone());
+        let assumed = grades.iter().find(|grade| grade.knows == measurement.assumed);
+        let mut conclusion = Conclusion {
+            knows: measurement.assumed,
+            guess: assumed.map(|grade| grade.guess),
+            limit: measurement.limit,
+            grades,
+            usefulness: measurement.usefulness.clone(),
+            lost_columns: report.files.iter().map(|file| file.lost_columns().len()).sum(),
+            not_measured: files.filter(|file| !measurement.files.contains(file)).collect(),
+            open_questions: report.warnings(Warning::QUESTION).count(),
+            next_steps: Vec::new(),
+        };
+        conclusion.next_steps = conclusion.steps(report);
+        conclusion
+    }
+
+    fn steps(&self, report: &Report) -> Vec<NextStep> {
+        let model = report.plan.release_model;
+        let is_exposed = |grade: &Grade| grade.exceeds(convention(model).threshold);
+        let is_personal = self.grades.iter().any(is_exposed) || !self.not_measured.is_empty();
+        let has_changed = self.usefulness.iter().any(|figure| figure.changed);
+        let (is_public, is_limited) = (model == ReleaseModel::Public, self.limit.is_some());
+        if report.verdict == Verdict::Breached {
+            return vec![NextStep::Withhold];
+        }
+        let steps = [
+            (NextStep::RequireControls, !is_public && is_personal),
+            (NextStep::JudgePublication, is_public && is_personal),
+            (
+                NextStep::UseNoisyTables,
+                is_public && is_limited && (has_changed || self.lost_columns > 0),
+            ),
+            (
+                NextStep::UseResearchCohort,
+                !is_public && has_changed && self.knows == Knowledge::OneVisit,
+            ),
+        ];
+        steps.into_iter().filter_map(|(step, applies)| applies.then_some(step)).collect()
+    }
+
+    pub fn grade(&self, knows: Knowledge) -> Option<&Grade> {
+        self.grades.iter().find(|grade| grade.knows == knows)
+    }
+
+    /// The conclusion for the release. Shares are rounded up, and results on the input are left out.
+    #[must_use]
+    pub fn leaving(mut self) -> Conclusion {
+        let up = |share: f64| f64::from(of_hundred(share)) / 100.0;
+        self.guess = self.guess.map(up);
+        for grade in &mut self.grades {
+            let [guess, certain, highest, exposed] =
+                [grade.guess, grade.certain, grade.highest, grade.exposed].map(up);
+            let interval = [(grade.interval[0] * 100.0).floor() / 100.0, up(grade.interval[1])];
+            *grade = Grade { guess, interval, certain, highest, exposed, ..*grade };
+        }
+        self.usefulness.iter_mut().for_each(|figure| (figure.before, figure.after) = (None, None));
+        self
+    }
+
+    /// How many patients can be found under the plan's assumption.
+    pub fn risk(&self) -> Words {
+        let Text { en: knows, zh: knows_zh } = knowledge(self.knows);
+        let Some(found) = self.guess.map(of_hundred) else {
+            return Words {
+                en: format!("The risk from a recipient who knows {knows} was not measured."),
+                zh: format!("未能度量接收方掌握{knows_zh}时的风险。"),
+            };
+        };
+        let limit = self.limit.map(|limit| (limit * 1000.0).round() / 10.0);
+        let en = limit.map(|limit| format!("; the plan allows {limit}")).unwrap_or_default();
+        let zh = limit.map(|limit| format!("；方案允许 {limit} 名")).unwrap_or_default();
+        Words {
+            en: format!(
+                "A recipient who knows {knows} can find up to {found} of 100 patients{en}."
+            ),
+            zh: format!("接收方若掌握{knows_zh}，每 100 名患者中最多可找出 {found} 名{zh}。"),
+        }
+    }
+
+    /// The least further knowledge with which clearly more patients are found.
+    pub fn further_risk(&self) -> Option<Words> {
+        let assumed = self.guess.unwrap_or(0.0);
+        let is_worse = |grade: &&Grade| grade.knows != self.knows && grade.guess > assumed + 0.1;
+        let grade = self.grades.iter().find(is_worse)?;
+        let (Text { en, zh }, found) = (knowledge(grade.knows), of_hundred(grade.guess));
+        Some(Words {
+            en: format!("Someone who knows {en} can find up to {found} of 100."),
+            zh: format!("若掌握{zh}，则最多可找出 {found} 名。"),
+        })
+    }
+
+    /// What a study loses; `None` if the input allows no analysis across tables.
+    pub fn losses(&self) -> Option<Words> {
+        let unchanged = || {
+            let (en, zh) = names(self.usefulness.iter());
+            Words {
+                en: format!("These analyses give about the same results as on the input: {en}."),
+                zh: format!("以下分析的结果与原始数据基本一致：{zh}。"),
+            }
+        };
+        changed_analyses(&self.usefulness).or_else(|| (!self.usefulness.is_empty()).then(unchanged))
+    }
+
+    /// What the figures do not cover.
+    pub fn gaps(&self) -> Option<Words> {
+        let files = self.not_measured.len();
+        let first = self.not_measured.first()?;
+        let more = if files > 1 { ", …" } else { "" };
+        Some(Words {
+            en: format!(
+                "Visits, dates and texts were not measured in {} ({first}{more}), so the true risk \
+                 can be higher.",
+                counted(files, "file", "files")
+            ),
+            zh: format!(
+                "有 {files} 个文件（{first}{more}）未度量就诊、日期和文本，实际风险可能更高。"
+            ),
+        })
+    }
+
+    /// All sentences, in the order in which they are shown.
+    pub fn sentences(&self) -> Vec<Words> {
+        let findings = [Some(self.risk()), self.further_risk(), self.gaps(), self.losses()];
+        let steps = self.next_steps.iter().map(|step| Words::from(step.text()));
+        findings.into_iter().flatten().chain(steps).collect()
+    }
+}
+
+impl NextStep {
+    pub fn text(self) -> Text {
+        match self {
+            NextStep::Withhold => Text {
+                en: "Do not share this release under its plan.",
+                zh: "请勿依据该方案共享此发布包。",
+            },
+            NextStep::RequireControls => Text {
+                en: "The release is still personal data. Share it only under a contract that names \
+                     its users and purpose, forbids re-identification, linkage and passing on, and \
+                     requires access control, audits and deletion. Where that is not enough, use \
+                     federated queries (`medveil job`), which release no records.",
+                zh: "发布的数据仍属个人信息，须签订协议后方可共享：明确使用人和用途，禁止重标识、\
+                     关联和转交，并要求访问控制、审计和到期删除。若这些措施仍不够，\
+                     请改用不输出个体记录的联邦查询（`medveil job`）。",
+            },
+            NextStep::JudgePublication => Text {
+                en: "The release is not shown to be anonymous, even if it follows a legal rule. \
+                     Before you publish it, consider who may know these facts.",
+                zh: "即使符合法规条款，此发布包也未被证明是匿名的。公开前请评估谁可能掌握上述信息。",
+            },
+            NextStep::UseNoisyTables => Text {
+                en: "Records keep little detail when anybody may read them. For counts and \
+                     regressions, publish noisy tables instead (`medveil job run`).",
+                zh: "面向公众的个体记录只能保留很少的细节。若需计数或回归结果，\
+                     请改为发布加噪统计表（`medveil job run`）。",
+            },
+            NextStep::UseResearchCohort => Text {
+                en: "For a study that follows patients over time, use the plan `research-cohort`.",
+                zh: "若研究需要随访患者，请改用 `research-cohort` 方案。",
+            },
+        }
+    }
+}
+
+/// A share as patients in a hundred, rounded up.
+pub fn of_hundred(share: f64) -> u32 {
+    (share * 100.0 - 1e-6).ceil().max(f64::from(share > 0.0)) as u32
+}
+
+/// What a recipient knows, as the object of a sentence.
+pub fn knowledge(knows: Knowledge) -> Text {
+    let (en, zh) = match knows {
+        Knowledge::Demographics => ("a patient's demographics", "患者的人口学信息"),
+        Knowledge::NamedColumns => ("the plan's quasi-identifiers", "方案指定的准标识符"),
+        Knowledge::OneVisit => ("demographics and one visit", "人口学信息和一次就诊"),
+        Knowledge::TwoDates => ("demographics and two dates", "人口学信息和两个事件日期"),
+        Knowledge::Chart => ("one visit with its chart", "一次就诊及其完整病历"),
+        Knowledge::EveryVisit => ("demographics and every visit", "人口学信息和每次就诊"),
+        Knowledge::Everything => ("every released value", "发布的全部取值"),
+    };
+    Text { en, zh }
+}
+
+pub(crate) fn analysis(analysis: Analysis) -> Text {
+    let (en, zh) = match analysis {
+        Analysis::Cohorts => ("cohorts by diagnosis", "按诊断划分的队列"),
+        Analysis::Returns => ("returns within 30 days", "30 天内再次就诊"),
+        Analysis::CodesPerPatient => ("diagnoses per patient", "人均诊断数"),
+        Analysis::DaysToDrug => ("days from diagnosis to drug", "确诊至用药的天数"),
+        Analysis::Trend => ("trends of results", "检验结果的趋势"),
+    };
+    Text { en, zh }
+}
+
+fn names<'a>(figures: impl Iterator<Item = &'a LinkedFigure>) -> (String, String) {
+    let titles = figures.map(|figure| analysis(figure.analysis));
+    let (en, zh): (Vec<_>, Vec<_>) = titles.map(|title| (title.en, title.zh)).unzip();
+    (en.join(", "), zh.join("、"))
+}
+
+/// Names the analyses whose results the release changes; `None` if there are none.
+pub fn changed_analyses(figures: &[LinkedFigure]) -> Option<Words> {
+    let (en, zh) = names(figures.iter().filter(|figure| figure.changed));
+    (!en.is_empty()).then(|| Words {
+        en: format!("These analyses give other results than on the input: {en}."),
+        zh: format!("以下分析的结果与原始数据不同：{zh}。"),
+    })
+}
+
+/// The breach, if more patients are found than the plan allows.
+pub fn excess_risk(measurement: &Measurement) -> Option<Words> {
+    let (guess, limit) = measurement.excess()?;
+    let (Text { en, zh }, found, limit) =
+        (knowledge(measurement.assumed), guess * 100.0, limit * 100.0);
+    Some(Words {
+        en: format!(
+            "a recipient who knows {en} would find {found:.1} % of the patients; the plan allows \
+             {limit:.1} %. Release more patients together, remove dates or columns, or use the \
+             plan research-cohort under a contract"
+        ),
+        zh: format!(
+            "接收方若掌握{zh}，可找出 {found:.1}% 的患者，方案允许的上限为 {limit:.1}%。\
+             请一次发布更多患者、删除日期或部分列，或签订协议后改用 research-cohort 方案"
+        ),
+    })
+}

@@ -1,0 +1,191 @@
+//! All that the records of one visit hold, before and after the release, as fingerprints.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+/// The number of a column among those of all tables.
+pub(crate) type ColumnId = u16;
+
+/// The key of the event that holds a patient's demographics. It sorts before the others.
+pub(crate) const PERSON: u64 = 0;
+
+/// The records of one visit, or the demographics of one patient.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Event {
+    /// The patient's place in the order of sampling.
+    pub(crate) rank: u64,
+    pub(crate) patient: u64,
+    pub(crate) key: u64,
+    pub(crate) standing: Standing,
+    /// The number of its released records.
+    pub(crate) records: u32,
+    pub(crate) start: Option<Moment>,
+    pub(crate) end: Option<Moment>,
+    /// The latest released day on which one of its records starts.
+    pub(crate) last_day: Option<(i32, ColumnId)>,
+    /// The sum and the number of its shifted days.
+    pub(crate) days: (i64, u32),
+    /// Sums of fingerprints: of all else that is released, of charges, and of named columns.
+    pub(crate) chart: u64,
+    pub(crate) charges: u64,
+    pub(crate) named: u64,
+    pub(crate) has_text: bool,
+    pub(crate) facts: Vec<Fact>,
+    pub(crate) terms: Vec<Term>,
+    pub(crate) entries: Vec<Entry>,
+}
+
+/// How much an event is like a visit. A recipient knows one of the highest standing in the release.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
+)]
+pub(crate) enum Standing {
+    /// A further date in a record, such as that of death.
+    #[default]
+    Date,
+    Record,
+    /// It has facts that a visitor knows.
+    Clinical,
+    /// It has a visit number.
+    Visit,
+}
+
+/// A date of an event. If its records disagree, the lowest counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Moment {
+    /// Tables of visits come before their details, and released records before dropped ones.
+    pub(crate) precedence: u32,
+    pub(crate) day: i32,
+    pub(crate) released: Option<i32>,
+    pub(crate) is_shifted: bool,
+    /// What the recipient can compute: the time of day of a shifted date, or else its whole text.
+    /// It is 0 if nothing is released.
+    pub(crate) label: u32,
+}
+
+impl Moment {
+    pub(crate) fn shifted(self) -> Option<i32> {
+        self.released.filter(|_| self.is_shifted)
+    }
+}
+
+/// A value that a recipient may know.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Fact {
+    /// The number of its kind. Equal facts in several tables have the same.
+    pub(crate) kind: u8,
+    pub(crate) value: u32,
+    pub(crate) state: State,
+    pub(crate) column: ColumnId,
+    /// The released text; 0 if it is suppressed.
+    pub(crate) label: u32,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) enum State {
+    Shown,
+    /// Another column spells out the hidden value.
+    Mentioned,
+    /// The release has a coarser label or an asterisk.
+    Hidden,
+    /// The release has no trace of it.
+    Omitted,
+}
+
+/// A released value that is no known fact, such as the name of a drug.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Term {
+    pub(crate) column: ColumnId,
+    pub(crate) value: u16,
+}
+
+/// A diagnosis, drug or result, for the linked analyses.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Entry {
+    pub(crate) topic: EntryTopic,
+    /// The category of the diagnosis, the drug, or the test.
+    pub(crate) subject: u32,
+    pub(crate) is_lost: bool,
+    /// The bits of a result as `f32`, before and after.
+    pub(crate) numbers: [u32; 2],
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) enum EntryTopic {
+    Diagnosis,
+    Drug,
+    Result,
+}
+
+/// An event keeps at most so many values in each list. A long stay can have millions.
+const LONGEST_LIST: usize = 512;
+
+impl Event {
+    pub(crate) fn id(&self) -> (u64, u64, u64) {
+        (self.rank, self.patient, self.key)
+    }
+
+    pub(crate) fn is_person(&self) -> bool {
+        self.key == PERSON
+    }
+
+    /// Each value of its facts: the fact that shows most of it, and all that have it.
+    pub(crate) fn values(&self) -> impl Iterator<Item = (&Fact, &[Fact])> {
+        let values = self.facts.chunk_by(|a, b| (a.kind, a.value) == (b.kind, b.value));
+        values
+            .filter_map(|all| Some((all.iter().find(|fact| fact.state != State::Mentioned)?, all)))
+    }
+
+    /// Adds the records of another part of the same event. Their order does not matter.
+    pub(crate) fn absorb(&mut self, other: &mut Event) {
+        self.standing = self.standing.max(other.standing);
+        self.records = self.records.saturating_add(other.records);
+        self.start = self.start.into_iter().chain(other.start).min();
+        self.end = self.end.into_iter().chain(other.end).min();
+        self.last_day = self.last_day.max(other.last_day);
+        self.days = (self.days.0 + other.days.0, self.days.1.wrapping_add(other.days.1));
+        self.chart = self.chart.wrapping_add(other.chart);
+        self.charges = self.charges.wrapping_add(other.charges);
+        self.named = self.named.wrapping_add(other.named);
+        self.has_text |= other.has_text;
+        extend(&mut self.facts, &mut other.facts);
+        extend(&mut self.terms, &mut other.terms);
+        if !other.entries.is_empty() {
+            self.entries.append(&mut other.entries);
+            tidy_entries(&mut self.entries);
+        }
+    }
+
+    /// Sorts its lists, and removes repeats.
+    pub(crate) fn tidy(&mut self) {
+        tidy(&mut self.facts);
+        tidy(&mut self.terms);
+        tidy_entries(&mut self.entries);
+    }
+
+    /// Its size in bytes, the same on every machine. More records never make it smaller.
+    pub(crate) fn size(&self) -> usize {
+        224 + 12 * self.facts.len() + 4 * self.terms.len() + 16 * self.entries.len()
+    }
+}
+
+fn extend<T: Ord>(list: &mut Vec<T>, more: &mut Vec<T>) {
+    if more != list && !more.is_empty() {
+        list.append(more);
+        tidy(list);
+    }
+}
+
+fn tidy<T: Ord>(list: &mut Vec<T>) {
+    list.sort_unstable();
+    list.dedup();
+    list.truncate(LONGEST_LIST);
+    list.shrink_to_fit();
+}
+
+/// Keeps one entry for each subject, and a released one if there is one.
+fn tidy_entries(entries: &mut Vec<Entry>) {
+    entries.sort_unstable();
+    entries.dedup_by_key(|entry| (entry.topic, entry.subject));
+    entries.truncate(LONGEST_LIST);
+    entries.shrink_to_fit();
+}

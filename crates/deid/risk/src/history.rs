@@ -1,0 +1,90 @@
+//! The sampled events, arranged by patient.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use crate::event::{ColumnId, Event, Moment, Standing};
+use crate::sample::Sample;
+
+/// What the search must know of a column.
+#[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct ColumnInfo {
+    /// Whether it has free text or charges, which are assumed to give hidden facts away.
+    pub(crate) is_text: bool,
+    pub(crate) is_named: bool,
+    pub(crate) is_named_date: bool,
+    /// Whether its table has several records for a visit.
+    pub(crate) is_detail: bool,
+}
+
+/// One patient's events.
+pub(crate) struct History<'a> {
+    pub(crate) person: &'a Event,
+    pub(crate) events: &'a [Event],
+    /// The index of the first of `events` in the sample. The person stands before it.
+    pub(crate) first: usize,
+}
+
+pub(crate) struct Population<'a> {
+    pub(crate) histories: Vec<History<'a>>,
+    pub(crate) events: &'a [Event],
+    pub(crate) columns: &'a [ColumnInfo],
+    /// The standing of the events that count as visits.
+    standing: Standing,
+    /// Whether the sample has every patient.
+    pub(crate) is_complete: bool,
+}
+
+impl<'a> Population<'a> {
+    pub(crate) fn new(sample: &'a Sample, columns: &'a [ColumnInfo]) -> Self {
+        let (events, mut histories, mut first) = (sample.events(), Vec::new(), 0);
+        for own in events.chunk_by(|a, b| a.patient == b.patient) {
+            histories.push(History { person: &own[0], events: &own[1..], first: first + 1 });
+            first += own.len();
+        }
+        let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();
+        Population { histories, events, columns, standing, is_complete: sample.limit().is_none() }
+    }
+
+    pub(crate) fn column(&self, id: ColumnId) -> ColumnInfo {
+        self.columns.get(usize::from(id)).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn is_visit(&self, event: &Event) -> bool {
+        event.standing == self.standing
+    }
+
+    /// The released visits of a patient, each with its index in the sample.
+    pub(crate) fn visits(&self, history: &History<'a>) -> impl Iterator<Item = (usize, &'a Event)> {
+        history.released().filter(|(_, event)| self.is_visit(event))
+    }
+
+    pub(crate) fn has_dates(&self) -> bool {
+        let mut events = self.histories.iter().flat_map(History::released);
+        events.any(|(_, event)| event.start.is_some_and(|start| start.label != 0))
+    }
+}
+
+impl<'a> History<'a> {
+    pub(crate) fn is_released(&self) -> bool {
+        self.person.records > 0
+    }
+
+    /// The released events, each with its index in the sample.
+    pub(crate) fn released(&self) -> impl Iterator<Item = (usize, &'a Event)> + use<'a> {
+        (self.first..).zip(self.events).filter(|(_, event)| event.records > 0)
+    }
+
+    /// The patient's date shift. It is read from the earliest date, because recoded stays move
+    /// later ones.
+    pub(crate) fn shift(&self) -> Option<i32> {
+        let moments = self.events.iter().chain([self.person]).filter_map(|event| event.start);
+        let shifts =
+            moments.filter_map(|moment| Some((moment.day, moment.shifted()? - moment.day)));
+        shifts.min().map(|(_, shift)| shift)
+    }
+
+    /// The released day of birth, if it was shifted with the other dates.
+    pub(crate) fn birth(&self) -> Option<i32> {
+        self.person.start.and_then(Moment::shifted)
+    }
+}

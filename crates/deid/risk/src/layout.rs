@@ -1,0 +1,78 @@
+//! What the columns of a table mean to a recipient.
+
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::ValueType;
+
+/// The columns of a table, and the way in which its records are linked.
+#[derive(Clone, Debug)]
+pub struct Layout {
+    pub columns: Vec<Column>,
+    pub grain: Grain,
+    /// Whether the release shows which records belong to one patient.
+    pub is_linked: bool,
+}
+
+/// What one record of a table describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Grain {
+    Patient,
+    Visit,
+    /// A part of a visit, such as one result. Without a visit number, the records of one day form
+    /// a visit.
+    Detail,
+}
+
+#[derive(Clone, Debug)]
+pub struct Column {
+    pub kind: Option<Kind>,
+    pub role: Role,
+    pub topic: Option<Topic>,
+    /// Whether the plan names it as a quasi-identifier.
+    pub is_named: bool,
+    /// Whether it has dates that moved by the patient's secret shift.
+    pub is_shifted: bool,
+    pub value_type: ValueType,
+    pub date_order: Option<Order>,
+}
+
+/// The part that a column plays in a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// A removed identifier, or the pseudonym of the patient or the record.
+    Unused,
+    /// A pseudonym that records of several patients share, such as that of a doctor.
+    Reference,
+    Demographic,
+    /// A fact that a visitor knows.
+    Visit,
+    /// The date of the record.
+    Start,
+    /// The date of discharge.
+    End,
+    /// One of these two in another form, such as with its time of day.
+    RepeatedDate,
+    OtherDate,
+    FreeText,
+    /// An amount that is a part of the bill.
+    Charge,
+    /// Anything else in the chart.
+    Content,
+}
+
+/// The part that a column plays in linked analyses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Topic {
+    Diagnosis,
+    Drug,
+    /// Numbers, with the column that names the test if there are several.
+    Result {
+        test: Option<usize>,
+    },
+}
+
+impl Layout {
+    pub(crate) fn position(&self, role: Role) -> Option<usize> {
+        self.columns.iter().position(|column| column.role == role)
+    }
+}

@@ -1,0 +1,42 @@
+//! Links the input of a run to its joined release, and counts the patients who are found.
+//!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
+//! A simulated recipient looks for each patient with several grades of
+//! [`Knowledge`](medveil_deid_core::assess::Knowledge). The recipient is *told* how each known fact
+//! reads in the release. No real recipient can do better with the same columns, so the measure
+//! needs to know nothing about the methods that made the release. Only the date shift stays secret.
+//!
+//! | module | job |
+//! |---|---|
+//! | `layout` | what each column means to a recipient |
+//! | `reader`, `mentions` | turn records into events; find hidden values in text |
+//! | `event`, `sample` | all records of a visit; the events of a bounded number of patients |
+//! | `linker` | joins the tables of a run |
+//! | `history`, `calendar` | one patient's events; the shifts that fit them |
+//! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
+//! | `views`, `search` | what each grade sees of a patient; the search for them |
+//! | `usefulness` | linked analyses on the input and on the release |
+//!
+//! Recoding depends on these figures, and a release must be repeatable. So they use only arithmetic
+//! that is the same on all machines, and depend neither on threads nor on partitions.
+
+mod calendar;
+mod echo;
+mod event;
+mod hints;
+mod history;
+mod layout;
+mod linker;
+mod mentions;
+mod reader;
+mod sample;
+mod search;
+#[cfg(test)]
+mod tests;
+mod usefulness;
+mod views;
+
+pub use layout::{Column, Grain, Layout, Role, Topic};
+pub use linker::{Breakdown, Guide, Linker, Place, TableSample};
+pub use reader::{Reader, Record};

@@ -1,0 +1,278 @@
+//! Joins the samples of all tables of a run, and measures them.
+
+use std::fmt;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::HashMap;
+use medveil_anonymity::fingerprint::both;
+use medveil_deid_core::assess::{Grade, Knowledge, Measurement, convention};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
+
+use crate::echo::{Clues, Echoes};
+use crate::event::{ColumnId, State};
+use crate::history::{ColumnInfo, Population};
+use crate::layout::{Grain, Layout, Role};
+use crate::reader::Reader;
+use crate::sample::Sample;
+use crate::search::Search;
+use crate::usefulness;
+
+/// A column by its file and its position there.
+pub type Place = (String, usize);
+
+/// What the reader of a table must know of the tables before it.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub struct Guide {
+    seed: u64,
+    first_column: ColumnId,
+    /// The lowest rank that the sample leaves out.
+    limit: Option<u64>,
+    patients: HashMap<u64, KnownPatient>,
+}
+
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
+pub(crate) struct KnownPatient {
+    pub(crate) rank: u64,
+    /// The kind and value of the demographics that the release hides.
+    pub(crate) hidden: Vec<(u8, u32)>,
+}
+
+/// What has been read of one table, or of one partition.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub struct TableSample {
+    columns: Vec<ColumnInfo>,
+    linked: Sample,
+    /// The records that the release links to nothing, each as a patient of its own.
+    alone: Sample,
+}
+
+/// Collects the tables of a run, one after the other.
+pub struct Linker {
+    /// What is known before the linked tables are searched, including the tables without links.
+    measurement: Measurement,
+    /// The probability of a match above which GB/T 42460 counts a class as exposed.
+    exposure: f64,
+    guide: Guide,
+    table: Mutex<TableSample>,
+    columns: Vec<ColumnInfo>,
+    places: Vec<Place>,
+    linked: Sample,
+}
+
+/// Where the risk under the plan's assumption comes from.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Breakdown {
+    pub grade: Grade,
+    /// The share of patients who would be found without `texts`, and without `echoes` as well.
+    pub without_texts: f64,
+    pub without_echoes: f64,
+    /// The columns of free text and of charges.
+    pub texts: Vec<Place>,
+    /// The other columns that give away the most hidden facts.
+    pub echoes: Vec<Place>,
+}
+
+impl Guide {
+    /// Whether no table was read before.
+    pub fn is_first(&self) -> bool {
+        self.first_column == 0
+    }
+
+    pub(crate) fn seed(&self) -> u64 {
+        self.seed
+    }
+
+    /// A fingerprint of the table.
+    pub(crate) fn table_key(&self) -> u64 {
+        both(self.seed, self.first_column.into())
+    }
+
+    pub(crate) fn column(&self, at: usize) -> ColumnId {
+        self.first_column.wrapping_add(at as ColumnId)
+    }
+
+    pub(crate) fn is_sampled(&self) -> bool {
+        self.limit.is_some()
+    }
+
+    pub(crate) fn patient(&self, patient: u64) -> Option<&KnownPatient> {
+        self.patients.get(&patient)
+    }
+}
+
+impl TableSample {
+    pub fn merge(&mut self, part: TableSample) {
+        if !part.columns.is_empty() {
+            self.columns = part.columns;
+        }
+        self.linked.merge(part.linked);
+        self.alone.merge(part.alone);
+    }
+
+    /// Makes it as small as it can be, before it is sent.
+    pub fn settle(&mut self) {
+        self.linked.settle();
+        self.alone.settle();
+    }
+}
+
+/// Shows nothing, because the fingerprints stand for patient data.
+impl fmt::Debug for Linker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Linker").finish_non_exhaustive()
+    }
+}
+
+impl Linker {
+    /// The study's key decides which patients are sampled.
+    pub fn new(plan: &Plan, study: &Study) -> Linker {
+        let key = study.subkey(&["risk-sample"]);
+        let seed = key.iter().fold(0, |seed, byte| both(seed, (*byte).into()));
+        Linker {
+            measurement: Measurement {
+                assumed: Knowledge::assumed_by(plan),
+                limit: plan.privacy.as_ref().and_then(|privacy| privacy.max_risk),
+                grades: Vec::new(),
+                usefulness: Vec::new(),
+                has_dates: false,
+                files: Vec::new(),
+            },
+            exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
+            guide: Guide { seed, ..Guide::default() },
+            table: Mutex::default(),
+            columns: Vec::new(),
+            places: Vec::new(),
+            linked: Sample::default(),
+        }
+    }
+
+    /// What a partition on another machine needs to read the current table.
+    pub fn guide(&self) -> &Guide {
+        &self.guide
+    }
+
+    /// Makes this the linker of such a partition.
+    #[must_use]
+    pub fn guided_by(self, guide: Guide) -> Linker {
+        Linker { guide, ..self }
+    }
+
+    /// Adds a block of the current table, on any thread. `read` passes its records to a reader, and
+    /// may be called twice.
+    pub fn add_block<'a>(&'a self, layout: &'a Layout, read: &mut dyn FnMut(&mut Reader<'a>)) {
+        let mut events = |is_alone: bool, limit: Option<u64>| {
+            let mut reader = Reader::new(layout, &self.guide, is_alone, limit);
+            read(&mut reader);
+            reader.finish()
+        };
+        let (linked_limit, alone_limit) = {
+            let table = self.table();
+            (table.linked.limit().or(self.guide.limit), table.alone.limit())
+        };
+        let linked = events(false, linked_limit);
+        let alone = if layout.is_linked { Vec::new() } else { events(true, alone_limit) };
+        let mut table = self.table();
+        table.linked.add(linked);
+        table.alone.add(alone);
+        if table.columns.is_empty() {
+            let info = |column: &crate::Column| ColumnInfo {
+                is_text: matches!(column.role, Role::FreeText | Role::Charge),
+                is_named: column.is_named,
+                is_named_date: column.is_named && column.is_shifted,
+                is_detail: layout.grain == Grain::Detail,
+            };
+            table.columns = layout.columns.iter().map(info).collect();
+        }
+    }
+
+    /// Takes what a partition has read.
+    pub fn take_table(&self) -> TableSample {
+        let mut table = std::mem::take(&mut *self.table());
+        table.settle();
+        table
+    }
+
+    /// Adds what other machines have read of the current table.
+    pub fn add_table(&self, part: TableSample) {
+        self.table().merge(part);
+    }
+
+    /// Ends the current table, which is this file.
+    pub fn end_table(&mut self, file: &str) {
+        let TableSample { columns, linked, alone } = self.take_table();
+        if columns.is_empty() {
+            return;
+        }
+        self.places.extend((0..columns.len()).map(|at| (file.to_owned(), at)));
+        self.columns.extend(columns);
+        let mut events = linked.events().iter().chain(alone.events());
+        self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
+        let mut measurement = self.measurement.clone();
+        self.search(&Population::new(&alone, &self.columns), &mut measurement);
+        self.measurement = measurement;
+        self.linked.merge(linked);
+        self.linked.settle_ranks();
+        let persons = self.linked.events().iter().filter(|event| event.is_person());
+        let patients = persons.map(|person| {
+            let hidden = person.facts.iter().filter(|fact| fact.state == State::Hidden);
+            let mut hidden: Vec<_> = hidden.map(|fact| (fact.kind, fact.value)).collect();
+            hidden.dedup();
+            (person.patient, KnownPatient { rank: person.rank, hidden })
+        });
+        self.guide.patients = patients.collect();
+        self.guide.limit = self.linked.limit();
+        self.guide.first_column = self.columns.len() as ColumnId;
+    }
+
+    /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
+    pub fn measure(&self) -> Measurement {
+        let population = Population::new(&self.linked, &self.columns);
+        let usefulness = usefulness::figures(&population);
+        let mut measurement = Measurement { usefulness, ..self.measurement.clone() };
+        self.search(&population, &mut measurement);
+        measurement
+    }
+
+    /// Searches with the plan's own assumption; `None` if the release has no column for it.
+    pub fn breakdown(&self) -> Option<Breakdown> {
+        let population = Population::new(&self.linked, &self.columns);
+        let clues = Clues::find(&population);
+        let search = Search::new(&population, &clues, self.guide.seed, self.exposure);
+        let assumed = self.measurement.assumed;
+        let grade = |echoes: Echoes| {
+            let alone = self.measurement.grade(assumed).copied();
+            search.grade(assumed, echoes).into_iter().chain(alone).reduce(Grade::or)
+        };
+        let all = grade(Echoes::All)?;
+        let guess = |echoes: Echoes| grade(echoes).map_or(0.0, |grade| grade.guess);
+        let place = |column: usize| self.places[column].clone();
+        let texts = (0..self.columns.len()).filter(|column| self.columns[*column].is_text);
+        Some(Breakdown {
+            grade: all,
+            without_texts: guess(Echoes::WithoutTexts),
+            without_echoes: guess(Echoes::None),
+            texts: texts.map(place).collect(),
+            echoes: clues.worst_columns(assumed).into_iter().map(place).collect(),
+        })
+    }
+
+    fn search(&self, population: &Population<'_>, measurement: &mut Measurement) {
+        use Knowledge::{Chart, Demographics, Everything, OneVisit, TwoDates};
+        let clues = Clues::find(population);
+        let search = Search::new(population, &clues, self.guide.seed, self.exposure);
+        let mut all = vec![Demographics, OneVisit, TwoDates, Chart, Everything];
+        if !all.contains(&measurement.assumed) {
+            all.push(measurement.assumed);
+        }
+        let grades = all.into_iter().filter_map(|knows| search.grade(knows, Echoes::All));
+        grades.for_each(|grade| measurement.add(grade));
+        measurement.has_dates |= population.has_dates();
+    }
+
+    fn table(&self) -> MutexGuard<'_, TableSample> {
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

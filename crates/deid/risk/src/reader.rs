@@ -1,0 +1,440 @@
+//! Turns the records of a block into events.
+
+use std::ptr;
+
+use medveil_anonymity::fingerprint::{SEED, both, push};
+use medveil_deid_core::assess::SUPPRESSED;
+use medveil_deid_core::cell::is_missing;
+use medveil_deid_core::code::calendar::{Date, Precision};
+use medveil_deid_core::hierarchy::days_in;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::ValueType;
+use medveil_schema::dates::{day_of, is_placeholder};
+
+use crate::event::{
+    ColumnId, Entry, EntryTopic, Event, Fact, Moment, PERSON, Standing, State, Term,
+};
+use crate::layout::{Column, Grain, Layout, Role, Topic};
+use crate::linker::Guide;
+use crate::{mentions, sample};
+
+/// The kind of a fact that is the length of a stay.
+pub(crate) const STAY: u8 = u8::MAX;
+
+/// The kind of a fact in a column without a kind.
+const UNNAMED: u8 = u8::MAX - 1;
+
+/// The value of the fact that a text states the patient's age.
+pub(crate) const ANY_AGE: u32 = u32::MAX;
+
+/// One record of a table.
+#[derive(Clone, Copy)]
+pub struct Record<'a, 'r> {
+    pub patient: Option<u64>,
+    pub visit: Option<u64>,
+    /// Its number in the table.
+    pub number: u64,
+    pub is_released: bool,
+    /// The text of a column before and after the plan.
+    pub cell: &'r dyn Fn(usize) -> [&'a str; 2],
+}
+
+/// Collects the events of one block of records.
+pub struct Reader<'a> {
+    layout: &'a Layout,
+    guide: &'a Guide,
+    /// Whether each record counts as a patient of its own.
+    is_alone: bool,
+    /// The lowest rank that the sample leaves out.
+    limit: Option<u64>,
+    start: Option<usize>,
+    standing: Standing,
+    /// The cells of the current record, and whether each equals that of the record before.
+    cells: Vec<([&'a str; 2], bool)>,
+    /// The last two dates of each column, before and after.
+    dates: Vec<[Option<(i32, &'a str)>; 2]>,
+    /// The fact in each cell of the current record.
+    facts: Vec<Option<Fact>>,
+    was_released: bool,
+    person: Event,
+    event: Event,
+    events: Vec<Event>,
+}
+
+impl<'a> Reader<'a> {
+    pub(crate) fn new(
+        layout: &'a Layout,
+        guide: &'a Guide,
+        is_alone: bool,
+        limit: Option<u64>,
+    ) -> Self {
+        let is_clinical = layout.position(Role::Visit).is_some();
+        Reader {
+            layout,
+            guide,
+            is_alone,
+            limit,
+            start: layout.position(Role::Start),
+            standing: if is_clinical { Standing::Clinical } else { Standing::Record },
+            cells: vec![([""; 2], false); layout.columns.len()],
+            dates: vec![[None; 2]; layout.columns.len()],
+            facts: vec![None; layout.columns.len()],
+            was_released: false,
+            person: Event::default(),
+            event: Event::default(),
+            events: Vec::new(),
+        }
+    }
+
+    pub fn add(&mut self, mut record: Record<'a, '_>) {
+        if self.is_alone && !record.is_released {
+            return;
+        }
+        let own = both(self.guide.table_key(), record.number);
+        let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
+        let Some(rank) = self.rank(patient, &record) else { return };
+        // Analyses that follow patients cannot use a record that the release does not link.
+        record.is_released &= self.is_alone || self.layout.is_linked;
+        self.read_cells(&record);
+        let is_new_patient = (self.person.rank, self.person.patient) != (rank, patient);
+        if is_new_patient {
+            let next = Event { rank, patient, key: PERSON, ..Event::default() };
+            close(std::mem::replace(&mut self.person, next), &mut self.events);
+        }
+        let day = self.start.and_then(|start| self.dates[start][0]).map(|(day, _)| day);
+        let key = match (record.visit, self.layout.grain, day) {
+            (_, Grain::Patient, _) => 1,
+            (Some(visit), ..) => visit,
+            (None, Grain::Detail, Some(day)) => both(SEED, day as u64),
+            _ => own,
+        };
+        let is_new_event = self.event.id() != (rank, patient, key | 1);
+        if is_new_event {
+            let standing = if record.visit.is_some() { Standing::Visit } else { self.standing };
+            let next = Event { rank, patient, key: key | 1, standing, ..Event::default() };
+            close(std::mem::replace(&mut self.event, next), &mut self.events);
+        }
+        self.person.records |= u32::from(record.is_released);
+        self.event.records += u32::from(record.is_released);
+        self.add_facts(record.is_released, is_new_patient, is_new_event);
+        self.add_dates(record.is_released);
+        self.add_entries();
+        if record.is_released {
+            self.add_chart(is_new_event);
+        }
+    }
+
+    pub(crate) fn finish(mut self) -> Vec<Event> {
+        close(self.person, &mut self.events);
+        close(self.event, &mut self.events);
+        self.events
+    }
+
+    /// The patient's rank; `None` if the sample has no room for them.
+    fn rank(&self, patient: u64, record: &Record<'a, '_>) -> Option<u64> {
+        let rank = match self.guide.patient(patient).filter(|_| !self.is_alone) {
+            Some(known) => known.rank,
+            None if self.guide.is_sampled() && !self.is_alone => return None,
+            None => {
+                let is_lasting = |column: &Column| {
+                    column.role == Role::Demographic
+                        && !column.is_shifted
+                        && column.kind != Some(Kind::Age)
+                };
+                let columns = self.layout.columns.iter().enumerate();
+                // Records without links can be sampled by all that they show.
+                let is_shown = |column: &Column| self.is_alone && column.role == Role::Visit;
+                let labels = columns
+                    .filter(|(_, column)| is_lasting(column) || is_shown(column))
+                    .map(|(at, _)| (record.cell)(at)[1]);
+                sample::rank(self.guide.seed(), labels.fold(SEED, push), patient)
+            }
+        };
+        self.limit.is_none_or(|limit| rank < limit).then_some(rank)
+    }
+
+    fn read_cells(&mut self, record: &Record<'a, '_>) {
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            if column.role == Role::Unused {
+                continue;
+            }
+            let [raw, released] = (record.cell)(at);
+            let cell = [raw, if record.is_released { released } else { "" }];
+            let repeats = self.cells[at].0 == cell && self.was_released == record.is_released;
+            self.cells[at] = (cell, repeats);
+            let is_date = matches!(column.kind, Some(Kind::EventDate | Kind::BirthDate));
+            if !repeats && is_date {
+                self.dates[at] = cell.map(|text| read_date(column, text));
+            }
+            if !repeats && matches!(column.role, Role::Demographic | Role::Visit) {
+                self.facts[at] = self.fact(at, record.is_released);
+            }
+        }
+        self.was_released = record.is_released;
+    }
+
+    fn id(&self, at: usize) -> ColumnId {
+        self.guide.column(at)
+    }
+
+    fn fact(&self, at: usize, is_released: bool) -> Option<Fact> {
+        let (column, [raw, released]) = (&self.layout.columns[at], self.cells[at].0);
+        if column.is_shifted || released.is_empty() && is_missing(raw) {
+            return None;
+        }
+        let (value, is_shown) = value_of(column, [raw, released], self.dates[at]);
+        let state = match (is_shown, is_released) {
+            (true, _) => State::Shown,
+            (false, true) => State::Hidden,
+            (false, false) => State::Omitted,
+        };
+        let kind = column.kind.map_or(UNNAMED, |kind| kind as u8);
+        Some(Fact { kind, value, state, column: self.id(at), label: label(released) })
+    }
+
+    fn add_facts(&mut self, is_released: bool, is_new_patient: bool, is_new_event: bool) {
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let is_visit = column.role == Role::Visit;
+            if !(is_visit || column.role == Role::Demographic && is_released) {
+                continue;
+            }
+            if column.is_shifted {
+                let birth = self.moment(at, is_released);
+                self.person.start = self.person.start.into_iter().chain(birth).min();
+            }
+            let (Some(fact), ([raw, _], repeats)) = (self.facts[at], self.cells[at]) else {
+                continue;
+            };
+            let is_new = !repeats || if is_visit { is_new_event } else { is_new_patient };
+            let copy = (fact.state == State::Hidden).then(|| self.copy_of(raw)).flatten();
+            let copy = copy.map(|column| Fact { state: State::Mentioned, column, ..fact });
+            let owner = if is_visit { &mut self.event } else { &mut self.person };
+            owner.facts.extend(is_new.then_some(fact).into_iter().chain(copy));
+        }
+    }
+
+    /// A column of the chart that has this text too. Short texts are often equal by chance.
+    fn copy_of(&self, raw: &str) -> Option<ColumnId> {
+        let mut columns = self.layout.columns.iter().zip(&self.cells);
+        let copy = columns.position(|(column, ([_, released], _))| {
+            column.role == Role::Content && raw.len() > 2 && *released == raw
+        });
+        copy.map(|at| self.id(at))
+    }
+
+    fn moment(&self, at: usize, is_released: bool) -> Option<Moment> {
+        let (column, [raw, released]) = (&self.layout.columns[at], self.dates[at]);
+        let is_shifted = column.is_shifted && released.is_some();
+        let label = match released {
+            Some((_, time)) if is_shifted => push(SEED, time) as u32 | 1,
+            _ => label(self.cells[at].0[1]),
+        };
+        let is_detail = self.layout.grain == Grain::Detail;
+        let order = u32::from(is_detail) << 1 | u32::from(!is_released);
+        Some(Moment {
+            precedence: order << ColumnId::BITS | u32::from(self.id(0)),
+            // A year alone, or a date that cannot be read, still has its label.
+            day: raw.map(|(day, _)| day).or((label != 0).then_some(i32::MIN))?,
+            released: released.map(|(day, _)| day),
+            is_shifted: is_shifted && raw.is_some(),
+            label,
+        })
+    }
+
+    fn add_dates(&mut self, is_released: bool) {
+        let start = self.start.and_then(|at| self.moment(at, is_released));
+        self.event.start = self.event.start.into_iter().chain(start).min();
+        let day = start.and_then(Moment::shifted).zip(self.start);
+        self.event.last_day = self.event.last_day.max(day.map(|(day, at)| (day, self.id(at))));
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let is_own_event = column.role == Role::OtherDate && self.layout.grain != Grain::Detail;
+            if column.role != Role::End && !is_own_event {
+                continue;
+            }
+            let Some(moment) = self.moment(at, is_released) else { continue };
+            if is_own_event {
+                let (rank, patient, _) = self.event.id();
+                let key = both(self.id(at).into(), moment.day as u64) | 1;
+                let (records, start) = (is_released.into(), Some(moment));
+                self.events.push(Event { rank, patient, key, records, start, ..Event::default() });
+            } else {
+                self.event.end = self.event.end.into_iter().chain([moment]).min();
+                let stay = start.map(|start| stay(start, moment, self.id(at)));
+                self.event.facts.extend(stay.filter(|_| is_released));
+            }
+        }
+    }
+
+    fn add_entries(&mut self) {
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let [raw, released] = self.cells[at].0;
+            let Some(topic) = column.topic.filter(|_| !raw.is_empty()) else { continue };
+            let entry = match topic {
+                Topic::Result { test } => {
+                    let name = test.map_or([""; 2], |test| self.cells[test].0);
+                    result(self.id(at), name, [raw, released])
+                }
+                _ if is_missing(raw) => None,
+                Topic::Diagnosis => {
+                    Some(named(EntryTopic::Diagnosis, [raw, released].map(category)))
+                }
+                Topic::Drug => Some(named(EntryTopic::Drug, [raw, released])),
+            };
+            self.event.entries.extend(entry);
+        }
+    }
+
+    fn add_chart(&mut self, is_new_event: bool) {
+        let (mut chart, mut named) = (None, None);
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let ([_, released], repeats) = self.cells[at];
+            if column.role == Role::Unused || released.is_empty() {
+                continue;
+            }
+            let id = self.id(at);
+            let text = match self.dates[at][1].filter(|_| column.is_shifted) {
+                Some((day, time)) => {
+                    let (sum, count) = self.event.days;
+                    self.event.days = (sum + i64::from(day), count.wrapping_add(1));
+                    time
+                }
+                None => released,
+            };
+            let cell = push(SEED ^ u64::from(id), text);
+            if column.role != Role::Reference {
+                chart = Some(both(chart.unwrap_or(SEED), cell));
+            }
+            if column.is_named {
+                named = Some(both(named.unwrap_or(SEED), cell));
+            }
+            match column.role {
+                Role::FreeText => self.add_text(id, released),
+                Role::Charge => self.event.charges = self.event.charges.wrapping_add(cell),
+                Role::Content | Role::Reference
+                    if (is_new_event || !repeats) && self.is_term(column, released) =>
+                {
+                    self.event.terms.push(Term { column: id, value: cell as u16 });
+                }
+                _ => {}
+            }
+        }
+        self.event.chart = self.event.chart.wrapping_add(chart.unwrap_or(0));
+        let is_patient = self.layout.grain == Grain::Patient;
+        let owner = if is_patient { &mut self.person } else { &mut self.event };
+        owner.named = owner.named.wrapping_add(named.unwrap_or(0));
+    }
+
+    /// Whether a cell is a category or a code, and not a measurement.
+    fn is_term(&self, column: &Column, text: &str) -> bool {
+        let is_whole = || text.bytes().all(|byte| byte.is_ascii_digit());
+        match column.value_type {
+            _ if column.kind == Some(Kind::LaboratoryValue) => false,
+            ValueType::Number => self.layout.grain != Grain::Detail && is_whole(),
+            ValueType::Mixed => is_whole() || text.parse::<f32>().is_err(),
+            _ => true,
+        }
+    }
+
+    fn add_text(&mut self, column: ColumnId, text: &str) {
+        self.event.has_text = true;
+        let earlier = self.guide.patient(self.person.patient).filter(|_| !self.is_alone);
+        let columns = self.layout.columns.iter().zip(&self.facts);
+        let own =
+            columns.filter_map(|(column, fact)| fact.filter(|_| column.role == Role::Demographic));
+        let own = own.filter(|fact| fact.state == State::Hidden);
+        let mut hidden: Vec<(u8, u32)> = own.map(|fact| (fact.kind, fact.value)).collect();
+        hidden.extend(earlier.into_iter().flat_map(|known| &known.hidden));
+        let mention =
+            |(kind, value)| Fact { kind, value, state: State::Mentioned, column, label: 0 };
+        let facts = &mut self.person.facts;
+        let has_age = mentions::scan(text, |phrase| {
+            facts.extend(hidden.iter().copied().filter(|fact| fact.1 == phrase).map(mention));
+        });
+        facts.extend(has_age.then(|| mention((Kind::Age as u8, ANY_AGE))));
+    }
+}
+
+fn close(mut event: Event, events: &mut Vec<Event>) {
+    // The reader begins with two placeholders.
+    if event.id() != (0, 0, 0) {
+        event.tidy();
+        events.push(event);
+    }
+}
+
+fn label(released: &str) -> u32 {
+    if released.is_empty() || released == SUPPRESSED { 0 } else { push(SEED, released) as u32 | 1 }
+}
+
+/// The value of a fact, and whether the release shows it. Ages stay numbers, so that the first can
+/// be found. Of a birth date only the year can be read from other columns.
+fn value_of(column: &Column, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]) -> (u32, bool) {
+    let number = match column.kind {
+        Some(Kind::Age) => cell.map(|text| text.trim().parse::<f32>().ok().map(|age| age as u32)),
+        Some(Kind::BirthDate) => [0, 1].map(|side| {
+            let date = dates[side].and_then(|(day, _)| Date::from_day_number(day));
+            date.map(|date| date.year() as u32).or_else(|| cell[side].trim().parse().ok())
+        }),
+        _ => [None; 2],
+    };
+    match number {
+        // The date shift blurs any other source by a year.
+        [Some(raw), released] => (raw, released.is_some_and(|shown| shown.abs_diff(raw) <= 1)),
+        _ => (mentions::fingerprint(cell[0]), cell[0] == cell[1]),
+    }
+}
+
+/// The day of a cell and its time of day; `None` unless it has a single real day.
+fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
+    let (date, time) = match column.value_type {
+        _ if text.is_empty() => return None,
+        ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate => {
+            (day_of(column.value_type, text)?, "")
+        }
+        _ => match Date::parse_as(text, column.date_order.unwrap_or_default()) {
+            Some(parsed) if parsed.precision == Precision::Day => (parsed.date, parsed.time),
+            Some(_) => return None,
+            None => {
+                let ((first, last), _) = days_in(text, column.date_order)?;
+                let time = text.split_once(' ').map_or("", |(_, time)| time);
+                let time = if time.contains(':') { time } else { "" };
+                (Date::from_day_number(first).filter(|_| first == last)?, time)
+            }
+        },
+    };
+    (!is_placeholder(date)).then_some((date.day_number(), time))
+}
+
+/// The length of a stay. Shifting both of its dates keeps it.
+fn stay(start: Moment, end: Moment, column: ColumnId) -> Fact {
+    let days = end.day.wrapping_sub(start.day);
+    let released = end.released.zip(start.released).map(|(end, start)| end - start);
+    let label = match released.filter(|_| end.is_shifted) {
+        Some(days) => both(days as u64, end.label.into()) as u32 | 1,
+        None => end.label,
+    };
+    let state = if released == Some(days) { State::Shown } else { State::Hidden };
+    Fact { kind: STAY, value: days as u32, state, column, label }
+}
+
+/// The category of an ICD-10 code, such as `E11` for `E11.9`. Other texts are their own category.
+fn category(text: &str) -> &str {
+    let is_code = matches!(text.as_bytes(), [b'A'..=b'Z', b'0'..=b'9', b'0'..=b'9', ..]);
+    if is_code && !text.contains('-') { &text[..3] } else { text }
+}
+
+fn named(topic: EntryTopic, [raw, released]: [&str; 2]) -> Entry {
+    Entry { topic, subject: push(SEED, raw) as u32, is_lost: raw != released, numbers: [0; 2] }
+}
+
+fn result(column: ColumnId, test: [&str; 2], [raw, released]: [&str; 2]) -> Option<Entry> {
+    let number = |text: &str| text.trim().parse::<f32>().ok().filter(|number| number.is_finite());
+    let before = number(raw)?;
+    let after = if ptr::eq(raw, released) { Some(before) } else { number(released) };
+    Some(Entry {
+        topic: EntryTopic::Result,
+        subject: push(SEED ^ u64::from(column), test[0]) as u32,
+        is_lost: after.is_none() || test[0] != test[1],
+        numbers: [before, after.unwrap_or(0.0)].map(f32::to_bits),
+    })
+}

@@ -1,0 +1,316 @@
+//! Looks for patients in the release by Bayes' rule.
+//!
+//! The recipient knows one view of a patient. Each released patient is weighed by the share of
+//! their views that have the same labels, and by the probability of the date shift that the match
+//! needs. The recipient picks the most probable patient. A second search also weighs
+//! [hints](crate::hints), and the better of the two counts.
+
+use medveil_anonymity::fingerprint::both;
+use medveil_deid_core::assess::{Grade, Knowledge};
+
+use crate::calendar::Shifts;
+use crate::echo::{Clues, Echoes};
+use crate::hints::Scope;
+use crate::history::Population;
+use crate::sample;
+use crate::views::{Labels, Pairing, View};
+
+/// Above so many comparisons of two views, only a sample of patients is looked for.
+const COMPARISONS: usize = 20_000_000;
+
+/// A comparison that weighs hints counts as so many.
+const COST_OF_HINTS: usize = 20;
+
+/// That sample has at least so many patients.
+const FEWEST_SOUGHT: usize = 600;
+
+/// A match of this probability counts as certain.
+const CERTAIN: f64 = 0.9;
+
+/// Probabilities that differ by less than this share are equal.
+const TIE: f64 = 1e-9;
+
+/// The standard deviations of a 95 % interval.
+const Z: f64 = 1.96;
+
+pub(crate) struct Search<'a> {
+    population: &'a Population<'a>,
+    clues: &'a Clues<'a>,
+    labels: Labels<'a>,
+    shifts: Vec<Shifts>,
+    seed: u64,
+    /// The probability of a match above which a search counts as exposed.
+    exposure: f64,
+}
+
+/// A view, with the index of its patient.
+#[derive(Clone, Copy)]
+struct Candidate {
+    key: u64,
+    patient: usize,
+    day: Option<i32>,
+    visit: Option<usize>,
+    /// The probability that this view of the patient is the known one.
+    weight: f64,
+    /// Its weight among the searches for its patient; 0 if it is not looked for.
+    sought: f64,
+}
+
+/// The results of the searches for one patient, weighted.
+#[derive(Clone, Copy, Default)]
+struct Outcome {
+    weight: f64,
+    right: f64,
+    /// The probability of the best match, which is how often it should be right.
+    expected: f64,
+    certain: f64,
+    exposed: f64,
+    highest: f64,
+}
+
+/// The best match for a known view.
+#[derive(Clone, Copy, Default)]
+struct Belief {
+    total: f64,
+    best: f64,
+    /// The number of patients with the best score.
+    ties: f64,
+}
+
+impl<'a> Search<'a> {
+    pub(crate) fn new(
+        population: &'a Population<'a>,
+        clues: &'a Clues<'a>,
+        seed: u64,
+        exposure: f64,
+    ) -> Self {
+        let (labels, shifts) = (Labels::new(population), Shifts::of_all(population));
+        Search { population, clues, labels, shifts, seed, exposure }
+    }
+
+    /// `None` if the release has no patient, or no column for this knowledge.
+    pub(crate) fn grade(&self, knows: Knowledge, echoes: Echoes) -> Option<Grade> {
+        if !self.labels.offers(knows) {
+            return None;
+        }
+        let only_named = knows == Knowledge::NamedColumns;
+        let clues = self.clues.by_event(echoes, only_named);
+        let mut events = self.population.histories.iter().flat_map(|history| history.released());
+        let has_other_dates = knows == Knowledge::TwoDates
+            && events.any(|(_, event)| event.start.is_some() && !self.population.is_visit(event));
+        let other = has_other_dates.then_some(Pairing::WithOtherEvent);
+        let scope = Scope { only_named, reads_texts: echoes == Echoes::All };
+        let mut grades = Vec::new();
+        for pairing in [Pairing::Visits].into_iter().chain(other) {
+            let mut all = self.candidates((knows, pairing), &clues);
+            grades.extend(self.summarise(knows, &self.run(&mut all, None)));
+            // Where the whole chart is known, all candidates have the same terms.
+            let knows_terms = matches!(knows, Knowledge::Chart | Knowledge::Everything);
+            if echoes != Echoes::None && !knows_terms && !self.clues.hints.is_empty() {
+                grades.extend(self.summarise(knows, &self.run(&mut all, Some(scope))));
+            }
+        }
+        grades.into_iter().reduce(Grade::or)
+    }
+
+    /// All views, sorted by their labels and then by patient.
+    fn candidates(&self, knowledge: (Knowledge, Pairing), clues: &[u64]) -> Vec<Candidate> {
+        let mut all = Vec::new();
+        let histories = self.population.histories.iter().enumerate();
+        for (patient, history) in histories.filter(|(_, history)| history.is_released()) {
+            let views = self.labels.views(history, knowledge, clues);
+            let weight = 1.0 / views.len() as f64;
+            all.extend(views.into_iter().map(|View { key, day, visit }| {
+                let key = both(key, day.is_some().into());
+                Candidate { key, patient, day, visit, weight, sought: weight }
+            }));
+        }
+        all.sort_unstable_by_key(|one| (one.key, one.patient, one.day, one.visit));
+        all
+    }
+
+    /// Where views must be compared in large groups, picks some patients and one view of each.
+    fn limit_work(&self, all: &mut [Candidate], weighs_hints: bool) {
+        let cost = |group: &[Candidate]| match group[0].day {
+            _ if weighs_hints => COST_OF_HINTS * (group.len() - 1),
+            Some(_) => group.len(),
+            None => 0,
+        };
+        let groups = all.chunk_by(|a, b| a.key == b.key);
+        let costs: Vec<usize> =
+            groups.flat_map(|group| group.iter().map(|_| cost(group))).collect();
+        if costs.iter().sum::<usize>() <= COMPARISONS {
+            return;
+        }
+        let draw = |(at, one): (usize, &Candidate)| {
+            let patient = both(self.seed, self.population.histories[one.patient].person.patient);
+            (patient, both(patient, at as u64), at)
+        };
+        let mut order: Vec<_> = all.iter().enumerate().map(draw).collect();
+        order.sort_unstable();
+        order.dedup_by_key(|(patient, ..)| *patient);
+        all.iter_mut().for_each(|one| one.sought = 0.0);
+        let mut spent = 0;
+        for (count, (.., at)) in order.into_iter().enumerate() {
+            spent += costs[at];
+            // Hints matter little in groups that are too large for even so few searches.
+            let is_enough = count >= FEWEST_SOUGHT || weighs_hints && spent > 8 * COMPARISONS;
+            if spent > COMPARISONS && is_enough && count >= FEWEST_SOUGHT / 10 {
+                break;
+            }
+            // Less than 1 marks a patient whose views were not all tried.
+            all[at].sought = all[at].weight;
+        }
+    }
+
+    /// One outcome for each history. Without a scope, no hints are weighed.
+    fn run(&self, all: &mut [Candidate], hints: Option<Scope>) -> Vec<Outcome> {
+        self.limit_work(all, hints.is_some());
+        let mut outcomes = vec![Outcome::default(); self.population.histories.len()];
+        for group in all.chunk_by(|a, b| a.key == b.key) {
+            let patients: Vec<_> = group.chunk_by(|a, b| a.patient == b.patient).collect();
+            let hints = hints.filter(|_| patients.len() > 1);
+            let is_same_for_all = group[0].day.is_none() && hints.is_none();
+            let shared = is_same_for_all.then(|| self.belief(&patients, &group[0], None));
+            for own in &patients {
+                let shared = shared.map(|belief| (belief, self.score(own, &own[0], None)));
+                for target in own.iter().filter(|target| target.sought > 0.0) {
+                    let (belief, score) = shared.unwrap_or_else(|| {
+                        (self.belief(&patients, target, hints), self.score(own, target, hints))
+                    });
+                    let outcome = &mut outcomes[target.patient];
+                    outcome.add(target.sought, belief, score);
+                    // Hints give good guesses, but no reliable probabilities.
+                    if hints.is_none() {
+                        outcome.add_probability(target.sought, belief, self.exposure);
+                    } else {
+                        outcome.expected += target.sought * belief.is_right(score);
+                    }
+                }
+            }
+        }
+        outcomes
+    }
+
+    /// The likelihood that one patient's matching views are the one that the recipient knows.
+    #[inline]
+    fn score(&self, own: &[Candidate], target: &Candidate, hints: Option<Scope>) -> f64 {
+        let shifts = &self.shifts[own[0].patient];
+        let known = target.day.map(|day| day - self.shifts[target.patient].actual);
+        let ratio = |events: Option<(usize, usize)>| match events.zip(hints) {
+            Some(((known, candidate), scope)) => self.clues.hints.ratio(known, candidate, scope),
+            None => 1.0,
+        };
+        let fit = |one: &Candidate| match one.day.zip(known) {
+            Some((released, known)) => match shifts.probability(released - known) {
+                0.0 => 0.0,
+                probability => probability * ratio(target.visit.zip(one.visit)),
+            },
+            None => ratio(target.visit.zip(one.visit)),
+        };
+        let score = own[0].weight * own.iter().map(fit).sum::<f64>();
+        let person = |one: &Candidate| self.population.histories[one.patient].first - 1;
+        score * ratio((hints.is_some() && score > 0.0).then(|| (person(target), person(&own[0]))))
+    }
+
+    fn belief(
+        &self,
+        patients: &[&[Candidate]],
+        target: &Candidate,
+        hints: Option<Scope>,
+    ) -> Belief {
+        let mut belief = Belief::default();
+        for score in patients.iter().map(|own| self.score(own, target, hints)) {
+            belief.total += score;
+            if score > belief.best * (1.0 + TIE) {
+                (belief.best, belief.ties) = (score, 1.0);
+            } else if score >= belief.best * (1.0 - TIE) {
+                belief.ties += 1.0;
+            }
+        }
+        belief
+    }
+
+    /// Patients with and without demographics are summed up apart. If the tables do not join, the
+    /// latter would otherwise make the average look safe.
+    fn summarise(&self, knows: Knowledge, outcomes: &[Outcome]) -> Vec<Grade> {
+        let histories = &self.population.histories;
+        let released = (0..histories.len()).filter(|at| histories[*at].is_released());
+        let (described, others): (Vec<usize>, Vec<usize>) =
+            released.partition(|at| self.labels.has_demographics(&histories[*at]));
+        let largest = described.len().max(others.len());
+        let grade = |patients: Vec<usize>| {
+            let sought = patients.iter().filter(|at| outcomes[**at].weight > 0.0);
+            let sought: Vec<(u64, Outcome)> =
+                sought.map(|at| (histories[*at].person.rank, outcomes[*at])).collect();
+            let complete = self.population.is_complete
+                && sought.len() == patients.len()
+                && sought.iter().all(|(_, outcome)| outcome.weight > 1.0 - 1e-6);
+            self.grade_of(knows, &sought, complete)
+        };
+        // A few patients without demographics belong to the rest.
+        if 2 * described.len().min(others.len()) < largest {
+            let mut all = [described, others].concat();
+            all.sort_unstable();
+            return Vec::from_iter(grade(all));
+        }
+        [described, others].into_iter().filter_map(grade).collect()
+    }
+
+    /// `sought` has the rank and the outcome of each patient, in the order of the ranks.
+    fn grade_of(
+        &self,
+        knows: Knowledge,
+        sought: &[(u64, Outcome)],
+        complete: bool,
+    ) -> Option<Grade> {
+        let count = Some(sought.len() as f64).filter(|count| *count > 0.0)?;
+        let mean = |part: fn(&Outcome) -> f64| {
+            sought.iter().map(|(_, outcome)| part(outcome) / outcome.weight).sum::<f64>() / count
+        };
+        // On few patients, the best guess can be unlucky. Another search need not be.
+        let guess = mean(|outcome| outcome.right).max(mean(|outcome| outcome.expected)).min(1.0);
+        let mut variance = guess * (1.0 - guess) / count + 1.0 / (count * count);
+        if !self.population.is_complete {
+            // The sample consists of whole groups, whose members are alike.
+            let groups = sought.chunk_by(|a, b| sample::group(a.0) == sample::group(b.0));
+            let excess = |(_, outcome): &(u64, Outcome)| outcome.expected / outcome.weight - guess;
+            let sums = groups.map(|group| group.iter().map(excess).sum::<f64>() / count);
+            variance = variance.max(sums.map(|sum| sum * sum).sum());
+        }
+        let margin = if complete { 0.0 } else { Z * variance.sqrt() };
+        Some(Grade {
+            knows,
+            guess,
+            interval: [(guess - margin).max(0.0), (guess + margin).min(1.0)],
+            certain: mean(|outcome| outcome.certain).min(guess),
+            highest: sought.iter().map(|(_, outcome)| outcome.highest).fold(0.0, f64::max),
+            exposed: mean(|outcome| outcome.exposed),
+            sought: sought.len() as u64,
+            complete,
+        })
+    }
+}
+
+impl Belief {
+    /// The chance that the recipient picks a patient with this score.
+    fn is_right(self, score: f64) -> f64 {
+        if score > 0.0 && score >= self.best * (1.0 - TIE) { 1.0 / self.ties } else { 0.0 }
+    }
+}
+
+impl Outcome {
+    /// Adds a search in which the right patient has this score.
+    fn add(&mut self, weight: f64, belief: Belief, score: f64) {
+        self.weight += weight;
+        self.right += weight * belief.is_right(score);
+        self.certain += weight * f64::from(score > 0.0 && score >= CERTAIN * belief.total);
+    }
+
+    fn add_probability(&mut self, weight: f64, belief: Belief, exposure: f64) {
+        let probability = if belief.total > 0.0 { belief.best / belief.total } else { 0.0 };
+        self.expected += weight * probability;
+        self.exposed += weight * f64::from(probability > exposure * (1.0 + TIE));
+        self.highest = self.highest.max(probability);
+    }
+}

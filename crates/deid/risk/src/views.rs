@@ -1,0 +1,214 @@
+//! What a recipient with some knowledge compares, when looking for a patient in the release.
+
+use medveil_anonymity::fingerprint::both;
+use medveil_deid_core::assess::Knowledge;
+use medveil_deid_core::kind::Kind;
+
+use crate::event::{ColumnId, Event, Moment, State};
+use crate::history::{History, Population};
+
+/// Pairs are formed of at most so many events of a patient. Missing pairs overstate the risk.
+const PAIRED: usize = 16;
+
+/// One thing that a recipient may know of a patient, such as one of the visits.
+#[derive(Clone, Copy)]
+pub(crate) struct View {
+    /// The fingerprint of all that must be equal in a match.
+    pub(crate) key: u64,
+    /// The released day that must fit the known one, if that was shifted.
+    pub(crate) day: Option<i32>,
+    /// The index of the visit whose hidden facts the recipient knows.
+    pub(crate) visit: Option<usize>,
+}
+
+/// Which two dates a recipient knows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pairing {
+    Visits,
+    /// A visit and another event, such as death, if the patient has one.
+    WithOtherEvent,
+}
+
+/// The released labels of the known facts, as one fingerprint for each event.
+pub(crate) struct Labels<'a> {
+    population: &'a Population<'a>,
+    by_event: Vec<u64>,
+}
+
+impl<'a> Labels<'a> {
+    pub(crate) fn new(population: &'a Population<'a>) -> Self {
+        let mut by_event = Vec::with_capacity(population.events.len());
+        for history in &population.histories {
+            by_event.push(demographics(history.person));
+            by_event.extend(history.events.iter().map(|event| visit(population, event)));
+        }
+        Labels { population, by_event }
+    }
+
+    pub(crate) fn has_demographics(&self, history: &History<'_>) -> bool {
+        self.by_event[history.first - 1] != 0 || history.birth().is_some()
+    }
+
+    /// Whether the release has any column that this knowledge could be compared with.
+    pub(crate) fn offers(&self, knows: Knowledge) -> bool {
+        let population = self.population;
+        let has_demographics = || population.histories.iter().any(|own| self.has_demographics(own));
+        match knows {
+            Knowledge::Demographics => has_demographics(),
+            Knowledge::NamedColumns => population.events.iter().any(|event| event.named != 0),
+            Knowledge::OneVisit | Knowledge::EveryVisit => {
+                self.by_event.iter().any(|labels| *labels != 0)
+                    || has_demographics()
+                    || population.has_dates()
+            }
+            Knowledge::TwoDates => population.has_dates(),
+            Knowledge::Chart | Knowledge::Everything => {
+                population.events.iter().any(|event| event.chart != 0)
+            }
+        }
+    }
+
+    /// The views of a patient, which are equally likely to be known. `clues` is by event.
+    pub(crate) fn views(
+        &self,
+        history: &History<'a>,
+        (knows, pairing): (Knowledge, Pairing),
+        clues: &[u64],
+    ) -> Vec<View> {
+        let at = history.first - 1;
+        let labels =
+            if knows == Knowledge::NamedColumns { history.person.named } else { self.by_event[at] };
+        let person = View { key: both(labels, clues[at]), day: history.birth(), visit: None };
+        let known = |at: usize| both(self.by_event[at], clues[at]);
+        let visits = self.population.visits(history);
+        let views: Vec<View> = match knows {
+            Knowledge::Demographics => Vec::new(),
+            Knowledge::NamedColumns => return self.named(history, person, clues),
+            Knowledge::OneVisit => {
+                let view =
+                    |(at, event): (usize, &Event)| person.with(known(at), event.start).at(at);
+                visits.map(view).collect()
+            }
+            Knowledge::TwoDates => self.pairs(history, person, pairing),
+            Knowledge::Chart => {
+                let view =
+                    |(at, e): (usize, &Event)| person.with(both(known(at), chart(e)), e.start);
+                visits.map(view).collect()
+            }
+            Knowledge::EveryVisit => {
+                vec![person.with_all(visits.map(|(at, event)| (known(at), event.start)).collect())]
+            }
+            Knowledge::Everything => {
+                let events = history.released().map(|(at, e)| (both(known(at), chart(e)), e.start));
+                vec![person.with_all(events.collect())]
+            }
+        };
+        if views.is_empty() { vec![person] } else { views }
+    }
+
+    fn named(&self, history: &History<'a>, mut person: View, clues: &[u64]) -> Vec<View> {
+        let is_dated = self.population.columns.iter().any(|column| column.is_named_date);
+        person.day = person.day.filter(|_| is_dated);
+        let events = history.released().filter(|(_, event)| event.named != 0);
+        let view = |(at, event): (usize, &Event)| {
+            let date = event.start.filter(|start| is_dated && start.is_shifted);
+            person.with(both(event.named, clues[at]), date).at(at)
+        };
+        let views: Vec<View> = events.map(view).collect();
+        if views.is_empty() { vec![person] } else { views }
+    }
+
+    fn pairs(&self, history: &History<'a>, person: View, pairing: Pairing) -> Vec<View> {
+        let dates = |of_visits: bool| -> Vec<Moment> {
+            let events = history.released().map(|(_, event)| event);
+            let events = events.filter(|event| self.population.is_visit(event) == of_visits);
+            let dates = events.filter_map(|event| event.start).filter(|date| date.label != 0);
+            // The recipient knows the days, but not the times.
+            let day = |date: Moment| Moment {
+                label: if date.is_shifted { 1 } else { date.label },
+                ..date
+            };
+            dates.map(day).take(PAIRED).collect()
+        };
+        let (visits, mut views) = (dates(true), Vec::new());
+        let pair = |a: Moment, b: Moment| person.with_all(vec![(0, Some(a)), (0, Some(b))]);
+        let others = if pairing == Pairing::WithOtherEvent { dates(false) } else { Vec::new() };
+        for other in others.iter().take(PAIRED / 4) {
+            views.extend(visits.iter().map(|visit| pair(*visit, *other)));
+        }
+        if views.is_empty() {
+            for (at, first) in visits.iter().enumerate() {
+                views.extend(visits[at + 1..].iter().map(|second| pair(*first, *second)));
+            }
+        }
+        if views.is_empty() {
+            views.extend(visits.iter().chain(&others).map(|only| person.with(0, Some(*only))));
+        }
+        views
+    }
+}
+
+impl View {
+    /// Adds an event. Two shifted dates show the exact days between them.
+    fn with(self, labels: u64, date: Option<Moment>) -> View {
+        let day = date.and_then(Moment::shifted);
+        let gap = day.zip(self.day).map_or(i64::MAX, |(day, first)| (day - first).into()) as u64;
+        let event = both(both(labels, gap), date.map_or(0, |date| date.label.into()));
+        View { key: both(self.key, event), day: self.day.or(day), ..self }
+    }
+
+    fn at(self, visit: usize) -> View {
+        View { visit: Some(visit), ..self }
+    }
+
+    fn with_all(self, mut events: Vec<(u64, Option<Moment>)>) -> View {
+        events.sort_unstable_by_key(|(labels, date)| {
+            (date.and_then(Moment::shifted), date.map_or(0, |date| date.label), *labels)
+        });
+        events.into_iter().fold(self, |view, (labels, date)| view.with(labels, date))
+    }
+}
+
+/// The fingerprint of a set; 0 if it is empty.
+fn set(mut members: Vec<u64>) -> u64 {
+    members.sort_unstable();
+    members.dedup();
+    members.into_iter().fold(0, u64::wrapping_add)
+}
+
+/// Only the first of a patient's ages counts here, because the others tell of later visits.
+fn demographics(person: &Event) -> u64 {
+    let facts =
+        person.facts.iter().filter(|fact| fact.label != 0 && fact.state != State::Mentioned);
+    let is_age = |kind: u8| kind == Kind::Age as u8;
+    let first_age = facts.clone().find(|fact| is_age(fact.kind)).map(|fact| fact.value);
+    let facts = facts.filter(|fact| !is_age(fact.kind) || Some(fact.value) == first_age);
+    set(facts.map(|fact| both(fact.kind.into(), fact.label.into())).collect())
+}
+
+/// The labels of a visit, and the length of its longest list of each kind. In a table of visits the
+/// column matters, because it marks the principal diagnosis.
+fn visit(population: &Population<'_>, event: &Event) -> u64 {
+    let mut members = Vec::new();
+    for facts in event.facts.chunk_by(|a, b| a.kind == b.kind) {
+        let (kind, mut listed) = (u64::from(facts[0].kind), Vec::<ColumnId>::new());
+        for fact in facts.iter().filter(|fact| matches!(fact.state, State::Shown | State::Hidden)) {
+            let is_detail = population.column(fact.column).is_detail;
+            let place = if is_detail { 0 } else { u64::from(fact.column) + 1 };
+            members.extend((fact.label != 0).then(|| both(kind << 32 | place, fact.label.into())));
+            listed.extend(is_detail.then_some(fact.column));
+        }
+        listed.sort_unstable();
+        let longest = listed.chunk_by(ColumnId::eq).map(<[_]>::len).max();
+        members
+            .extend(longest.filter(|length| *length > 1).map(|length| both(kind, length as u64)));
+    }
+    set(members)
+}
+
+/// All that is released of an event, with its shifted dates counted from its start.
+fn chart(event: &Event) -> u64 {
+    let (sum, count) = event.days;
+    let start = event.start.and_then(Moment::shifted);
+    both(event.chart, start.map_or(0, |start| (sum - i64::from(count) * i64::from(start)) as u64))
+}

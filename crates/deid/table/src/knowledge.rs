@@ -1,0 +1,182 @@
+//! Decides what each column of a table means to a recipient who looks for a patient.
+//!
+//! The measure of risk and local recoding must agree on this. Otherwise no class size would bring
+//! the risk down.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Plan;
+use medveil_risk::{Column, Grain, Layout, Role, Topic};
+use medveil_schema::ValueType;
+
+use crate::alike::{self, Terms};
+use crate::bind::{Binding, BoundColumn};
+use crate::local::{Labels, names, stay};
+
+/// Whether a column tells the type of a visit, such as inpatient or emergency, which a visitor sees.
+pub(crate) fn is_type_of_visit(name: &str, kind: Option<Kind>, lists_visits: bool) -> bool {
+    const VISIT: &[&str] = &["visit", "encounter", "admission", "就诊"];
+    const TYPE: &[&str] = &["type", "class", "concept", "类型", "类别"];
+    let is_plain = || ["code", "description", "class", "type"].contains(&&*names::folded(name));
+    matches!(kind, None | Some(Kind::Measure))
+        && (names::has(name, VISIT) && names::has(name, TYPE) || lists_visits && is_plain())
+}
+
+/// Whether local recoding must treat a released column as known, if every column is.
+pub(crate) fn is_public_content(kind: Option<Kind>, change: Change) -> bool {
+    let class = kind.map(Kind::class);
+    !matches!(class, Some(Class::DirectIdentifier | Class::FreeText))
+        && !change.is_token()
+        && change != Change::Removed
+}
+
+/// The meaning of a table's columns; `None` unless it describes patients. `labels` is its recoding.
+pub(crate) fn layout(
+    terms: &Terms<'_>,
+    binding: &Binding,
+    labels: Option<&Labels>,
+) -> Option<Layout> {
+    let model = binding.model.as_ref();
+    if model.is_some_and(|model| model.table.reference) {
+        return None;
+    }
+    let grain = match terms.beside.grain {
+        alike::Grain::Person => Grain::Patient,
+        alike::Grain::Visit if model.is_none() => Grain::Visit,
+        _ if binding.lists_visits => Grain::Visit,
+        _ => Grain::Detail,
+    };
+    let table = Table { plan: terms.plan, binding, grain };
+    let mut columns: Vec<Column> = (0..binding.columns.len()).map(|at| table.column(at)).collect();
+    let dates = || (0..columns.len()).filter(|at| columns[*at].role == Role::OtherDate);
+    let start = dates().find(|at| stay::is_start(table.name(*at))).or_else(|| dates().next());
+    let is_stay = start.is_some_and(|start| stay::is_start(table.name(start)));
+    let is_end =
+        |at: &usize| Some(*at) != start && stay::is_end(table.name(*at), grain == Grain::Visit);
+    let end = dates().filter(|_| is_stay).find(is_end);
+    // The same day in another form, such as with its time, is no event of its own.
+    let repeats =
+        |at: &usize| grain != Grain::Detail && (stay::is_start(table.name(*at)) || is_end(at));
+    let repeated: Vec<usize> = dates().filter(|_| is_stay).filter(repeats).collect();
+    repeated.into_iter().for_each(|at| columns[at].role = Role::RepeatedDate);
+    start.into_iter().for_each(|at| columns[at].role = Role::Start);
+    end.into_iter().for_each(|at| columns[at].role = Role::End);
+
+    let is_shown = |at: &usize| {
+        let change = Change::of(binding.columns[*at].action());
+        change != Change::Removed && !labels.is_some_and(|labels| labels.leaves_out(*at))
+    };
+    let keys = || binding.patient.into_iter().chain(binding.visit);
+    let is_known =
+        |column: &Column| matches!(column.role, Role::Demographic | Role::Visit | Role::Start);
+    let is_about_patients = keys().next().is_some()
+        || columns.iter().any(is_known)
+        || model.is_none_or(|model| model.is_only_table());
+    let is_first_of_patients =
+        grain == Grain::Patient && terms.beside.alike?.linker()?.guide().is_first();
+    let is_linked = keys().any(|at| is_shown(&at)) || is_first_of_patients;
+    is_about_patients.then_some(Layout { columns, grain, is_linked })
+}
+
+struct Table<'a> {
+    plan: &'a Plan,
+    binding: &'a Binding,
+    grain: Grain,
+}
+
+impl Table<'_> {
+    fn name(&self, at: usize) -> &str {
+        &self.binding.columns[at].finding.name
+    }
+
+    fn kind(&self, at: usize) -> Option<Kind> {
+        self.binding.columns[at].finding.kind
+    }
+
+    fn model(&self, at: usize) -> Option<&medveil_schema::Column> {
+        self.binding.model.as_ref().map(|model| &model.table.columns[at])
+    }
+
+    fn column(&self, at: usize) -> Column {
+        let privacy = self.plan.privacy.as_ref();
+        let is_known = self.binding.known_columns.contains(&at);
+        let is_named = is_known && privacy.is_some_and(|all| !all.quasi_identifiers.is_empty());
+        let change = Change::of(self.binding.columns[at].action());
+        // A recoded date is a label like any other.
+        let is_recoded = is_known && self.plan.recodes_locally();
+        let is_date = matches!(self.kind(at), Some(Kind::EventDate | Kind::BirthDate));
+        Column {
+            kind: self.kind(at),
+            role: self.role(at, change, is_named),
+            topic: self.topic(at),
+            is_named,
+            is_shifted: change == Change::Shifted && is_date && !is_recoded,
+            value_type: self.model(at).map_or(ValueType::Mixed, |column| column.value_type),
+            date_order: self.binding.date_orders.get(at).copied(),
+        }
+    }
+
+    fn role(&self, at: usize, change: Change, is_named: bool) -> Role {
+        use Kind::{Amount, Department, Diagnosis, DiagnosisCode, EventDate, Procedure};
+        let (name, kind, model) = (self.name(at), self.kind(at), self.model(at));
+        let value_type = model.map(|column| column.value_type);
+        let lists_visits = self.binding.lists_visits;
+        match (kind, kind.map(Kind::class)) {
+            _ if change.is_token() => {
+                let is_shared = model.is_some_and(|column| column.key.is_some() && !column.primary);
+                let is_link = [self.binding.patient, self.binding.visit].contains(&Some(at));
+                if is_shared && !is_link && kind == Some(Kind::UniqueId) {
+                    Role::Reference
+                } else {
+                    Role::Unused
+                }
+            }
+            // What a mask leaves of a name or a number is as well known as the birth date.
+            (_, Some(Class::DirectIdentifier)) => match change {
+                Change::Kept | Change::Masked | Change::Coarser => Role::Demographic,
+                _ => Role::Unused,
+            },
+            (Some(EventDate), _) if value_type == Some(ValueType::Time) => Role::Content,
+            (Some(EventDate), _) => Role::OtherDate,
+            (_, Some(Class::QuasiIdentifier)) => Role::Demographic,
+            (Some(Department | Diagnosis | DiagnosisCode | Procedure), _) => Role::Visit,
+            (Some(Amount), _) if lists_visits => Role::Visit,
+            _ if is_named || is_type_of_visit(name, kind, lists_visits) => Role::Visit,
+            _ if stay::is_length(name) || names::is_count(name) => Role::Visit,
+            (Some(Amount), _) if self.grain == Grain::Detail => Role::Charge,
+            (_, Some(Class::FreeText)) => Role::FreeText,
+            _ if value_type == Some(ValueType::Narrative) => Role::FreeText,
+            _ => Role::Content,
+        }
+    }
+
+    /// Where a table has codes and their names, or several columns for a drug, one stands for all.
+    fn topic(&self, at: usize) -> Option<Topic> {
+        let columns = &self.binding.columns;
+        let first =
+            |kind: Kind| columns.iter().position(|column| column.finding.kind == Some(kind));
+        match self.kind(at)? {
+            Kind::DiagnosisCode => Some(Topic::Diagnosis),
+            Kind::Diagnosis if first(Kind::DiagnosisCode).is_none() => {
+                let first = first(Kind::Diagnosis)?;
+                let is_listed = first == at || names::are_series(self.name(first), self.name(at));
+                is_listed.then_some(Topic::Diagnosis)
+            }
+            Kind::Drug => (first(Kind::Drug) == Some(at)).then_some(Topic::Drug),
+            Kind::LaboratoryValue => {
+                let table = self.binding.model.as_ref().map(|model| &model.table);
+                let of = self.model(at).and_then(|column| table?.position(column.of.as_ref()?));
+                let names_tests = |column: &BoundColumn| {
+                    medveil_deid_core::detect::names_values(&column.finding.name)
+                };
+                let test = of.or_else(|| columns.iter().position(names_tests));
+                let is_value = first(Kind::LaboratoryValue) == Some(at);
+                match test.filter(|_| self.grain == Grain::Detail) {
+                    Some(_) => is_value.then_some(Topic::Result { test }),
+                    None => Some(Topic::Result { test: None }),
+                }
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! Feeds the records of a table, before and after the plan, to the measure of risk.
+
+use medveil_deid_core::assess::NOBODY;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::study::Record;
+use medveil_risk::{Layout, Linker, Role};
+
+use crate::alike::{Terms, Visitor, ids};
+use crate::bind::Binding;
+use crate::execute::{Rows, Transformed, people, transform_some};
+use crate::generalise::Chosen;
+use crate::knowledge;
+use crate::reader::Reader;
+
+/// The measure of a run, with the layout of the current table.
+pub(crate) struct Linking<'a> {
+    linker: &'a Linker,
+    layout: Layout,
+}
+
+impl<'a> Linking<'a> {
+    /// `None` outside a run, and for a table that does not describe patients.
+    pub(crate) fn new(
+        terms: &Terms<'a>,
+        binding: &Binding,
+        chosen: Option<&Chosen>,
+    ) -> Option<Self> {
+        let linker = terms.beside.alike?.linker()?;
+        let layout = knowledge::layout(terms, binding, chosen.and_then(Chosen::labels))?;
+        Some(Linking { linker, layout })
+    }
+
+    /// Adds a block that starts at record `first`. `people` are its patients, if it names any.
+    pub(crate) fn add(
+        &self,
+        binding: &Binding,
+        rows: &impl Rows,
+        (people, done): (&[u64], &Transformed),
+        first: u64,
+    ) {
+        let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
+        self.linker.add_block(&self.layout, &mut |reader| {
+            for row in (0..rows.rows()).filter(|row| !done.empty[*row]) {
+                reader.add(medveil_risk::Record {
+                    patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
+                    visit: visits.get(row).copied().filter(|visit| *visit != 0),
+                    number: first + row as u64,
+                    is_released: !done.dropped[row],
+                    cell: &|at| [rows.text(row, at), done.released(binding, rows, row, at)],
+                });
+            }
+        });
+    }
+}
+
+/// Feeds the measure as the release of a table would, and writes nothing.
+pub(crate) fn rehearse<R: Reader>(
+    input: R::Input,
+    terms: &Terms<'_>,
+    chosen: Option<&Chosen>,
+    job: &Job<'_>,
+) -> Result<(), TableError> {
+    R::visit(input, terms, job, &Rehearsal { chosen }, |()| ()).map(|_| ())
+}
+
+struct Rehearsal<'a> {
+    chosen: Option<&'a Chosen>,
+}
+
+impl Visitor for Rehearsal<'_> {
+    type Part = ();
+
+    fn draws(&self) -> bool {
+        true
+    }
+
+    fn reads_all(&self, binding: &Binding) -> bool {
+        binding.model.as_ref().is_none_or(|model| !model.table.reference)
+    }
+
+    fn block(
+        &self,
+        terms: &Terms<'_>,
+        binding: &Binding,
+        rows: &impl Rows,
+        first: u64,
+        records: &[Record<'_>],
+    ) -> Result<(), TableError> {
+        let Some(linking) = Linking::new(terms, binding, self.chosen) else { return Ok(()) };
+        let labels = self.chosen.and_then(Chosen::labels);
+        let is_wanted = |at: usize| {
+            let is_left_out = labels.is_some_and(|labels| labels.leaves_out(at));
+            linking.layout.columns[at].role != Role::Unused && !is_left_out
+                || binding.columns[at].action() == "drop-row"
+        };
+        let invalid = terms.plan.head.invalid;
+        let mut done = transform_some(binding, invalid, rows, records, first + 1, is_wanted)?;
+        if let Some(alike) = terms.beside.alike {
+            alike.apply(terms, binding, rows, first, &mut done);
+        }
+        if let Some(chosen) = self.chosen {
+            chosen.apply(binding, rows, &mut done, first, first + 1)?;
+        }
+        linking.add(binding, rows, (&people(binding, rows), &done), first);
+        Ok(())
+    }
+}

@@ -1,0 +1,165 @@
+//! Moves a patient's other dates with the stays whose length was recoded.
+//!
+//! Dates within such a stay are scaled to its new length, and later ones move by the difference. So
+//! events keep their order, the days between stays remain exact, and no result shows the true day
+//! of discharge.
+
+use std::borrow::Cow;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::code::calendar::{Date, Local, Order};
+use medveil_schema::ValueType;
+use medveil_schema::dates::{day_of, is_placeholder, ticks_per_day};
+
+use super::stay::Stay;
+use super::{cohort, dates};
+use crate::bind::Binding;
+use crate::execute::{Rows, Transformed, people};
+
+/// The changed stays of all patients, sorted. Those of one patient do not overlap.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Timelines(Vec<RecodedStay>);
+
+#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
+pub(super) struct RecodedStay {
+    pub(super) patient: u64,
+    /// The shifted day of admission.
+    pub(super) start: i32,
+    pub(super) days: i32,
+    /// 0 if the length is hidden.
+    pub(super) new_days: i32,
+}
+
+impl Timelines {
+    /// `stays` are all stays, changed or not. One that begins during another moves with that.
+    pub(super) fn new(mut stays: Vec<RecodedStay>) -> Timelines {
+        stays.retain(|stay| stay.days > 0);
+        stays.sort_unstable_by_key(|stay| (stay.patient, stay.start, -stay.days, stay.new_days));
+        stays.dedup_by(|later, first| {
+            later.patient == first.patient && later.start < first.start + first.days
+        });
+        stays.retain(|stay| stay.days != stay.new_days);
+        Timelines(stays)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn of_patient(&self, patient: u64) -> &[RecodedStay] {
+        let from = self.0.partition_point(|stay| stay.patient < patient);
+        let count = self.0[from..].iter().take_while(|stay| stay.patient == patient).count();
+        &self.0[from..from + count]
+    }
+
+    /// Moves the shifted dates of a block. `echoes` are the columns that repeat a discharge.
+    pub(super) fn apply(
+        &self,
+        binding: &Binding,
+        rows: &impl Rows,
+        done: &mut Transformed,
+        echoes: &[usize],
+    ) {
+        let patients = if self.is_empty() { Vec::new() } else { people(binding, rows) };
+        let own = patients.into_iter().map(|patient| self.of_patient(cohort::key(patient)));
+        let own: Vec<_> = own.enumerate().filter(|(_, stays)| !stays.is_empty()).collect();
+        let stay = Stay::find(binding);
+        let mut changes = Vec::new();
+        for at in dates::columns(binding).filter(|_| !own.is_empty()) {
+            // A discharge already has its new distance from the admission.
+            let is_discharge =
+                |stay: &&Stay| stay.columns().any(|end| end == at) || echoes.contains(&at);
+            let anchor = stay.as_ref().filter(is_discharge).map_or(at, Stay::start);
+            let cell = |(row, stays): &(usize, &[RecodedStay])| {
+                let text = |at: usize| done.released(binding, rows, *row, at);
+                let day =
+                    read(binding, anchor, text(anchor)).or_else(|| read(binding, at, text(at)))?;
+                let days = Some(drift(stays, day)).filter(|days| *days != 0)?;
+                Some((*row, Cow::from(moved(binding, at, text(at), days)?)))
+            };
+            changes.push((at, own.iter().filter_map(cell).collect::<Vec<_>>()));
+        }
+        for (at, cells) in changes {
+            done.overwrite(rows, at, cells.into_iter());
+        }
+    }
+}
+
+/// The days by which a day moves.
+fn drift(stays: &[RecodedStay], day: i32) -> i32 {
+    let change = |stay: &RecodedStay| {
+        let within = i64::from((day - stay.start).clamp(0, stay.days));
+        let (days, new_days) = (i64::from(stay.days), i64::from(stay.new_days));
+        ((2 * within * new_days + days) / (2 * days) - within) as i32
+    };
+    stays.iter().map(change).sum()
+}
+
+fn form(binding: &Binding, at: usize) -> (ValueType, Order) {
+    let value_type = binding.model.as_ref().map(|model| model.table.columns[at].value_type);
+    (value_type.unwrap_or_default(), binding.date_orders.get(at).copied().unwrap_or_default())
+}
+
+/// The latest year that two digits mean.
+const NEWEST: i32 = 2049;
+
+fn read(binding: &Binding, at: usize, text: &str) -> Option<i32> {
+    let date = match form(binding, at) {
+        (ValueType::Month | ValueType::Year, _) => None,
+        (form @ (ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate), _) => {
+            day_of(form, text)
+        }
+        (_, order) => Date::parse_as(text, order)
+            .map(|parsed| parsed.date)
+            .or_else(|| Some(Date::parse(Local::read(text, order, NEWEST)?.plain())?.date)),
+    };
+    date.filter(|date| !is_placeholder(*date)).map(Date::day_number)
+}
+
+/// The cell for a date so many days later, in the same spelling.
+fn moved(binding: &Binding, at: usize, text: &str, days: i32) -> Option<String> {
+    let day = read(binding, at, text)?;
+    let mut new = String::new();
+    match form(binding, at) {
+        (ValueType::ShortDate, _) => {
+            return Some(Date::from_day_number(day + days)?.to_iso()[2..].replace('-', ""));
+        }
+        (form @ (ValueType::UnixTime | ValueType::DayNumber), _) => {
+            let (whole, fraction) = text.split_at(text.find('.').unwrap_or(text.len()));
+            let whole: i64 = whole.parse().ok()?;
+            let per_day = if form == ValueType::UnixTime { ticks_per_day(whole) } else { 1 };
+            return Some(format!("{}{fraction}", whole + i64::from(days) * per_day));
+        }
+        (_, order) => match Date::parse_as(text, order) {
+            Some(parsed) => parsed.write_shifted(days, &mut new),
+            None => {
+                let (local, mut plain) = (Local::read(text, order, NEWEST)?, String::new());
+                Date::parse(local.plain())?.write_shifted(days, &mut plain)
+                    && local.write(&plain, &mut new)
+            }
+        },
+    }
+    .then_some(new)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn timeline(stays: &[[i32; 3]]) -> Timelines {
+        let stay =
+            |&[start, days, new_days]: &[i32; 3]| RecodedStay { patient: 1, start, days, new_days };
+        Timelines::new(stays.iter().map(stay).collect())
+    }
+
+    #[test]
+    fn days_keep_their_order_and_the_waits_between_stays() {
+        let all = timeline(&[[10, 20, 5], [12, 2, 9], [35, 2, 6], [50, 4, 0]]);
+        let moved = |day: i32| day + drift(all.of_patient(1), day);
+        assert_eq!(
+            [5, 10, 20, 30, 35, 37, 50, 54, 60].map(moved),
+            [5, 10, 13, 15, 20, 26, 39, 39, 45]
+        );
+        assert!((0..70).all(|day| moved(day) <= moved(day + 1)));
+    }
+}
