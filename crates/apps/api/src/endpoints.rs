@@ -77,11 +77,20 @@ endpoints! {
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
     Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合约";
     Public GET "/api/v1/contracts/{id}/title" "a contract's title" "合同名称";
+    Public GET "/api/v1/contracts/{id}/assumptions"
+        "the knowledge and controls that a contract assumes of its recipients"
+        "合同假定的接收方背景知识与安全控制";
     Member GET "/api/v1/contracts/{id}/plan" "a contract's plan" "合同的去标识化方案";
     Supervisor POST "/api/v1/plans/{id}"
         "stores a plan; for the node's own staff" "保存方案，仅限本院员工";
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";
     Concerned GET "/api/v1/requests/{id}" "a request with its decisions" "单项数据申请及裁决";
+    Member GET "/api/v1/requests/{id}/project"
+        "a project's team, schedule and renewal, once one of them has changed"
+        "项目的成员、定期交付与续期（首次变更后可查）";
+    Member GET "/api/v1/releases/{id}/deliveries"
+        "the changes of a release's latest delivery, and the open deletions"
+        "最近一次交付的变更及待确认的删除";
     Member POST "/api/v1/forecasts"
         "a dry run of a data request" "预测账本对数据申请的裁决";
     Concerned GET "/api/v1/releases" "releases" "数据发布列表";

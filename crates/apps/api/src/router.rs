@@ -12,6 +12,7 @@ use axum::{
 };
 use medveil_ledger::state::{
     access::Access,
+    assumptions::Assumptions,
     certificate::Certificate,
     challenge::Challenge,
     consent::Consent,
@@ -24,6 +25,7 @@ use medveil_ledger::state::{
     job::{Job, JobQuestion},
     offer::Offer,
     patient::Patient,
+    project::{Deliveries, Project},
     release::Release,
     settlement::Settlement,
 };
@@ -84,6 +86,9 @@ pub(crate) fn router(app: App) -> Router {
         .route("/contracts/{id}", get(by_id::<Contract>))
         .route("/contracts/{id}/title", get(contracts::title))
         .route("/contracts/{id}/plan", get(contracts::plan))
+        .route("/contracts/{id}/assumptions", get(by_id::<Assumptions>))
+        .route("/requests/{id}/project", get(by_id::<Project>))
+        .route("/releases/{id}/deliveries", get(by_id::<Deliveries>))
         .route("/requests", get(objects::requests))
         .route("/requests/{id}", get(objects::request))
         .route("/requests/{id}/dossier", get(documents::dossier))

@@ -95,6 +95,9 @@ kinds! {
     "consent.recorded" "a hospital recorded patients' decisions" "医院已代录患者的决定";
     "contract.signatures-required"
         "a contract accepts only consents that patients signed" "合同仅采用患者本人签名的授权";
+    "contract.assumed"
+        "the knowledge and controls of a contract's recipients were stated"
+        "已声明合同接收方的背景知识与安全控制";
     "contract.published" "a contract was published or revised" "合同已发布";
     "contract.countersigned" "a data owner countersigned a contract" "数据方已会签合同";
     "contract.standing-set" "a contract was frozen, opened or closed" "合同状态已变更";
@@ -106,6 +109,14 @@ kinds! {
     "request.refused" "a request was refused" "申请已拒绝";
     "request.ended" "a request's grant has ended" "授权已终止";
     "request.cancelled" "a request was cancelled" "申请已撤销";
+    "project.team-set" "the team of a project was changed" "项目组成员已变更";
+    "project.ordered" "a delivery was ordered" "已申请下一次交付";
+    "project.scheduled" "the schedule of a project was set or ended" "已设定或取消定期交付";
+    "project.renewal-pending" "a renewal awaits the committee's approvals" "项目续期待委员会批准";
+    "project.renewed" "a project was renewed" "项目已续期";
+    "delivery.described" "an owner said what a delivery has changed" "已登记交付的变更情况";
+    "deletion.ordered" "a recipient must delete withdrawn patients" "接收方须删除撤回患者的数据";
+    "deletion.attested" "a recipient attested a deletion" "接收方已确认删除";
     "release.posted" "an owner committed to a release" "已登记发布";
     "release.failed" "a release failed an audit" "发布未通过质询";
     "access.granted" "a release was accessed" "已授予访问";
@@ -132,6 +143,7 @@ kinds! {
     "job.called" "the next round of a job was called" "联合计算进入下一轮";
     "job.dropped" "a hospital was dropped from a job" "医院已退出联合计算";
     "job.restarted" "another attempt at a job begins" "联合计算重新开始";
+    "job.confirmed" "a hospital checked the consents of a job again" "医院已复核联合计算的授权";
     "job.held" "an answer is held for the hospitals' review" "联合计算结果待医院审核";
     "job.reviewed" "a hospital released or refused a held answer" "医院已审核联合计算结果";
     "job.answered" "a job was answered" "联合计算已得出结果";

@@ -100,6 +100,14 @@ macro_rules! extensions {
 extensions! {
     ConsentRecord;
     ContractRequireSignatures;
+    ContractAssume;
+    ProjectSetTeam;
+    ProjectOrder;
+    ProjectSchedule;
+    ProjectRenew;
+    DeliveryDescribe;
+    DeliveryAttest;
+    JobConfirm;
 }
 
 /// The registration of the action that an envelope names.

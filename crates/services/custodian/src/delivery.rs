@@ -121,6 +121,11 @@ const FAILED: &[(&str, &str, &str)] = &[
         "保护这些患者所需的处理会使合同规定的必需列无法保留",
     ),
     (
+        "custodian.plan_knowledge",
+        "the plan assumes that the recipient knows less than the contract states",
+        "方案假定的接收方背景知识少于合同约定",
+    ),
+    (
         "custodian.handle_unknown",
         "no record matches the request, or the patient has refused on a form",
         "没有与申请对应的记录，或患者已书面拒绝",

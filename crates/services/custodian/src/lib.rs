@@ -53,6 +53,7 @@
 //! | [`classes`] | the columns and records that a grant covers |
 //! | [`delivery`] | why a granted release waits or has failed, for its requester |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
+//! | `knowledge` | whether a plan assumes as much of a recipient as its contract does |
 //! | [`joint`], `joint_memory` | federated queries; their state |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
@@ -93,6 +94,8 @@ mod interrupt;
 pub mod joint;
 mod joint_memory;
 mod keys;
+#[doc(hidden)]
+pub mod knowledge;
 mod layout;
 pub mod ledger;
 mod linkage;

@@ -7,6 +7,9 @@ use medveil_report::counted;
 /// cannot gain a variant.
 pub(crate) const NEEDED_COLUMN_LOST: &str = "a needed column would be lost";
 
+/// Begins another such fault.
+pub(crate) const ASSUMES_TOO_LITTLE: &str = "the plan assumes less knowledge than the contract";
+
 /// The reason why nothing was released. The digest of its name is noted on the ledger, with the
 /// request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -181,6 +184,9 @@ impl Reason {
             Reason::Ledger { name } if name.starts_with("custodian.selection_") => name,
             Reason::PlanRefused { fault } if fault.starts_with(NEEDED_COLUMN_LOST) => {
                 "custodian.needed_column"
+            }
+            Reason::PlanRefused { fault } if fault.starts_with(ASSUMES_TOO_LITTLE) => {
+                "custodian.plan_knowledge"
             }
             _ => self.name(),
         }

@@ -222,6 +222,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
     ) -> Result<Figures, JobError> {
         let plan = self.agreed_plan(grant)?;
+        crate::knowledge::check(&self.ledger, &plan, grant)?;
         if plan.case().is_some() {
             let fault = "it is the plan of one release: leave `case` out".into();
             return Err(Reason::PlanFailed { fault }.into());

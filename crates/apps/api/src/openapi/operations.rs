@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_ledger::OrganisationId;
 use medveil_ledger::state::{
-    access::Access, account::Account, budget::Budget, certificate::Certificate,
-    challenge::Challenge, consent::Consent, contract::Contract, credential::CredentialKey,
-    custody::Custody, custody::KeyRequest, custody::Partial, dataset::Dataset,
-    destruction::Destruction, export::Filing, export::Regime, incident::Incident, issuer::Issuer,
-    job::Job, job::JobQuestion, offer::Offer, organisation::Organisation, parameters::Parameters,
-    patient::Patient, proposal::Proposal, release::Release, sandbox::Supervision,
-    settlement::Settlement, tariff::Tariff, trail::TrailEntry, validators::ValidatorSet,
+    access::Access, account::Account, assumptions::Assumptions, budget::Budget,
+    certificate::Certificate, challenge::Challenge, consent::Consent, contract::Contract,
+    credential::CredentialKey, custody::Custody, custody::KeyRequest, custody::Partial,
+    dataset::Dataset, destruction::Destruction, export::Filing, export::Regime, incident::Incident,
+    issuer::Issuer, job::Job, job::JobQuestion, offer::Offer, organisation::Organisation,
+    parameters::Parameters, patient::Patient, project::Deliveries, project::Project,
+    proposal::Proposal, release::Release, sandbox::Supervision, settlement::Settlement,
+    tariff::Tariff, trail::TrailEntry, validators::ValidatorSet,
 };
 use medveil_protocol::custody::{CheckResults, ObjectHealth, Offered, ShardCheck};
 use medveil_protocol::front_desk::{
@@ -95,6 +96,9 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/contracts/{id}", Op::record::<Contract>()),
         ("GET /api/v1/contracts/{id}/title", Op::json::<ContractTitle>()),
         ("GET /api/v1/contracts/{id}/plan", Op::json::<ContractPlan>()),
+        ("GET /api/v1/contracts/{id}/assumptions", Op::record::<Assumptions>()),
+        ("GET /api/v1/requests/{id}/project", Op::record::<Project>()),
+        ("GET /api/v1/releases/{id}/deliveries", Op::record::<Deliveries>()),
         ("POST /api/v1/plans/{id}", Op::json::<Empty>().takes::<ContractPlan>()),
         ("GET /api/v1/requests", Op::list::<RequestRecord>(REQUESTS)),
         ("GET /api/v1/requests/{id}", Op::versioned::<RequestRecord>()),

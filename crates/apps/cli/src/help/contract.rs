@@ -10,6 +10,12 @@ pub(super) const TEXTS: &[Texts] = &[
         &[
             ("about", "发布数据使用合同，或修订其条款"),
             ("title", "控制台中公开显示的名称；中英文名称以 ` | ` 分隔"),
+            (
+                "knows",
+                "假定接收方对患者已知的信息：demographics（人口学信息）、one-visit（另知一次就诊）\
+                 或 every-visit（另知全部就诊）；--max-risk 以此为准 [默认：与方案一致]",
+            ),
+            ("controls", "接收方须具备的隐私与安全控制水平：none、low、medium 或 high"),
             ("signed_consent", "仅采用患者本人签名的授权；只适用于新合同"),
             (
                 "after",

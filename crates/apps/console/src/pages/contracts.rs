@@ -8,6 +8,7 @@ use medveil_deid_core::plan::builtin;
 use medveil_ledger::{
     ContractId, Digest, ObjectRef,
     answer_rules::{AnswerPlan, Preset},
+    state::assumptions::{Assumptions, Knowledge},
     state::contract::{Contract, Standing},
     terms::{ConsentMode, ExportRule, OnWithdrawal, ReleaseModel, Terms},
 };
@@ -128,12 +129,14 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let steps = standing::section(&visit, id, value, actor.as_ref()).await?;
     let oversight = super::freezes::actions(&visit, ObjectRef::contract(id)).await?;
     let tariff = super::settlements::of_contract(&visit, &found.id).await?;
+    let assumptions = assumptions(&visit, &found.id).await?;
     let title = titles::of(&visit, &format!("contract/{id}")).await;
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (names.link(value.organisation)) }
         h1 { bdi { (title) } }
         p { (state(look, value)) " " (names.links(&value.awaiting)) }
         (terms(look, &names, &value.terms))
+        (assumptions)
         (policy(look, value.policy.as_deref().unwrap_or_default()))
         (tariff)
         (steps)
@@ -170,6 +173,35 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
         },
     };
     look.say(en, zh)
+}
+
+/// What a contract assumes about its recipients, if it says so.
+pub(super) async fn assumptions(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
+    let path = format!("contracts/{contract}/assumptions");
+    let Some(found) = visit.find::<Record<Assumptions>>(path).await? else { return Ok(html! {}) };
+    let Assumptions { knows, controls, .. } = found.value;
+    let known = match knows {
+        Knowledge::Demographics => "A patient's demographics",
+        Knowledge::OneVisit => "A patient's demographics and one visit",
+        _ => "A patient's demographics and every visit",
+    };
+    let facts = [
+        (
+            "The risk limit assumes that recipients know",
+            "风险上限假定接收方已知",
+            known,
+            knows.chinese(),
+        ),
+        (
+            "Controls that recipients must have",
+            "接收方须具备的安全控制",
+            controls.name(),
+            controls.chinese(),
+        ),
+    ];
+    Ok(parts::facts(facts.map(|(en, zh, value_en, value_zh)| {
+        (visit.say(en, zh).to_owned(), html! { (visit.say(value_en, value_zh)) })
+    })))
 }
 
 /// A contract's Cedar policy, unless it is empty.

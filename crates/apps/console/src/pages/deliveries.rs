@@ -94,7 +94,8 @@ fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
         "plan_unknown" => {
             ("Ask the contract's publisher for its plan.", "请向合同订立方索取方案。")
         }
-        "plan_files" | "plan_failed" | "plan_refused" | "risk" | "empty" | "linkage_unfit" => (
+        "plan_files" | "plan_failed" | "plan_knowledge" | "plan_refused" | "risk" | "empty"
+        | "linkage_unfit" => (
             "Ask the data steward to revise the plan. The applicant then applies again.",
             "请数据管理员调整方案，再由申请方重新申请。",
         ),

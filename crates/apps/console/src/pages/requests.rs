@@ -118,6 +118,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let datasets = super::datasets::links(&visit, &names, &value.ask.datasets).await?;
     let contract =
         visit.get::<Record<Contract>>(format!("contracts/{}", value.ask.contract)).await?;
+    let assumptions = contracts::assumptions(&visit, &contract.id).await?;
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let job = visit.find::<Record<Job>>(format!("jobs/{id}")).await?.map(|job| job.value);
 
@@ -155,6 +156,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h2 { (look.say("Requested data", "申请内容")) }
         (datasets)
         (facts(look, &names, value))
+        (assumptions)
         @if is_staff {
             (ballot::section(look, &names, id, value, &contract.value.terms, actor.as_ref()))
         }

@@ -159,8 +159,10 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     if step.standing.is_none() {
         let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
         let plan = plan(&visit, &id, value).await;
+        let assumptions = super::contracts::assumptions(&visit, &found.id).await?;
         details = html! {
             (super::contracts::terms(look, &names, terms))
+            (assumptions)
             (super::contracts::policy(look, value.policy.as_deref().unwrap_or_default()))
             (datasets)
             (plan)

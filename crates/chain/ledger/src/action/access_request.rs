@@ -4,7 +4,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_policy::Released;
 use serde::{Deserialize, Serialize};
 
-use super::release_post::{check_fresh, check_usable};
+use super::release_post::{check_fresh, check_term, check_usable};
 use super::{ActionSpec, Execute};
 use crate::Text;
 use crate::border::Crossing;
@@ -29,7 +29,8 @@ use crate::transaction::Body;
 /// The ledger checks the contract, freezes, terms and consents again.
 ///
 /// # Rules
-/// > ACS-1: the account that made the request uses the latest version of what was released for it.
+/// > ACS-1: the account that made the request, or its project's team, uses the latest version of
+/// > what was released for it.
 /// >
 /// > ACS-2: an access is granted when the request would be decided the same now, the grant is not
 /// > over, no consent that the release can stand on has ceased since its patients were picked, and
@@ -81,16 +82,18 @@ impl Execute for AccessRequest {
         let release = release.value;
         check_usable(call.state, self.release, Some(&release))?;
         let request = call.state.request(&release.request)?.value;
-        if request.requester != call.caller.id {
+        if !call.may_use(release.request, &request)? {
             return Err(AccessRefusal::NotYours { account: request.requester }.into());
         }
         let Obligations { until_ms, decided_at, .. } = *request.granted(call.now_ms())?;
         let (patients, records) = (release.figures.patients, release.figures.records);
         let step = Step::Access(release.dataset, Released { patients, records });
-        let decided = decide(call.state, &request.ask, request.by(), step, Some(until_ms))?;
+        let by = call.on_behalf_of(&request);
+        let decided = decide(call.state, &request.ask, by, step, Some(until_ms))?;
         let terms = &decided.contract.value.terms;
         let (owner, cohort_at) = (release.organisation, release.figures.cohort_at);
         check_fresh(call.state, &request, terms, owner, cohort_at, Withdrawals::OfPosted)?;
+        check_term(call, release.request, &request, cohort_at)?;
         let organisation = request.organisation;
         if !self.keys.is_empty() {
             let custody = release.figures.custody.ok_or(CustodyRefusal::NotInCustody {})?;

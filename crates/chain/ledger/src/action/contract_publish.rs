@@ -12,10 +12,12 @@ use crate::id::{ChainId, ContractId, Digest, ObjectRef, OrganisationId, Slug};
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record;
+use crate::state::assumptions::{Assumptions, proposed_key};
 use crate::state::contract::{Contract, ContractRefusal, Standing};
 use crate::state::dataset::Dataset;
 use crate::state::key::{self, Domain, Key};
 use crate::state::organisation::Organisation;
+use crate::state::project::PROJECT_RULES;
 use crate::terms::{ReleaseModel, Terms};
 use crate::transaction::Body;
 
@@ -95,11 +97,15 @@ pub(super) fn publish(
     if revision != last + 1 {
         return Err(ContractRefusal::Revision { expected: last + 1, got: revision }.into());
     }
+    let assumes_otherwise = adopt_assumptions(call, contract, revision, terms.release)?;
     if let Some(before) = &before {
         if before.value.standing == Standing::Closed {
             return Err(ContractRefusal::Closed { since: before.value.set_by.1 }.into());
         }
-        if before.value.terms == *terms && before.value.policy.as_deref() == policy {
+        if before.value.terms == *terms
+            && before.value.policy.as_deref() == policy
+            && !assumes_otherwise
+        {
             return Err(ContractRefusal::Unchanged { revision: last }.into());
         }
         call.state.check_bounds(&contract, &before.value.terms, terms)?;
@@ -140,6 +146,31 @@ pub(super) fn publish(
     call.state.append_version(&contract, version, record);
     call.emit("contract.published", ObjectRef::contract(contract), facts);
     Ok(())
+}
+
+/// CTR-9, CTR-10: checks the assumptions that hold from this revision on. Returns whether they have
+/// changed.
+fn adopt_assumptions(
+    call: &mut Call<'_, '_>,
+    contract: ContractId,
+    revision: u64,
+    release: ReleaseModel,
+) -> Result<bool, Halt> {
+    if call.parameters.rules < PROJECT_RULES {
+        return Ok(false);
+    }
+    call.state.request_keys([proposed_key(&contract), Assumptions::head_key(&contract)])?;
+    let stored = call.state.latest::<Assumptions>(&contract)?;
+    let before = stored.as_ref().map(|found| found.value);
+    let proposed = call.state.read::<(u64, Assumptions)>(&proposed_key(&contract))?;
+    let proposed = proposed.filter(|(number, _)| *number == revision).map(|(_, stated)| stated);
+    let Some(assumptions) = proposed.or(before) else { return Ok(false) };
+    assumptions.check(release)?;
+    let has_changed = before != Some(assumptions);
+    if has_changed {
+        call.state.append_version(&contract, stored.map_or(0, |found| found.version), assumptions);
+    }
+    Ok(has_changed)
 }
 
 /// The keys of the objects that the terms name.

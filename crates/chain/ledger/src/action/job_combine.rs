@@ -8,15 +8,17 @@ use super::{ActionSpec, Execute};
 use crate::Text;
 use crate::call::{Call, Halt};
 use crate::charge::Usage;
-use crate::id::{ChainId, Digest, RequestId};
+use crate::id::{ChainId, Digest, OrganisationId, RequestId};
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record;
+use crate::state::confirmation::Confirmation;
 use crate::state::coverage::{self, Withdrawals};
 use crate::state::job::{Answered, Job, JobEnd, JobFault, MAX_ROUNDS, OpenJob};
 use crate::state::job_review::Review;
 use crate::state::key::Key;
 use crate::state::parameters::Parameters;
+use crate::state::project::PROJECT_RULES;
 use crate::state::request::Request;
 use crate::transaction::Body;
 
@@ -94,7 +96,8 @@ impl Execute for JobCombine {
         call.state.request_keys(open.job.joined.keys().flat_map(keys))?;
         let mut is_stale = false;
         for (hospital, joined) in &open.job.joined {
-            let at = joined.cohort_at;
+            let confirmed = confirmed_at(call, self.job, self.attempt, *hospital)?;
+            let at = confirmed.unwrap_or(joined.cohort_at);
             match check_fresh(call.state, request, terms, *hospital, at, Withdrawals::All) {
                 Ok(()) => {}
                 Err(Halt::Refused(_)) => is_stale = true,
@@ -152,4 +155,18 @@ impl Execute for JobCombine {
     fn reads(&self, _: &Body, keys: &mut Vec<Key>) {
         keys.extend([Job::head_key(&self.job), Request::head_key(&self.job)]);
     }
+}
+
+/// JOB-12: the last height at which a hospital found that all its patients still consent.
+fn confirmed_at(
+    call: &Call<'_, '_>,
+    job: RequestId,
+    attempt: u32,
+    hospital: OrganisationId,
+) -> Result<Option<u64>, Halt> {
+    if call.parameters.rules < PROJECT_RULES {
+        return Ok(None);
+    }
+    let found = call.state.read::<Confirmation>(&Confirmation::key(job, attempt, hospital))?;
+    Ok(found.filter(|found| found.all_consent).map(|found| found.checked_at))
 }

@@ -21,6 +21,7 @@ pub mod consent_grant;
 pub mod consent_narrow;
 pub mod consent_record;
 pub mod consent_withdraw;
+pub mod contract_assume;
 pub mod contract_classify;
 pub mod contract_countersign;
 pub mod contract_publish;
@@ -35,6 +36,8 @@ pub mod custody_report_partial;
 pub mod custody_request_key;
 pub mod custody_retire;
 pub mod dataset_register;
+pub mod delivery_attest;
+pub mod delivery_describe;
 pub mod destruction_attest;
 pub mod destruction_order;
 pub mod export_file;
@@ -46,6 +49,7 @@ pub mod incident_notify;
 pub mod incident_report;
 pub mod job_close;
 pub mod job_combine;
+pub mod job_confirm;
 pub mod job_drop;
 pub mod job_join;
 pub mod job_key;
@@ -57,6 +61,10 @@ pub mod patient_object;
 pub mod patient_reenrol;
 pub mod patient_set_guardians;
 pub mod payment_record;
+pub mod project_order;
+pub mod project_renew;
+pub mod project_schedule;
+pub mod project_set_team;
 pub mod proof_offer;
 pub mod proof_verify;
 pub mod release_post;
@@ -97,6 +105,7 @@ pub use consent_grant::ConsentGrant;
 pub use consent_narrow::ConsentNarrow;
 pub use consent_record::ConsentRecord;
 pub use consent_withdraw::ConsentWithdraw;
+pub use contract_assume::ContractAssume;
 pub use contract_classify::ContractClassify;
 pub use contract_countersign::ContractCountersign;
 pub use contract_publish::ContractPublish;
@@ -111,6 +120,8 @@ pub use custody_report_partial::CustodyReportPartial;
 pub use custody_request_key::CustodyRequestKey;
 pub use custody_retire::CustodyRetire;
 pub use dataset_register::DatasetRegister;
+pub use delivery_attest::DeliveryAttest;
+pub use delivery_describe::DeliveryDescribe;
 pub use destruction_attest::DestructionAttest;
 pub use destruction_order::DestructionOrder;
 pub use export_file::ExportFile;
@@ -122,6 +133,7 @@ pub use incident_notify::IncidentNotify;
 pub use incident_report::IncidentReport;
 pub use job_close::JobClose;
 pub use job_combine::{Combined, JobCombine};
+pub use job_confirm::JobConfirm;
 pub use job_drop::JobDrop;
 pub use job_join::JobJoin;
 pub use job_key::JobKey;
@@ -133,6 +145,10 @@ pub use patient_object::PatientObject;
 pub use patient_reenrol::PatientReenrol;
 pub use patient_set_guardians::PatientSetGuardians;
 pub use payment_record::PaymentRecord;
+pub use project_order::ProjectOrder;
+pub use project_renew::ProjectRenew;
+pub use project_schedule::ProjectSchedule;
+pub use project_set_team::ProjectSetTeam;
 pub use proof_offer::ProofOffer;
 pub use proof_verify::ProofVerify;
 pub use release_post::ReleasePost;
@@ -191,7 +207,8 @@ impl ActionSpec {
         match self.number {
             ..200 => 1,
             200..300 => 2,
-            300.. => 3,
+            300..400 => 3,
+            400.. => 4,
         }
     }
 }

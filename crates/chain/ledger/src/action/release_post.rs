@@ -16,6 +16,7 @@ use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::budget::Budget;
 use crate::state::coverage::Withdrawals;
 use crate::state::custody::{Custody, CustodyRefusal};
+use crate::state::dataset::Dataset;
 use crate::state::destruction::Destruction;
 use crate::state::exposure::{self, Exposure};
 use crate::state::job::{Job, JobRefusal};
@@ -112,7 +113,11 @@ impl Execute for ReleasePost {
         let step = Step::Release(self.dataset, Released { patients, records });
         let decided =
             decide(call.state, &request.ask, request.by(), step, Some(obligations.until_ms))?;
-        let organisation = self.check_source(call, &decided)?;
+        let is_project = call.project(self.request, &request)?.is_some();
+        let earlier = before.as_ref().filter(|_| is_project);
+        let earlier = earlier.map(|earlier| earlier.value.figures.dataset_version);
+        let organisation = self.check_source(call, &decided, earlier)?;
+        check_term(call, self.request, &request, self.figures.cohort_at)?;
         self.check_figures(&obligations)?;
         self.check_cohort(call.state, &request, &obligations, &decided, organisation)?;
         if request.ask.subject == Subject::Cohort {
@@ -209,12 +214,29 @@ pub(super) fn check_fresh(
     Ok(())
 }
 
+/// PRJ-4: refuses a cohort that was selected before a renewal. Its consents may end sooner than the
+/// new term.
+pub(super) fn check_term(
+    call: &Call<'_, '_>,
+    id: RequestId,
+    request: &Request,
+    cohort_at: u64,
+) -> Result<(), Halt> {
+    let changed_at = call.project(id, request)?.map_or(0, |(_, project)| project.renewed_at);
+    if changed_at > cohort_at {
+        return Err(ReleaseRefusal::Stale { cohort_at, changed_at }.into());
+    }
+    Ok(())
+}
+
 impl ReleasePost {
-    /// REL-1, REL-2: checks the dataset and its version. Returns its owner.
+    /// REL-1, REL-2: checks the dataset and its version. Returns its owner. A project's delivery
+    /// may read the `earlier` version again, so that a withdrawal does not depend on new data.
     fn check_source(
         &self,
         call: &Call<'_, '_>,
         decided: &DecisionBasis,
+        earlier: Option<u64>,
     ) -> Result<OrganisationId, Halt> {
         let dataset = self.dataset;
         let found = decided.datasets.iter().find(|(id, _)| *id == dataset);
@@ -224,10 +246,15 @@ impl ReleasePost {
             return Err(ReleaseRefusal::NotOwner { dataset, organisation }.into());
         }
         let (read, latest) = (self.figures.dataset_version, source.version);
+        let mut limit = source.value.fingerprint.count;
         if read != latest {
-            return Err(ReleaseRefusal::DatasetVersion { read, latest }.into());
+            let outdated = || ReleaseRefusal::DatasetVersion { read, latest };
+            let key = Dataset::version_key(&dataset, read);
+            earlier.filter(|earlier| *earlier == read).ok_or_else(outdated)?;
+            let found: Versioned<Dataset> = call.state.read(&key)?.ok_or_else(outdated)?;
+            limit = found.value.fingerprint.count;
         }
-        let (records, limit) = (self.figures.records, source.value.fingerprint.count);
+        let records = self.figures.records;
         if records > limit || self.figures.patients > limit {
             let records = records.max(self.figures.patients);
             return Err(ReleaseRefusal::Records { records, limit }.into());

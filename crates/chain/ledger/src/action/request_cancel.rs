@@ -79,7 +79,7 @@ impl Execute for RequestCancel {
 
     fn execute(&self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
         let before = call.state.request(&self.request)?;
-        if before.value.requester != call.caller.id {
+        if !call.may_use(self.request, &before.value)? {
             if !self.owner_may_end(call, &before.value)? {
                 return Err(RequestRefusal::NotYours { request: self.request }.into());
             }

@@ -10,11 +10,13 @@
 
 pub mod access;
 pub mod account;
+pub mod assumptions;
 pub mod book;
 pub mod budget;
 pub mod certificate;
 pub mod challenge;
 pub mod charter;
+pub mod confirmation;
 pub mod consent;
 pub mod contract;
 pub mod coverage;
@@ -34,6 +36,7 @@ pub mod offer;
 pub mod organisation;
 pub mod parameters;
 pub mod patient;
+pub mod project;
 pub mod proposal;
 pub mod rate;
 pub mod register;

@@ -24,6 +24,7 @@ mod life;
 mod patients;
 mod payments;
 mod policies;
+mod projects;
 mod proofs;
 mod registers;
 mod releases;

@@ -1,10 +1,12 @@
 //! `medveil contract`: publishes, shows and signs contracts.
 //!
 //! - `terms.rs` reads the terms of a contract from a template, a file and options.
+//! - `assumptions.rs` reads what it assumes about its recipients.
 //! - `plan.rs` shares and prints its plan.
 //! - `policy.rs` reads and checks its policies.
 //! - `preview.rs` shows what a request would get.
 
+mod assumptions;
 mod plan;
 mod policy;
 mod preview;
@@ -13,8 +15,8 @@ mod terms;
 use clap::{Args, Subcommand};
 use medveil_client::Client;
 use medveil_ledger::action::{
-    Action, ContractClassify, ContractCountersign, ContractPublish, ContractPublishWithPolicy,
-    ContractRequireSignatures, ContractSetStanding,
+    Action, ContractAssume, ContractClassify, ContractCountersign, ContractPublish,
+    ContractPublishWithPolicy, ContractRequireSignatures, ContractSetStanding,
 };
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::{Contract, Standing};
@@ -178,6 +180,9 @@ pub struct PublishArgs {
     /// The content.
     #[command(flatten)]
     pub terms: TermsArgs,
+    /// The recipients' knowledge and controls.
+    #[command(flatten)]
+    pub assumptions: assumptions::AssumptionArgs,
     /// Accept only consents that patients signed with their wallets; for a new contract
     #[arg(long)]
     pub signed_consent: bool,
@@ -215,7 +220,10 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
         ContractCommand::Show { contract, node, json } => {
             let client = node.client()?;
             let id = id(&client, *contract, console)?;
-            let found = get(&client, &format!("/api/v1/contracts/{id}"), console)?;
+            let mut found: Value = get(&client, &format!("/api/v1/contracts/{id}"), console)?;
+            if let Some(assumptions) = assumptions::read(&client, id, console)? {
+                found["assumptions"] = json!(assumptions);
+            }
             if *json { console.json(&found) } else { show(&found, console) }
         }
         ContractCommand::Countersign { contract, revision, common } => {
@@ -291,6 +299,9 @@ fn show(found: &Value, console: &Console) -> Result<(), Failure> {
     let policy = contract.policy.take();
     let mut shown: Record<Value> = decode(found, console)?;
     shown.value = json!(contract);
+    if let Some(assumptions) = found.get("assumptions") {
+        shown.value["assumptions"] = assumptions.clone();
+    }
     if let Some(plan) = AnswerPlan::parse(contract.terms.plan) {
         shown.value["answers"] = json!(plan.rules());
         shown.value["answers"]["preset"] = json!(plan.preset());
@@ -336,6 +347,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
             "--signed-consent 须与 --consent required 同用",
         )));
     }
+    let contract = ContractId::derive(signer.chain(), publisher, args.label);
+    let plan = args.terms.plan.as_deref().map(|name| args.terms.derived_plan(name)).transpose()?;
+    let assumptions = args.assumptions.resolve(contract, &terms, plan, &signer, console)?;
     if args.dry_run {
         let written = policy::Written { policy: policy.as_deref(), terms: &terms };
         if args.common.json {
@@ -360,7 +374,6 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         // The ledger would also refuse the policy, but without showing the faulty line.
         policy::check(policy, console)?;
     }
-    let contract = ContractId::derive(signer.chain(), publisher, args.label);
     let revision = match signer
         .client()
         .get_as::<Record<Contract>>(&format!("/api/v1/contracts/{contract}"))
@@ -377,6 +390,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     let label = args.label;
     if args.signed_consent {
         signer.act(ContractRequireSignatures { label }, console)?;
+    }
+    if let Some(assumptions) = assumptions {
+        signer.act(ContractAssume { label, revision, assumptions }, console)?;
     }
     let action: Action = match policy {
         Some(policy) => ContractPublishWithPolicy { label, revision, terms, policy }.into(),
@@ -415,7 +431,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     };
     let extra = json!({
         "contract": contract, "organisation": publisher, "label": args.label, "revision": revision,
-        "template": template, "awaiting": awaiting,
+        "template": template, "awaiting": awaiting, "assumptions": assumptions,
     });
     done(&answer, extra, &said, args.common.json, console)
 }

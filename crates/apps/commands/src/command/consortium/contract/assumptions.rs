@@ -1,0 +1,102 @@
+//! What a contract assumes about its recipients: their knowledge, and their controls.
+
+use clap::Args;
+use medveil_client::Client;
+use medveil_custodian::knowledge::assumed_by;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::state::project::PROJECT_RULES;
+use medveil_ledger::terms::Terms;
+use medveil_ledger::{ContractId, Named as _};
+use medveil_protocol::Record;
+
+use crate::command::consortium::arguments::vocabulary;
+use crate::command::consortium::output::{find, get};
+use crate::console::{Console, Lang};
+use crate::failure::Failure;
+use crate::signer::Signer;
+
+/// The built-in plan that keeps histories exact, and so depends on the recipient's controls.
+const NEEDS_CONTROLS: &str = "research-cohort";
+
+/// The assumptions on the command line.
+#[derive(Args, Debug)]
+pub struct AssumptionArgs {
+    /// What a recipient may already know about a patient: demographics, one-visit or every-visit;
+    /// --max-risk applies to it [default: as the plan assumes]
+    #[arg(
+        long, value_name = "KNOWLEDGE", value_parser = vocabulary(Knowledge::ALL, Knowledge::name)
+    )]
+    pub knows: Option<Knowledge>,
+    /// The privacy and security controls that a recipient must have: none, low, medium or high
+    #[arg(long, value_name = "LEVEL", value_parser = vocabulary(Controls::ALL, Controls::name))]
+    pub controls: Option<Controls>,
+}
+
+impl AssumptionArgs {
+    /// The checked assumptions of a contract's next revision; `None` if it has none.
+    pub(super) fn resolve(
+        &self,
+        contract: ContractId,
+        terms: &Terms,
+        plan: Option<Plan>,
+        signer: &Signer,
+        console: &Console,
+    ) -> Result<Option<Assumptions>, Failure> {
+        let is_stated = self.knows.is_some() || self.controls.is_some();
+        if is_stated {
+            signer.require_rules(PROJECT_RULES, console)?;
+        }
+        let current: Record<Parameters> =
+            get(signer.client(), "/api/v1/parameters/current", console)?;
+        if current.value.rules < PROJECT_RULES {
+            return Ok(None);
+        }
+        let plan = plan.or_else(|| builtin::of_digest(&terms.plan.0));
+        let before = read(signer.client(), contract, console)?;
+        let needs_controls = plan.as_ref().is_some_and(|plan| plan.head.name == NEEDS_CONTROLS);
+        if !is_stated && !needs_controls && before.is_none() {
+            return Ok(None);
+        }
+        let assumed = plan.as_ref().map(assumed_by);
+        let knows = self.knows.or(before.map(|before| before.knows)).or(assumed);
+        let knows = knows.ok_or_else(|| {
+            Failure::unusable(console.text(
+                "--controls needs --knows or --plan",
+                "--controls 须与 --knows 或 --plan 同用",
+            ))
+        })?;
+        if let Some(assumed) = assumed.filter(|assumed| *assumed < knows) {
+            return Err(Failure::Refused(match console.lang() {
+                Lang::En => format!(
+                    "the plan protects only against `{assumed}`, and the contract states \
+                     `{knows}`; change --plan or --knows"
+                ),
+                Lang::Zh => format!(
+                    "方案只防范 `{assumed}`，而合同约定为 `{knows}`；请更改 --plan 或 --knows"
+                ),
+            }));
+        }
+        let controls = self.controls.or(before.map(|before| before.controls));
+        let assumptions = Assumptions::new(knows, controls.unwrap_or(Controls::Absent));
+        assumptions.check(terms.release).map_err(|refusal| {
+            let (name, zh) = (refusal.name(), refusal.chinese());
+            Failure::Refused(match console.lang() {
+                Lang::En => format!("{refusal} ({name}); see --controls and --knows"),
+                Lang::Zh => format!("{zh}（{name}：{refusal}）；参见 --controls 和 --knows"),
+            })
+        })?;
+        Ok(Some(assumptions))
+    }
+}
+
+/// The assumptions of a contract, if it states any.
+pub(super) fn read(
+    client: &Client,
+    contract: ContractId,
+    console: &Console,
+) -> Result<Option<Assumptions>, Failure> {
+    let path = format!("/api/v1/contracts/{contract}/assumptions");
+    Ok(find::<Record<Assumptions>>(client, &path, console)?.map(|found| found.value))
+}
