@@ -4,24 +4,11 @@
 //! belong to one patient.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::reference::Reference;
-
-/// The lines that contain records.
-#[doc(hidden)]
-pub fn lines(bytes: &[u8]) -> Vec<Range<usize>> {
-    let mut at = 0;
-    let all = bytes.split_inclusive(|byte| *byte == b'\n').map(|line| {
-        let start = at;
-        at += line.len();
-        start..at
-    });
-    all.filter(|range| !bytes[range.clone()].trim_ascii().is_empty()).collect()
-}
 
 #[derive(Deserialize)]
 struct Resource {

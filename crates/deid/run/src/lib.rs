@@ -80,7 +80,7 @@ pub use assess::{Assessed, assess, measure};
 #[doc(hidden)]
 pub use check::{Answer, Question};
 #[doc(hidden)]
-pub use check_dataset::{CheckedDataset, check_dataset};
+pub use check_dataset::{CheckedDataset, check_dataset, index_dataset};
 pub use columns::{TableColumns, columns, select, select_counted};
 #[doc(hidden)]
 pub use deidentify::questions;

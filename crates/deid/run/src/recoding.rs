@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
@@ -103,7 +104,9 @@ impl PatientTable {
     pub(super) fn apply(
         self,
         found: Option<&Generalisation>,
+        name: &'static str,
         format: &mut dyn Recodable,
+        extract: &Arc<Extract>,
     ) -> Recoded {
         let (mut labels, mut changed) = (BTreeMap::new(), BTreeSet::new());
         for (record, row) in self.rows.into_iter().enumerate() {
@@ -122,15 +125,41 @@ impl PatientTable {
             own.map(|at| self.attributes[*at].0).collect()
         };
         let warning = warning(&names(true), &names(false));
-        format.set_recoder(Some(Arc::new(move |patient: &str, values: &mut [String]| {
+        format.set_recoder(Some(recoder(labels, name, extract)));
+        Recoded { is_blank, warning: Some(warning) }
+    }
+}
+
+/// Makes a format write the labels of the run that an auditor repeats, if that run had any.
+pub(super) fn replay(name: &'static str, format: &mut dyn Recodable, extract: &Arc<Extract>) {
+    let journal = extract.index().identifiers().journal();
+    if journal.is_some_and(|journal| journal.replays_recoding(name)) {
+        format.set_recoder(Some(recoder(BTreeMap::new(), name, extract)));
+    }
+}
+
+fn recoder(
+    labels: BTreeMap<Row, Vec<String>>,
+    format: &'static str,
+    extract: &Arc<Extract>,
+) -> Recoder {
+    let extract = Arc::clone(extract);
+    if let Some(journal) = extract.index().identifiers().journal() {
+        journal.begin_recoding(format);
+    }
+    Arc::new(move |patient: &str, values: &mut [String]| {
+        let recode = |values: &mut [String]| {
             match labels.get(&(patient.to_owned(), values.to_vec())) {
                 Some(new) => values.clone_from_slice(new),
                 // The first pass did not count this record.
                 None => values.fill(String::new()),
             }
-        })));
-        Recoded { is_blank, warning: Some(warning) }
-    }
+        };
+        match extract.index().identifiers().journal() {
+            Some(journal) => journal.recode(format, patient, values, recode),
+            None => recode(values),
+        }
+    })
 }
 
 fn warning(recoded: &[&str], removed: &[&str]) -> Warning {

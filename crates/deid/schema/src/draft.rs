@@ -98,32 +98,18 @@ impl Draft {
             let at = self.position(&column.name).ok_or_else(|| unknown(&column.name))?;
             let field = &mut self.fields[at];
             let name = field.verdict.column.name.clone();
-            let is_link = [&table.patient, &table.through].contains(&&Some(column.name.clone()));
-            let kind = column.kind.or(match column.value_type {
-                _ if column.key.is_some() => Some(Kind::UniqueId),
-                // An entry that says neither what a column is nor how it is written is inferred.
-                ValueType::Mixed if column.kind.is_none() => {
-                    let inferred = &mut field.verdict.column;
-                    inferred.label = column.label.clone().or(inferred.label.take());
-                    inferred.unit = column.unit.clone().or(inferred.unit.take());
-                    inferred.of = column.of.clone().or(inferred.of.take());
-                    inferred.at = column.at.clone().or(inferred.at.take());
-                    inferred.items.extend(column.items.clone());
-                    inferred.required |= column.required;
-                    inferred.shift_all |= column.shift_all;
-                    continue;
-                }
-                _ if is_link => Some(Kind::UniqueId),
-                ValueType::Mixed
-                | ValueType::Number
-                | ValueType::Code
-                | ValueType::Category
-                | ValueType::Text
-                | ValueType::Narrative
-                | ValueType::Public => None,
-                _ => Some(Kind::EventDate),
-            });
-            let column = Column { name, kind, ..column.clone() };
+            let Some(column) = table.declaration(column) else {
+                let inferred = &mut field.verdict.column;
+                inferred.label = column.label.clone().or(inferred.label.take());
+                inferred.unit = column.unit.clone().or(inferred.unit.take());
+                inferred.of = column.of.clone().or(inferred.of.take());
+                inferred.at = column.at.clone().or(inferred.at.take());
+                inferred.items.extend(column.items.clone());
+                inferred.required |= column.required;
+                inferred.shift_all |= column.shift_all;
+                continue;
+            };
+            let column = Column { name, ..column };
             (field.verdict, field.origin) = (Verdict::new(column), Origin::Declared);
         }
         if let Some(name) = table.through.as_ref().or(table.patient.as_ref()) {

@@ -12,6 +12,7 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, name};
 
+use crate::journal::{Journal, Lookups};
 use crate::parts::Packed;
 use crate::sample::{Map, SEED, hash, mix};
 use crate::text;
@@ -32,6 +33,7 @@ pub struct Identifiers {
     /// misses overlap only if many entries are written in one loop.
     new_prefixes: Vec<u64>,
     new_values: Vec<(u64, Kind)>,
+    journal: Option<Journal>,
 }
 
 /// An identifier in a text.
@@ -45,6 +47,24 @@ pub struct Hit {
 }
 
 impl Identifiers {
+    /// Records the hits from now on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn recording(self) -> Identifiers {
+        Identifiers { journal: Some(Journal::default()), ..self }
+    }
+
+    /// No identifiers, but the hits that another run has recorded.
+    #[doc(hidden)]
+    pub fn replaying(lookups: Lookups) -> Identifiers {
+        Identifiers { journal: Some(Journal::replaying(lookups)), ..Identifiers::default() }
+    }
+
+    #[doc(hidden)]
+    pub fn journal(&self) -> Option<&Journal> {
+        self.journal.as_ref()
+    }
+
     /// Adds the identifiers of one record. `patient` is empty if it is unknown.
     pub fn add(&mut self, patient: &str, values: &[(Kind, &str)]) {
         self.add_deferred(patient, values);
@@ -108,17 +128,22 @@ impl Identifiers {
     /// The first identifier in a text. `patient` is the text's patient, or empty.
     pub fn find(&self, text: &str, patient: &str) -> Option<Hit> {
         let owner = owner(patient);
-        self.search(text, |state, span| {
+        let found = self.search(text, |state, span| {
             let own =
                 || self.kind_of(mix(state, owner?)).filter(|_| is_unbroken(&text[span.clone()]));
             let kind = self.kind_of(state).or_else(own)?;
             (!is_figure(text, span.clone(), kind)).then_some(Hit { span, kind })
-        })
+        });
+        match &self.journal {
+            Some(journal) => journal.hit(text, patient, found),
+            None => found,
+        }
     }
 
     /// Whether a text may have an identifier, with any patient. It errs towards yes.
     pub fn may_be_in(&self, text: &str) -> bool {
         self.search(text, |_, _| Some(())).is_some()
+            || self.journal.as_ref().is_some_and(Journal::replays_hits)
     }
 
     pub(crate) fn kind_of(&self, hash: u64) -> Option<Kind> {

@@ -26,6 +26,8 @@ pub struct Index {
     /// By column name, since a table may come in many files.
     pub(crate) common_dates: BTreeMap<String, Vec<Date>>,
     pub(crate) identifiers: Identifiers,
+    /// Those of a whole dataset, for a run on some of its records. They replace `identifiers`.
+    of_dataset: Option<Arc<Identifiers>>,
     joins: Vec<Join>,
     /// For old patients, by hash: the highest age that a row states, and that which dates imply.
     pub(crate) implied_ages: BTreeMap<u64, (i16, i16)>,
@@ -56,12 +58,28 @@ impl Index {
         self
     }
 
-    /// A copy with only what a run on single records may use: the common dates, and the patients
-    /// whose ages must go.
+    /// Sets the identifiers of the dataset from which a run's records were selected.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_identifiers(self, of_dataset: Option<Arc<Identifiers>>) -> Index {
+        Index { of_dataset, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn into_identifiers(self) -> Identifiers {
+        self.identifiers
+    }
+
+    /// A copy with only what a run on selected records may use: the common dates, the patients of
+    /// keys, those whose ages must go, and the identifiers of a whole dataset.
     #[must_use]
     pub fn record_local(&self) -> Index {
-        let implied_ages = self.implied_ages.clone();
-        Index { implied_ages, ..Index::from_common_dates(self.common_dates.clone()) }
+        Index {
+            owners: self.owners.clone(),
+            of_dataset: self.of_dataset.clone(),
+            implied_ages: self.implied_ages.clone(),
+            ..Index::from_common_dates(self.common_dates.clone())
+        }
     }
 
     /// The patient of a row, given its cell in the table's [link](Table::link). It is empty if
@@ -90,7 +108,7 @@ impl Index {
 
     /// The identifiers of the extract's people.
     pub fn identifiers(&self) -> &Identifiers {
-        &self.identifiers
+        self.of_dataset.as_deref().unwrap_or(&self.identifiers)
     }
 
     /// Every foreign key with values, sorted by file.

@@ -42,6 +42,7 @@
 //! | `index`, `joins`, `common_dates`, `lifespans` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
+//! | `journal` | results from other records, for an auditor of single ones |
 
 mod classifier;
 mod common_dates;
@@ -56,6 +57,7 @@ mod index;
 mod infer;
 mod items;
 mod joins;
+mod journal;
 mod keys;
 mod lifespans;
 mod model;
@@ -79,6 +81,8 @@ pub use index::{Index, Indexer};
 pub use infer::Classifier;
 pub use infer::Inference;
 pub use joins::Join;
+#[doc(hidden)]
+pub use journal::{Journal, Lookups};
 pub use model::{Column, Schema, SchemaError, Table, ValueType, table_name};
 pub use profile::{Cells, Profile};
 #[doc(hidden)]

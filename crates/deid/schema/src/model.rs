@@ -353,6 +353,27 @@ impl Table {
         Some(&self.columns[self.position(self.through.as_ref().or(self.patient.as_ref())?)?])
     }
 
+    /// The model that an entry of a schema file declares, with the kind that it implies. `None` if
+    /// it says neither what the column is nor how it is written, so that these are inferred.
+    #[doc(hidden)]
+    pub fn declaration(&self, entry: &Column) -> Option<Column> {
+        let is_link = [&self.patient, &self.through].contains(&&Some(entry.name.clone()));
+        let implied = match entry.value_type {
+            _ if entry.key.is_some() => Some(Kind::UniqueId),
+            ValueType::Mixed if entry.kind.is_none() => return None,
+            _ if is_link => Some(Kind::UniqueId),
+            ValueType::Mixed
+            | ValueType::Number
+            | ValueType::Code
+            | ValueType::Category
+            | ValueType::Text
+            | ValueType::Narrative
+            | ValueType::Public => None,
+            _ => Some(Kind::EventDate),
+        };
+        Some(Column { kind: entry.kind.or(implied), ..entry.clone() })
+    }
+
     /// `table.column`, as rules and messages write it.
     pub fn qualify(&self, column: &str) -> String {
         format!("{}.{column}", table_name(&self.file))

@@ -19,7 +19,7 @@ use crate::lifespans::Lifespans;
 use crate::profile::{ColumnProfile, ROWS};
 use crate::redcap::Dictionary;
 use crate::sample::{Map, Sample, hash, shard};
-use crate::{Cells, Identifiers, Index, Indexer, Profile, Table};
+use crate::{Cells, Column, Identifiers, Index, Indexer, Profile, Table};
 
 /// The samples of one partition.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -157,6 +157,13 @@ pub struct Owners(BTreeMap<String, Map<u64, Option<String>>>);
 impl Owners {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Sets the patient of a cell in a table's `through` column.
+    pub fn insert(&mut self, link: &Column, cell: &str, patient: &str) {
+        let Some(key) = &link.key else { return };
+        let owners = self.0.entry(key.clone()).or_default();
+        owners.entry(hash(&link.identity(cell))).or_insert_with(|| Some(patient.to_owned()));
     }
 
     pub fn absorb(&mut self, other: Owners) {

@@ -1,13 +1,14 @@
 //! Delimited text. A record is its exact bytes, with its line end.
 
-use std::io::Cursor;
-use std::ops::Range;
-use std::path::Path;
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
 use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::csv::encoding::UTF8_MARK;
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
@@ -16,7 +17,7 @@ use medveil_table::{Csv, TableFormat, Written, clean_csv};
 
 use super::FormatError;
 use super::contract::{Facts, FileFormat};
-use super::layout::{InMemory, Layout, MAX_RECORD, RecordAccess, RecordIndex};
+use super::layout::{Layout, MAX_RECORD, RecordAccess, RecordIndex, write_chosen};
 use super::recognise::Unknown;
 use crate::source::{Source, SourceError};
 
@@ -76,13 +77,7 @@ impl FileFormat for CsvFiles {
 impl RecordAccess for CsvFiles {
     fn index(&self, layout: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
         let source = layout.dialect.ok_or(NO_DIALECT)?;
-        let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
-        let bytes = clean_csv(bytes, &source, MAX_RECORD).map_err(|error| error.to_string())?;
-        let (header, records) = records(&bytes, &source.released())?;
-        let patients = |file: &InMemory, column: &str| {
-            patients(&file.bytes, &file.layout.dialect.ok_or(NO_DIALECT)?, column)
-        };
-        Ok(Box::new(InMemory { layout: layout.released(), bytes, header, records, patients }))
+        Ok(Box::new(Table::open(path, source)?))
     }
 
     fn patient(
@@ -94,7 +89,12 @@ impl RecordAccess for CsvFiles {
     ) -> Option<String> {
         let bytes = [header.unwrap_or_default(), record].concat();
         let dialect = Dialect { mark: false, ..layout.dialect? };
-        patients(&bytes, &dialect, column).ok()?.into_iter().next()?
+        let mut first = None;
+        let mut keep = |patient: Option<&str>| {
+            first.get_or_insert_with(|| patient.map(str::to_owned));
+        };
+        patients(&bytes[..], &dialect, column, &mut keep).ok()?;
+        first?
     }
 
     fn names(&self, layout: Layout, header: &[u8]) -> Option<Vec<String>> {
@@ -107,69 +107,130 @@ impl RecordAccess for CsvFiles {
 }
 
 const NO_DIALECT: &str = "its dialect is not known";
+const CHANGED: &str = "it was changed while it was read";
 
 /// The number of bytes that are split into records at once.
 const BLOCK: usize = 1 << 20;
 
-/// The ranges of a header and of the records.
-type RecordRanges = (Option<Range<usize>>, Vec<Range<usize>>);
-
-/// Finds the records of a file.
-fn records(bytes: &[u8], dialect: &Dialect) -> Result<RecordRanges, String> {
-    let mut records = Vec::new();
-    let mut at = dialect.mark_len();
-    blocks(bytes, dialect, |block| {
-        for record in 0..block.records() {
-            let end = at + block.record(record).len();
-            records.push(at..end);
-            at = end;
-        }
-        Ok(())
-    })?;
-    let header = if dialect.header && !records.is_empty() { Some(records.remove(0)) } else { None };
-    Ok((header, records))
+/// A file whose records have been counted. They are read from disk, a block at a time.
+struct Table {
+    path: PathBuf,
+    /// The records in memory, if the file has another encoding or rows that are no records.
+    cleaned: Option<Vec<u8>>,
+    dialect: Dialect,
+    header: Option<Vec<u8>>,
+    count: u64,
 }
 
-/// The value of a column in each record.
-fn patients(bytes: &[u8], dialect: &Dialect, column: &str) -> Result<Vec<Option<String>>, String> {
-    let (mut patients, mut at) = (Vec::new(), None);
-    blocks(bytes, dialect, |block| {
-        let mut first = 0;
-        let at = match at {
-            Some(at) => at,
-            None => {
-                let mut columns = 0..block.columns();
-                let found = if dialect.header {
-                    first = 1;
-                    columns.find(|c| same_header(block.text(0, *c), column))
-                } else {
-                    columns.find(|c| format!("column{}", c + 1) == column)
-                };
-                *at.insert(found.ok_or_else(|| format!("there is no column `{column}`"))?)
-            }
+impl Table {
+    fn open(path: &Path, source: Dialect) -> Result<Table, String> {
+        let dialect = source.released();
+        let clean = || {
+            let bytes = fs::read(path).map_err(|error| error.to_string())?;
+            clean_csv(bytes, &source, MAX_RECORD).map_err(|error| error.to_string())
         };
-        for record in first..block.records() {
-            let patient = block.text(record, at).trim();
-            patients.push((!patient.is_empty()).then(|| patient.to_owned()));
-        }
-        Ok(())
-    })?;
-    Ok(patients)
+        let cleaned = (source != dialect).then(clean).transpose()?;
+        let table = Table { path: path.to_owned(), cleaned, dialect, header: None, count: 0 };
+        let (mut header, mut count) = (None, 0);
+        blocks(table.reader()?, &dialect, |block, first| {
+            if first > 0 {
+                header = Some(block.record(0).to_vec());
+            }
+            count += (block.records() - first) as u64;
+            Ok(1)
+        })?;
+        Ok(Table { header, count, ..table })
+    }
+
+    fn reader(&self) -> Result<Box<dyn Read + '_>, String> {
+        Ok(match &self.cleaned {
+            Some(bytes) => Box::new(&bytes[..]),
+            None => Box::new(File::open(&self.path).map_err(|error| error.to_string())?),
+        })
+    }
 }
 
-fn blocks(
-    bytes: &[u8],
+impl RecordIndex for Table {
+    fn count(&self) -> u64 {
+        self.count
+    }
+
+    fn each(&self, each: &mut dyn FnMut(u64, &[u8])) -> Result<(), String> {
+        let mut number = 0;
+        blocks(self.reader()?, &self.dialect, |block, first| {
+            if number + (block.records() - first) as u64 > self.count {
+                return Err(CHANGED.to_owned());
+            }
+            for record in first..block.records() {
+                each(number, block.record(record));
+                number += 1;
+            }
+            Ok(1)
+        })?;
+        if number == self.count { Ok(()) } else { Err(CHANGED.to_owned()) }
+    }
+
+    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+        let head = [&UTF8_MARK[..self.dialect.mark_len()], self.header().unwrap_or_default()];
+        write_chosen(self, &head.concat(), chosen, to)
+    }
+
+    fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String> {
+        let mut all = Vec::new();
+        self.each_patient(column, &mut |patient| all.push(patient.map(str::to_owned)))?;
+        Ok(all)
+    }
+
+    fn each_patient(&self, column: &str, each: &mut dyn FnMut(Option<&str>)) -> Result<(), String> {
+        patients(self.reader()?, &self.dialect, column, each)
+    }
+
+    fn header(&self) -> Option<&[u8]> {
+        self.header.as_deref()
+    }
+}
+
+/// Passes the value of a column in each record to `each`.
+fn patients(
+    input: impl Read,
     dialect: &Dialect,
-    mut each: impl FnMut(&Block<'_>) -> Result<(), String>,
+    column: &str,
+    each: &mut dyn FnMut(Option<&str>),
 ) -> Result<(), String> {
-    let (head, rest) =
-        bytes.split_at_checked(dialect.mark_len()).ok_or("shorter than its byte-order mark")?;
-    let mut blocks = Blocks::new(Cursor::new(rest), head, *dialect, BLOCK, MAX_RECORD);
-    let mut columns = None;
+    let mut position = None;
+    blocks(input, dialect, |block, first| {
+        let is_named = |at: &usize| match dialect.header {
+            true => same_header(block.text(0, *at), column),
+            false => format!("column{}", at + 1) == column,
+        };
+        position = position.or_else(|| (0..block.columns()).find(is_named));
+        let at = position.ok_or_else(|| format!("there is no column `{column}`"))?;
+        for record in first..block.records() {
+            each(Some(block.text(record, at).trim()).filter(|patient| !patient.is_empty()));
+        }
+        Ok(at + 1)
+    })
+}
+
+/// Passes each block to `each`, with the index of its first record after the header. `each` returns
+/// how many leading columns it reads, and later blocks may leave the others uncut.
+fn blocks(
+    mut input: impl Read,
+    dialect: &Dialect,
+    mut each: impl FnMut(&Block<'_>, usize) -> Result<usize, String>,
+) -> Result<(), String> {
+    let mut mark = vec![0; dialect.mark_len()];
+    input.read_exact(&mut mark).map_err(|_| "shorter than its byte-order mark")?;
+    let mut blocks = Blocks::new(input, &mark, *dialect, BLOCK, MAX_RECORD);
+    let (mut columns, mut front) = (None, 0);
     while let Some(raw) = blocks.next_block().map_err(|error| error.to_string())? {
-        let block = Block::parse(&raw, dialect, columns).map_err(|error| error.to_string())?;
-        columns = Some(block.columns());
-        each(&block)?;
+        let block = match columns {
+            Some(columns) => Block::parse_front(&raw, dialect, columns, front),
+            None => Block::parse(&raw, dialect, None),
+        };
+        let block = block.map_err(|error| error.to_string())?;
+        front = each(&block, usize::from(dialect.header && columns.is_none()))?;
+        columns.get_or_insert(block.columns());
     }
     Ok(())
 }

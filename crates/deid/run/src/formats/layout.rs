@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
+use std::io::{BufWriter, Write as _};
 use std::ops::Range;
 use std::path::Path;
 use std::{fs, io};
@@ -163,6 +164,13 @@ pub trait RecordIndex: Send + Sync {
     /// The patient of each record. In a table, `column` names them.
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String>;
 
+    /// Passes the patient of each record to `each`, in order.
+    #[doc(hidden)]
+    fn each_patient(&self, column: &str, each: &mut dyn FnMut(Option<&str>)) -> Result<(), String> {
+        self.patients(column)?.iter().for_each(|patient| each(patient.as_deref()));
+        Ok(())
+    }
+
     /// The bytes of the first leaf, if it is a header.
     fn header(&self) -> Option<&[u8]> {
         None
@@ -187,14 +195,30 @@ pub trait RecordIndex: Send + Sync {
     }
 }
 
+/// Writes `head` and then the chosen records of a file, one after the other.
+pub(super) fn write_chosen(
+    file: &dyn RecordIndex,
+    head: &[u8],
+    chosen: &[u64],
+    to: &Path,
+) -> Result<(), String> {
+    let out = fs::File::create(to).map_err(|error| error.to_string())?;
+    let (mut out, mut chosen) = (BufWriter::with_capacity(1 << 18, out), chosen.iter().peekable());
+    let mut written = out.write_all(head);
+    file.each(&mut |number, record| {
+        if chosen.next_if_eq(&&number).is_some() && written.is_ok() {
+            written = out.write_all(record);
+        }
+    })?;
+    written.and_then(|()| out.flush()).map_err(|error| error.to_string())
+}
+
 /// Finds the patient of each record, by the name of a column.
 type FindPatients = fn(&InMemory, &str) -> Result<Vec<Option<String>>, String>;
 
-/// A file in memory, with the ranges of its header and records.
+/// A file in memory, with the ranges of its records.
 pub(super) struct InMemory {
-    pub(super) layout: Layout,
     pub(super) bytes: Vec<u8>,
-    pub(super) header: Option<Range<usize>>,
     pub(super) records: Vec<Range<usize>>,
     pub(super) patients: FindPatients,
 }
@@ -202,13 +226,12 @@ pub(super) struct InMemory {
 impl InMemory {
     /// Reads a file without a header, whose records `split` finds.
     pub(super) fn read(
-        layout: Layout,
         path: &Path,
         split: fn(&[u8]) -> Vec<Range<usize>>,
         patients: FindPatients,
     ) -> Result<Box<dyn RecordIndex>, String> {
         let bytes = fs::read(path).map_err(|error| error.to_string())?;
-        Ok(Box::new(InMemory { layout, records: split(&bytes), bytes, header: None, patients }))
+        Ok(Box::new(InMemory { records: split(&bytes), bytes, patients }))
     }
 }
 
@@ -223,19 +246,10 @@ impl RecordIndex for InMemory {
     }
 
     fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
-        let end = self.header.as_ref().map_or(self.layout.mark_len(), |header| header.end);
-        let mut part = self.bytes[..end].to_vec();
-        for range in chosen.iter().filter_map(|at| self.records.get(usize::try_from(*at).ok()?)) {
-            part.extend_from_slice(&self.bytes[range.clone()]);
-        }
-        fs::write(to, part).map_err(|error| error.to_string())
+        write_chosen(self, &[], chosen, to)
     }
 
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String> {
         (self.patients)(self, column)
-    }
-
-    fn header(&self) -> Option<&[u8]> {
-        self.header.clone().map(|range| &self.bytes[range])
     }
 }

@@ -95,10 +95,8 @@ impl FileFormat for MessageFiles {
 }
 
 impl RecordAccess for MessageFiles {
-    fn index(&self, layout: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
-        InMemory::read(layout, path, medveil_hl7::split, |file, _| {
-            patients(&file.bytes, &file.records)
-        })
+    fn index(&self, _: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
+        InMemory::read(path, medveil_hl7::split, |file, _| patients(&file.bytes, &file.records))
     }
 
     fn patient(&self, _: Layout, _: Option<&[u8]>, record: &[u8], _: &str) -> Option<String> {

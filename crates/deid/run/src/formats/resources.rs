@@ -2,7 +2,7 @@
 //! Bundle.
 
 use std::fs;
-use std::ops::Range;
+use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use medveil_words::Words;
 
 use super::FormatError;
 use super::contract::{Extent, Facts, FileFormat, Structure};
-use super::layout::{InMemory, Layout, RecordAccess, RecordFault, RecordIndex};
+use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::Unknown;
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
@@ -137,18 +137,16 @@ fn has_lines(text: &[u8]) -> bool {
 }
 
 impl RecordAccess for FhirFiles {
-    fn index(&self, layout: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
+    fn index(&self, _: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
         if !self.lines {
             let size = fs::metadata(path).map_err(|error| error.to_string())?.len();
             return Ok(Box::new(WholeFile { path: path.to_owned(), is_empty: size == 0 }));
         }
-        InMemory::read(layout, path, owner::lines, |file, _| {
-            let of = |(range, line): (&Range<usize>, u64)| {
-                let found = owner::patient(&file.bytes[range.clone()]);
-                found.map_err(|fault| format!("record {line}: {fault}"))
-            };
-            file.records.iter().zip(1..).map(of).collect()
-        })
+        let mut file = LineFile { path: path.to_owned(), count: 0 };
+        let mut count = 0;
+        file.each(&mut |_, _| count += 1)?;
+        file.count = count;
+        Ok(Box::new(file))
     }
 
     fn patient(&self, _: Layout, _: Option<&[u8]>, record: &[u8], _: &str) -> Option<String> {
@@ -163,6 +161,45 @@ impl RecordAccess for FhirFiles {
     ) -> Result<Option<bool>, RecordFault> {
         let is_one_record = !self.lines && new.format == old.format;
         Ok((!is_one_record && boundary == Some(true)).then_some(true))
+    }
+}
+
+/// A file with a record on each line that is not blank. It is read from disk, a line at a time.
+struct LineFile {
+    path: PathBuf,
+    count: u64,
+}
+
+impl RecordIndex for LineFile {
+    fn count(&self) -> u64 {
+        self.count
+    }
+
+    fn each(&self, each: &mut dyn FnMut(u64, &[u8])) -> Result<(), String> {
+        let file = fs::File::open(&self.path).map_err(|error| error.to_string())?;
+        let mut input = BufReader::with_capacity(1 << 18, file);
+        let (mut line, mut number) = (Vec::new(), 0);
+        while input.read_until(b'\n', &mut line).map_err(|error| error.to_string())? > 0 {
+            if !line.trim_ascii().is_empty() {
+                each(number, &line);
+                number += 1;
+            }
+            line.clear();
+        }
+        Ok(())
+    }
+
+    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+        write_chosen(self, &[], chosen, to)
+    }
+
+    fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
+        let mut patients = Vec::new();
+        self.each(&mut |number, record| {
+            let found = owner::patient(record);
+            patients.push(found.map_err(|fault| format!("record {}: {fault}", number + 1)));
+        })?;
+        patients.into_iter().collect()
     }
 }
 

@@ -8,7 +8,7 @@ use medveil_table::{LocalRecoding, Observations};
 use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
 use crate::error::DatasetError;
-use crate::recoding::{PatientTable, Recoded};
+use crate::recoding::{PatientTable, Recoded, replay};
 
 /// The bound plan with the labels that replace quasi-identifiers.
 pub(super) struct Recoding<'a> {
@@ -25,6 +25,10 @@ impl<'a> Recoding<'a> {
         let mut recoding = Recoding { bound, local: None, of_formats: BTreeMap::new() };
         if let Some(privacy) = plan.privacy.as_ref().filter(|_| plan.recodes_locally()) {
             recoding.local = Some(recoding.solve(privacy)?);
+        } else {
+            for (name, format) in recoding.bound.formats.recodable() {
+                replay(name, format, &recoding.bound.schema.extract);
+            }
         }
         Ok(recoding)
     }
@@ -40,7 +44,9 @@ impl<'a> Recoding<'a> {
         }
         let mut others = Vec::new();
         let formats = self.bound.formats.recodable();
-        for (name, format) in formats.into_iter().filter(|_| !request.is_partial()) {
+        // An auditor can repeat single records only with the labels of a journal.
+        let has_journal = schema.extract.index().identifiers().journal().is_some();
+        for (name, format) in formats.into_iter().filter(|_| has_journal || !request.is_partial()) {
             let own = sources.iter().filter(|source| source.format.facts().name == name);
             let patients = PatientTable::collect(format, request, own, job)?;
             let title = format!("{name} patients");
@@ -53,7 +59,9 @@ impl<'a> Recoding<'a> {
             .map_err(|error| fault_of_all(sources, error))?;
         if has_tables && local.refusals().is_empty() {
             for (name, title, format, patients) in others {
-                self.of_formats.insert(name, patients.apply(local.take(&title).as_ref(), format));
+                let found = local.take(&title);
+                let recoded = patients.apply(found.as_ref(), name, format, &schema.extract);
+                self.of_formats.insert(name, recoded);
             }
         }
         Ok(local)
