@@ -124,6 +124,10 @@ endpoints! {
         "the decrypted answer; the applicant only" "解密后的查询结果，仅限申请人";
     Member GET "/api/v1/requests/{id}/counts"
         "feasibility counts; parties only" "可行性计数，仅限当事机构";
+    Member GET "/api/v1/requests/{id}/previews"
+        "previews of its releases; committee and owners only" "发布预览，仅限委员会和数据方";
+    Supervisor POST "/api/v1/previews"
+        "tries a contract's terms; for the node's own staff" "试运行合同条款，仅限本院员工";
     Member GET "/api/v1/challenges" "audit challenges" "审计质询列表";
     Member GET "/api/v1/challenges/{id}" "a challenge with its answers" "单项审计质询及答复";
     Member GET "/api/v1/incidents" "incidents" "安全事件列表";
@@ -246,6 +250,8 @@ endpoints! {
     Signed GET "/api/v1/plans/{id}" "the plan of a contract, by digest" "按摘要读取合约的方案";
     Signed PUT "/api/v1/plans/{id}" "shares a plan with all members" "向全体成员提供方案";
     Signed GET "/internal/v1/plans/{id}" "a stored plan, for members' nodes" "成员节点读取方案";
+    Signed GET "/internal/v1/requests/{id}/previews"
+        "this owner's previews, for members' nodes" "成员节点读取本院的发布预览";
     Signed GET "/api/v1/members/{id}/staff" "staff accounts, with names" "员工账户及姓名";
     Signed PUT "/api/v1/staff/{id}" "records the holder of an account" "登记账户持有人";
     Member GET "/api/v1/catalogue" "searches the descriptions of datasets" "检索数据目录";

@@ -98,6 +98,7 @@ mod pages;
 mod patients;
 mod payments;
 mod plans;
+mod previews;
 mod problem;
 mod proof;
 mod query;

@@ -50,7 +50,7 @@ use crate::{
     lookup::by_id,
     metrics,
     monotonic_reads::{self, HEIGHT_HEADER},
-    objects, offers, openapi, pages, patients, payments, plans,
+    objects, offers, openapi, pages, patients, payments, plans, previews,
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
@@ -112,6 +112,8 @@ pub(crate) fn router(app: App) -> Router {
         .route("/answer-keys", post(answers::key))
         .route("/jobs/{id}/result", get(answers::result))
         .route("/requests/{id}/counts", get(cohort_counts::list))
+        .route("/requests/{id}/previews", get(previews::of_request))
+        .route("/previews", post(previews::of_terms))
         .route("/challenges", get(objects::challenges))
         .route("/challenges/{id}", get(by_id::<Challenge>))
         .route("/incidents", get(objects::incidents))
@@ -196,6 +198,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/internal/v1/jobs/{id}/{message}", get(custody::job_message))
         .route("/api/v1/plans/{id}", get(plans::get).put(plans::put).post(contracts::store_plan))
         .route("/internal/v1/plans/{id}", get(plans::stored))
+        .route("/internal/v1/requests/{id}/previews", get(previews::for_member))
         .route("/api/v1/documents/{id}", put(documents::put).get(documents::own))
         .route("/api/v1/documents", post(documents::post))
         .route("/internal/v1/documents/{id}", post(documents::sealed))

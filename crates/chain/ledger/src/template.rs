@@ -182,6 +182,30 @@ impl Template {
         }
     }
 
+    /// The name of the built-in plan that goes with the template.
+    #[doc(hidden)]
+    pub const fn plan(self) -> &'static str {
+        match self {
+            Template::DiabetesStudy => "diabetes-research",
+            Template::TeleConsultation | Template::ReferralExchange => "tele-consultation",
+            Template::PublicHealthReport => "public-health-report",
+            _ => "gbt-37964-controlled",
+        }
+    }
+
+    /// The terms to begin with under the template's own [plan](Template::plan). Unlike
+    /// [`Template::terms`], they have the privacy budget that its noise needs.
+    #[doc(hidden)]
+    pub fn terms_for_own_plan(self, particulars: &Particulars) -> Terms {
+        let mut terms = self.terms(particulars);
+        if self == Template::DiabetesStudy {
+            // One record may have glucose, HbA1c and a dose, with epsilon 4 each.
+            let (per_request, total) = (12_000_000, 60_000_000);
+            terms.epsilon = Epsilon { per_request, total, per_recipient: total };
+        }
+        terms
+    }
+
     /// Refuses terms that break the fixed terms of the template (CTR-5).
     ///
     /// # Errors

@@ -55,6 +55,7 @@ mod list;
 mod message;
 mod operator_token;
 mod patient;
+mod preview;
 mod problem;
 mod proof;
 pub mod reader;
@@ -87,6 +88,8 @@ pub use medveil_ledger::Facts;
 pub use message::Empty;
 pub use operator_token::OperatorToken;
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
+#[doc(hidden)]
+pub use preview::{DraftContract, PreviewVerdict, Previews, ReleasePreview};
 pub use problem::Problem;
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
 pub use recipient::{AnswerKey, AnswerKeyRequest, CohortCount, DownloadKeys, EncodedDocument};

@@ -1,25 +1,23 @@
 //! Protection that a release needs beyond the registered schema.
 //!
 //! A registration knows no plan, so it cannot tell which kept column discloses a protected one.
-//! Before each release, the custodian runs the check of `medveil deid` on the whole dataset. What
-//! that changes is kept with the release and shown to its auditor, who accepts only changes that
-//! lower no column's protection. So the registration still binds the owner.
+//! Before each release, the custodian runs the first stages of `medveil deid` on the whole dataset.
+//! What their check changes is kept with the release and shown to its auditor, who accepts only
+//! changes that lower no column's protection. So the registration still binds the owner.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
+use std::sync::Arc;
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::cell::same_header;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
-use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_ledger::{DatasetId, Slug};
-use medveil_run::{CheckedDataset, Request, check_dataset};
-use medveil_schema::{Column, Schema, ValueType};
+use medveil_ledger::DatasetId;
+use medveil_run::{Request, check_dataset, index_dataset};
+use medveil_schema::{Column, Identifiers, Index, Schema, ValueType};
 use serde::{Deserialize, Serialize};
 
 use crate::custodian::Custodian;
@@ -30,6 +28,7 @@ use crate::ledger::Ledger;
 use crate::models::Models;
 use crate::plans;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::selection::Selection;
 use crate::source::Dataset;
 use crate::vault::Vault;
@@ -53,6 +52,8 @@ pub(crate) struct Checked {
     pub(crate) amendments: Amendments,
     /// `None` if the plan's rules have no check.
     pub(crate) open_questions: Option<usize>,
+    /// Those of all patients, consenting or not, for the residual check.
+    pub(crate) identifiers: Option<Arc<Identifiers>>,
 }
 
 impl Amendments {
@@ -100,38 +101,63 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         dataset: &mut Dataset,
         plan: &Plan,
     ) -> Result<Checked, Reason> {
-        let models = dataset.schema.iter().filter_map(|file| file.model(plan).cloned());
-        let registered = Schema::new(models.collect());
-        if !Rules::of_plan(plan).checks_release || registered.tables().is_empty() {
+        if !Rules::of_plan(plan).checks_release || !plan.infers_schema() {
             return Ok(Checked::default());
         }
-        let found = self.check_copy((id, version), &registered, plan)?;
-        let models = Models::new(&dataset.schema, plan, &self.dataset(id)?.0.patient);
+        let settings = self.dataset(id)?.0;
+        let (inputs, patient) = ([self.copy(settings, version)], &settings.patient);
+        let job = reading(&inputs[0], &self.settings)?;
+        let mut tables = dataset.schema.iter().filter_map(|file| file.model(plan)).peekable();
+        let has_tables = tables.peek().is_some();
+        let has_patient = tables.any(|table| table.position(patient).is_some());
+        let mut agreed = plans::agreed(plan);
+        agreed.head.subject = agreed.head.subject.or(has_patient.then(|| patient.clone()));
+        let confirmed = dataset.schema.iter().filter_map(|file| file.confirmed.clone());
+        // Nothing is released under this key.
+        let key = MasterKey::from_bytes([0; 32]);
+        let study = Study::new(&key, "check", plan.head.suite, None)
+            .with_extract(Extract::declared(Schema::new(confirmed.collect())));
+        let request = Request {
+            inputs: &inputs,
+            plan: &agreed,
+            key: &key,
+            study: &study,
+            folder: None,
+            output_leaf_key: [0; 32],
+            earlier: &[],
+            time: "",
+            language: Language::En,
+            settled: &BTreeMap::new(),
+        };
+        let found = has_tables.then(|| check_dataset(&request, &job));
+        let found = found.transpose().map_err(unreadable)?;
         let mut amendments = Amendments::default();
-        for (records, file) in dataset.files.iter().zip(&dataset.schema) {
-            let mut table = TableAmendments {
-                columns: changed_columns(plan, file, &found),
-                outliving: BTreeSet::new(),
-            };
-            let mut columns =
-                found.schema.table(&file.path).into_iter().flat_map(|table| &table.columns);
-            if let Some((top, link)) = plan.top_implied_age().zip(models.link(&file.path))
-                && columns.any(|column| column.kind == Some(Kind::Age))
-            {
-                let patients = records.patients(&link.name)?.into_iter().flatten();
-                let outlives = |id: &String| found.index.outlives(&link.identity(id), top);
-                table.outliving = patients.filter(outlives).collect();
-            }
-            if table != TableAmendments::default() {
+        if let Some(found) = &found {
+            for file in &dataset.schema {
+                let columns = changed_columns(plan, file, &found.schema);
+                let table = TableAmendments { columns, outliving: BTreeSet::new() };
                 amendments.0.insert(file.path.clone(), table);
+            }
+            for question in &found.questions {
+                let (columns, now) = (question.columns.join(", "), &question.meanwhile.en);
+                tracing::info!(dataset = %id, "{columns}: {}; for now {now}", question.evidence.en);
             }
         }
         amendments.apply(&mut dataset.schema);
-        for question in &found.questions {
-            let (columns, now) = (question.columns.join(", "), &question.meanwhile.en);
-            tracing::info!(dataset = %id, "{columns}: {}; for now {now}", question.evidence.en);
+        let models = Models::new(&dataset.schema, plan, patient);
+        let index = index_dataset(&request, &models.schema(), &job).map_err(unreadable)?;
+        for (at, file) in dataset.schema.iter().enumerate() {
+            let table = amendments.0.entry(file.path.clone()).or_default();
+            table.add_common_dates(plan, file, &index);
+            table.outliving = outliving(plan, (dataset, at), patient, &models, &index)?;
         }
-        Ok(Checked { amendments, open_questions: Some(found.questions.len()) })
+        amendments.0.retain(|_, table| *table != TableAmendments::default());
+        amendments.apply(&mut dataset.schema);
+        Ok(Checked {
+            amendments,
+            open_questions: found.map(|found| found.questions.len()),
+            identifiers: Some(Arc::new(index.into_identifiers().recording())),
+        })
     }
 
     /// Amends the schema if a selection will read the dataset. Its criteria see only what the
@@ -148,74 +174,62 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         Ok(())
     }
+}
 
-    fn check_copy(
-        &self,
-        (id, version): (DatasetId, u64),
-        registered: &Schema,
-        plan: &Plan,
-    ) -> Result<CheckedDataset, Reason> {
-        let settings = self.dataset(id)?.0;
-        let mut plan = plans::agreed(plan);
-        let mut columns = registered.tables().iter().flat_map(|table| &table.columns);
-        let has_patient = columns.any(|column| same_header(&column.name, &settings.patient));
-        plan.head.subject = plan.head.subject.or(has_patient.then(|| settings.patient.clone()));
-        // Nothing is released under this key.
-        let key = MasterKey::from_bytes([0; 32]);
-        let study = Study::new(&key, "check", plan.head.suite, None)
-            .with_extract(Extract::declared(self.answers(settings.label)?));
-        let inputs = [self.copy(settings, version)];
-        let request = Request {
-            inputs: &inputs,
-            plan: &plan,
-            key: &key,
-            study: &study,
-            folder: None,
-            output_leaf_key: [0; 32],
-            earlier: &[],
-            time: "",
-            language: Language::En,
-            settled: &BTreeMap::new(),
-        };
-        let job = reading(&inputs[0], &self.settings)?;
-        check_dataset(&request, registered, &job).map_err(unreadable)
-    }
-
-    /// The steward's answers, `schemas/LABEL.toml` in the folder of plans.
-    fn answers(&self, label: Slug) -> Result<Schema, Reason> {
-        let file = format!("schemas/{label}.toml");
-        let invalid = |fault: String| Reason::Source { fault: format!("{file}: {fault}") };
-        match read_text(&self.settings.plans.join(&file), MAX_TEXT_BYTES) {
-            Ok(text) => Schema::from_toml(&text).map_err(|error| invalid(error.to_string())),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Schema::default()),
-            Err(error) => Err(invalid(error.to_string())),
+impl TableAmendments {
+    /// Adds the common dates of the columns that were registered without any.
+    fn add_common_dates(&mut self, plan: &Plan, file: &SchemaFile, index: &Index) {
+        let registered: BTreeSet<_> = file.common_dates().map(|(name, _)| name).collect();
+        for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
+            let mut dates: Vec<_> =
+                index.common_dates(column).iter().map(|day| day.to_iso()).collect();
+            dates.sort_unstable();
+            if column.is_date() && !dates.is_empty() && !registered.contains(&column.name) {
+                self.columns.retain(|(other, _)| other.name != column.name);
+                self.columns.push((column.clone(), dates));
+            }
         }
     }
 }
 
-/// The columns of a table whose checked model differs from the registered one, and may replace it.
-fn changed_columns(
+/// The patients of a table with ages who are among the oldest by a later date.
+fn outliving(
     plan: &Plan,
-    file: &SchemaFile,
-    found: &CheckedDataset,
-) -> Vec<(Column, Vec<String>)> {
+    (dataset, at): (&Dataset, usize),
+    patient: &str,
+    models: &Models,
+    index: &Index,
+) -> Result<BTreeSet<String>, Reason> {
+    let (file, mut found) = (&dataset.schema[at], BTreeSet::new());
+    let mut columns = file.model(plan).into_iter().flat_map(|model| &model.columns);
+    let has_ages = columns.any(|column| column.kind == Some(Kind::Age));
+    let top = plan.top_implied_age().filter(|_| has_ages);
+    let Some((top, key)) = top.zip(models.patient_key(&file.path)) else { return Ok(found) };
+    let mut add = |id: Option<&str>| {
+        found.extend(id.filter(|id| index.outlives(&key.identity(id), top)).map(str::to_owned));
+    };
+    if models.through(&file.path).is_some() {
+        RecordPatients::read(dataset, patient)?.runs(at).for_each(|(_, id)| add(id));
+    } else {
+        dataset.files[at].each_patient(&key.name, add)?;
+    }
+    Ok(found)
+}
+
+/// The columns of a table whose checked model differs from the registered one, and may replace it.
+fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Column, Vec<String>)> {
     let path = file.path.as_str();
-    let Some((registered, checked)) = file.model(plan).zip(found.schema.table(path)) else {
+    let Some((registered, checked)) = file.model(plan).zip(found.table(path)) else {
         return Vec::new();
     };
     let amendment = |(old, new): (&Column, &Column)| {
         if protects_as_well(plan, path, old, new) {
-            let dates = found.index.common_dates(new).iter().map(|date| date.to_iso());
-            return Some((new.clone(), dates.collect()));
+            return Some((new.clone(), Vec::new()));
         }
         if change(plan, path, old) == Change::Kept && change(plan, path, new) != Change::Kept {
             let mut emptied = old.clone();
             emptied.remove = true;
             return Some((emptied, Vec::new()));
-        }
-        if new.reviewed {
-            let column = registered.qualify(&new.name);
-            tracing::warn!(?column, "an answer cannot lower a column's registered protection");
         }
         None
     };

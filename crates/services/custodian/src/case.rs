@@ -3,12 +3,18 @@
 //! All of them are on the ledger, and none changes afterwards. So the custodian and an auditor come
 //! to the same plan.
 
-use medveil_deid_core::plan::{Circumstance, Plan, Strength};
+use std::collections::BTreeSet;
+
+use medveil_deid_core::assess::required_class;
+use medveil_deid_core::plan::{Circumstance, Plan, Strength, builtin};
+use medveil_deid_core::rules::Rules;
 use medveil_ledger::DatasetId;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::exposure::{self, Exposure};
 use medveil_ledger::state::request::{Obligations, Request};
+use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::DataClass;
+use serde_json::json;
 
 use crate::ledger::{LedgerError, Reader, at, version};
 
@@ -23,7 +29,7 @@ pub(crate) fn plan_for(
     (dataset, number): (DatasetId, u64),
 ) -> Result<Plan, LedgerError> {
     if agreed.privacy.as_ref().is_none_or(|privacy| privacy.strength == Strength::Fixed) {
-        return Ok(agreed);
+        return Ok(within_limit(agreed, obligations.max_risk_ppm));
     }
     let source = version::<Registered>(ledger, &dataset, number)?;
     let source =
@@ -47,6 +53,30 @@ pub(crate) fn plan_for(
     ];
     let circumstances = found.into_iter().filter_map(|(holds, it)| holds.then_some(it));
     Ok(agreed.for_case(obligations.max_risk_ppm, circumstances.collect()))
+}
+
+/// Raises the k of a built-in plan to the contract's limit, since its releases would otherwise fail
+/// after the vote. Earlier versions of the plans keep their results.
+fn within_limit(agreed: Plan, max_risk_ppm: u32) -> Plan {
+    let name = agreed.head.name.as_str();
+    let k = agreed.privacy.as_ref().and_then(required_class);
+    // Without a k, a plan such as Safe Harbor is a legal rule, to which nothing is added.
+    let may_recode = k.is_some()
+        || Template::ALL.iter().any(|template| template.plan() == name)
+            && builtin::of_digest(&agreed.digest()).is_some();
+    let is_built_in = builtin::find(name).is_some() && Rules::of_plan(&agreed).checks_release;
+    let is_enough = k.unwrap_or(1).saturating_mul(max_risk_ppm.into()) >= 1_000_000;
+    if !is_built_in || !may_recode || is_enough {
+        return agreed;
+    }
+    let mut plan = agreed.to_json();
+    plan["privacy"]["strength"] = json!(Strength::Case);
+    if k.is_none() {
+        plan["privacy"]["models"] = json!(["k=2"]);
+        plan["privacy"]["recoding"] = json!("local");
+    }
+    let plan = Plan::from_json(&plan.to_string());
+    plan.map_or(agreed, |plan| plan.for_case(max_risk_ppm, BTreeSet::new()))
 }
 
 #[cfg(test)]

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
+use std::sync::Arc;
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
+use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::merkle::{Hash, Tree};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
@@ -15,10 +17,13 @@ use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{ChallengeId, Outcome, ReleaseId, Versioned};
+use medveil_schema::{Identifiers, Journal, Lookups};
 use medveil_table::Order;
 use rand_core::SeedableRng as _;
 
 use crate::amendments::Amendments;
+use crate::audit::rerun::{Opened, rerun};
+use crate::classes::scope::Scope;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::interrupt::{Interrupt, Point};
@@ -27,15 +32,18 @@ use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::linkage::identities::{self, Identity};
 use crate::linkage::study_of;
+use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{
-    Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedLinks, OpenedRecord, OpenedRow, Openings,
-    digest,
+    Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow,
+    Openings, digest,
 };
+use crate::plans::by_record;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::recovery::Objectors;
-use crate::run::Private;
+use crate::run::{Private, Purpose};
 use crate::selection::Selection;
 use crate::selection::evidence::{Evidence, deciding_rows};
 use crate::source::{Dataset, place};
@@ -72,7 +80,7 @@ impl Output {
 struct Sides {
     source: Vec<Side>,
     schema: Vec<SchemaFile>,
-    patients: Vec<Vec<Option<String>>>,
+    patients: RecordPatients,
     output: Vec<Output>,
     private: Private,
     objectors: Objectors,
@@ -181,8 +189,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let drawn = || rows.iter().chain(made_of.iter().flatten());
         let places = drawn().filter_map(|row| sides.place(*row).ok());
-        let patients = places
-            .filter_map(|(file, record)| sides.patients[file].get(record as usize)?.as_deref());
+        let patients = places.filter_map(|(file, record)| sides.patients.get(file, record));
         let register = self.open_register(release, posted, &patients.collect())?;
         let amendments = sides.amendments(&plan, &settings.patient, drawn())?;
         let identities = plan.links().then(|| sides.identities(drawn())).transpose()?;
@@ -190,7 +197,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let in_order = rows.iter().zip(&made_of).flat_map(|(row, origin)| [Some(*row), *origin]);
         let selection = self.selection_rows(posted, &sides, in_order.flatten())?;
         let deciding = selection.iter().flat_map(|(_, rows)| rows);
-        sides.open(drawn().chain(identifying).chain(deciding))?;
+        let wanted: Vec<u64> = drawn().chain(identifying).chain(deciding).copied().collect();
+        let parents = sides.parents(&wanted)?;
+        sides.open(wanted.iter().chain(parents.iter().map(|(_, row)| row)))?;
+        let parents = parents.into_iter().map(|parent| sides.parent(parent));
+        let parents = parents.collect::<Result<_, _>>()?;
         let selection =
             selection.map(|(selection, rows)| sides.evidence(&selection, &rows)).transpose()?;
         let links = identities.map(|it| self.links(posted, it, &sides)).transpose()?;
@@ -233,7 +244,66 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             links,
             known: sides.private.known.take(),
         };
-        Ok((openings, Attachments { amendments, selection, register }))
+        let lookups = self.needed_lookups(&openings, posted, &plan, &mut sides)?;
+        Ok((openings, Attachments { lookups, parents, amendments, selection, register }))
+    }
+
+    /// The lookups of the release's run that an auditor needs. Repeating the run on the opened rows
+    /// shows which they are, so nothing about other rows is disclosed.
+    fn needed_lookups(
+        &self,
+        openings: &Openings,
+        posted: &Versioned<Release>,
+        plan: &Plan,
+        sides: &mut Sides,
+    ) -> Result<Lookups, JobError> {
+        let all = std::mem::take(&mut sides.private.lookups);
+        let Some(grant) = self.grant_of(posted)?.filter(|_| !all.is_empty()) else {
+            return Ok(Lookups::default());
+        };
+        let (identifiers, plan) = (&Arc::new(Identifiers::replaying(all)), &by_record(plan));
+        let (ask, mut schema) = (&grant.request.ask, sides.schema.clone());
+        sides.private.amendments.apply(&mut schema);
+        let (selection, patient) = (self.selection(posted.value.request, ask)?, &openings.patient);
+        let codes = plan.links().then(|| Codes { known: Vec::new(), may_lack: true });
+        let known = openings.known.as_deref().map(KnownList::of_text);
+        let selection = selection.as_ref();
+        let purpose = Purpose {
+            release: openings.release,
+            version: posted.version,
+            plan,
+            models: &Models::new(&schema, plan, patient),
+            scope: Scope { granted: &ask.classes, schema: &schema, patient, selection },
+            keys: &ReleaseKeys::new(openings.key, openings.seed).knowing(known),
+            codes: codes.as_ref(),
+            time_ms: self.ledger.time_ms(posted.value.figures.cohort_at)?,
+        };
+        let mut files = BTreeMap::<usize, BTreeMap<u64, &[u8]>>::new();
+        let rows = openings.rows.iter().chain(openings.made_of.iter().flatten());
+        for opened in rows.filter(|opened| opened.fate != Fate::Outside) {
+            let (file, record) = sides.place(opened.row)?;
+            files.entry(file).or_default().insert(record, &opened.raw.record);
+        }
+        // If the custodian is killed, its next start removes this folder by its prefix.
+        let scratch = tempfile::Builder::new().prefix("run-").tempdir_in(&self.settings.folder);
+        let scratch = scratch.map_err(file_fault(&self.settings.folder))?;
+        for (file, records) in files {
+            let patient = |at: &u64| Some((*at, sides.patients.get(file, *at)?.to_owned()));
+            let opened = Opened {
+                file: &openings.source[file],
+                schema: &schema[file],
+                layout: sides.source[file].records.layout,
+                released: records.keys().copied().collect(),
+                patients: records.keys().filter_map(patient).collect(),
+                identifiers,
+                records,
+            };
+            // A late answer would count against the owner, so the auditor is left to judge.
+            if let Err(reason) = rerun(&opened, &purpose, scratch.path()) {
+                tracing::warn!("the plan fails on opened rows: {reason}");
+            }
+        }
+        Ok(identifiers.journal().map(Journal::take).unwrap_or_default())
     }
 
     /// The request's selection, and the rows that it read of the drawn patients who consent.
@@ -248,7 +318,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(None);
         };
         let places = drawn.filter_map(|row| sides.place(row).ok());
-        let drawn = [places.map(|(file, at)| sides.patients[file][at as usize].clone()).collect()];
+        let drawn = places.map(|(file, at)| sides.patients.get(file, at).map(str::to_owned));
+        let drawn = [drawn.collect()];
         let height = posted.value.figures.cohort_at;
         let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
         let consenting = self.consenting(&drawn, &grant, tip)?;
@@ -290,9 +361,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (settings, study) = self.dataset(id)?;
         let folder = self.release_folder(release, posted.version);
         let source = self.open_version(id, posted.value.figures.dataset_version)?;
-        let (trees, _) =
-            source.trees(suite(settings.hashes), |name| study.prf(&["input-leaves", name]))?;
-        let patients = source.patients(&settings.patient)?;
+        let tree = |file: &Records| {
+            file.tree(suite(settings.hashes), &study.prf(&["input-leaves", &file.name]))
+        };
+        let trees: Vec<Tree> = source.files.iter().map(tree).collect::<Result<_, _>>()?;
+        let patients = RecordPatients::read(&source, &settings.patient)?;
         let private = self.read_private(release, posted.version)?;
         let mut output = Vec::with_capacity(private.given.len());
         for (name, given) in &private.given {
@@ -328,7 +401,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     fn open_row(&self, sides: &Sides, row: u64) -> Result<OpenedRow, JobError> {
         let (file, record) = sides.place(row)?;
-        let patient = sides.patients[file].get(record as usize).and_then(Option::as_deref);
+        let patient = sides.patients.get(file, record);
         let objection = patient.and_then(|patient| sides.objectors.get(patient)).copied();
         let fate = sides.fate(file, record);
         // Where the forms explain an absence, the auditor need not learn the patient's handle.
@@ -364,11 +437,16 @@ impl Sides {
         }
         let (models, mut drawn) = (Models::new(&self.schema, plan, patient), BTreeSet::new());
         for (at, side) in self.source.iter().enumerate() {
-            let Some(link) = models.link(&side.records.name) else { continue };
-            let ids = side.records.patients(&link.name)?;
+            let Some(key) = models.patient_key(&side.records.name) else { continue };
             let places = rows.clone().filter_map(|row| self.place(*row).ok());
-            let records = places.filter(|(file, _)| *file == at).map(|(_, record)| record as usize);
-            drawn.extend(records.filter_map(|record| ids.get(record)?.clone()));
+            let records = places.filter(|(file, _)| *file == at).map(|(_, record)| record);
+            if models.through(&side.records.name).is_some() {
+                drawn
+                    .extend(records.filter_map(|row| self.patients.get(at, row)).map(String::from));
+                continue;
+            }
+            let ids = side.records.patients(&key.name)?;
+            drawn.extend(records.filter_map(|record| ids.get(record as usize)?.clone()));
         }
         amendments.keep_patients(&drawn);
         Ok(amendments)
@@ -379,6 +457,26 @@ impl Sides {
         place(row, self.source.iter().map(|side| side.records.len())).ok_or_else(|| {
             Reason::Source { fault: "a row that was drawn is not in the source".into() }
         })
+    }
+
+    /// The rows through which these rows reach their patients, each after the file that needs it.
+    fn parents(&self, rows: &[u64]) -> Result<BTreeSet<(usize, u64)>, Reason> {
+        let mut parents = BTreeSet::new();
+        for row in rows {
+            let (mut file, mut record) = self.place(*row)?;
+            while let Some(parent) = self.patients.parent(file, record) {
+                let before = self.source[..parent.0].iter().map(|side| side.records.len());
+                parents.insert((file, before.sum::<u64>() + parent.1));
+                (file, record) = parent;
+            }
+        }
+        Ok(parents)
+    }
+
+    /// One of [`Sides::parents`] with its proof. It must be open.
+    fn parent(&self, (child, row): (usize, u64)) -> Result<OpenedParent, Reason> {
+        let (file, record) = self.place(row)?;
+        Ok(OpenedParent { child: child as u32, row, raw: self.source[file].record(record)? })
     }
 
     /// The evidence for a selection. Its rows must be open.
@@ -400,11 +498,11 @@ impl Sides {
         for row in rows {
             let (file, record) = self.place(*row)?;
             if matches!(self.fate(file, record), RowFate::Released { .. }) {
-                wanted.extend(self.patients[file].get(record as usize).cloned().flatten());
+                wanted.extend(self.patients.get(file, record).map(str::to_owned));
             }
         }
         let files = self.source.iter().map(|side| &side.records).zip(&self.schema);
-        identities::of_source(files.zip(&self.patients), &wanted)
+        identities::of_source(files, &self.patients, &wanted)
     }
 
     /// The size of a row that is an image, raw and released; 0 for other rows.

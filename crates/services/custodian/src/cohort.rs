@@ -36,8 +36,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let registered = latest::<Registered>(&self.ledger, &id)?;
         let registered = registered.ok_or(Reason::DatasetUnknown { dataset: id })?;
         let dataset = self.open_version(id, registered.version)?;
-        let (_, root) =
-            dataset.trees(suite(settings.hashes), |name| study.prf(&["input-leaves", name]))?;
+        let root =
+            dataset.root(suite(settings.hashes), |name| study.prf(&["input-leaves", name]))?;
         if root != registered.value.fingerprint.root.0 {
             return Err(Reason::SourceChanged { file: settings.label.to_string() }.into());
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 use std::sync::Arc;
 
+use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
@@ -12,6 +13,9 @@ use medveil_ledger::vocabulary::DataClass;
 pub(crate) use medveil_run::formats::Layout;
 use medveil_schema::{Classifier, Column, Table};
 use serde::Deserialize;
+
+use crate::confirmed_schema::{names_link, overlay};
+use crate::reason::Reason;
 
 /// A file in the registered schema.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -25,6 +29,11 @@ pub(crate) struct SchemaFile {
     /// `model`, so that auditors of earlier versions agree.
     #[serde(rename = "model-4")]
     newer_model: Option<Table>,
+    /// The steward's entry. Parsing lays it over `newer_model`.
+    pub(crate) confirmed: Option<Table>,
+    /// `newer_model` with the amendments for one release. Consents never follow it.
+    #[serde(skip)]
+    amended: Option<Table>,
     /// The patients whose ages the plan must remove. It is set by an amendment.
     #[serde(skip)]
     pub(crate) outliving: BTreeSet<String>,
@@ -45,7 +54,12 @@ impl SchemaFile {
     /// Reads the text of a schema; `None` if it is invalid. The paths must lie within the source,
     /// in order.
     pub(crate) fn parse(text: &str) -> Option<Vec<SchemaFile>> {
-        let files: Vec<SchemaFile> = serde_json::from_str(text).ok()?;
+        let mut files: Vec<SchemaFile> = serde_json::from_str(text).ok()?;
+        for file in &mut files {
+            if let Some((model, confirmed)) = file.latest_model().zip(file.confirmed.as_ref()) {
+                file.newer_model = Some(overlay(model.clone(), confirmed));
+            }
+        }
         let inside = |path: &str| {
             !path.is_empty()
                 && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
@@ -58,15 +72,15 @@ impl SchemaFile {
     /// The table's model, if the plan uses one.
     pub(crate) fn model(&self, plan: &Plan) -> Option<&Table> {
         let is_newer = || Rules::of_plan(plan).classifier != Classifier::Version3;
-        let newer = self.newer_model.as_ref().filter(|_| is_newer());
+        let newer = self.amended.as_ref().or(self.newer_model.as_ref()).filter(|_| is_newer());
         newer.or(self.model.as_ref()).filter(|_| plan.infers_schema())
     }
 
     /// Replaces the model of a column for plans with rules 4. A column that was not registered with
     /// common dates gets these.
     pub(crate) fn amend(&mut self, model: &Column, common_dates: &[String]) {
-        self.newer_model = self.newer_model.take().or_else(|| self.model.clone());
-        let columns = self.newer_model.iter_mut().flat_map(|table| &mut table.columns);
+        self.amended = self.amended.take().or_else(|| self.latest_model().cloned());
+        let columns = self.amended.iter_mut().flat_map(|table| &mut table.columns);
         columns.filter(|old| old.name == model.name).for_each(|old| old.clone_from(model));
         for column in &mut self.columns {
             if column.name == model.name && column.common_dates.is_empty() {
@@ -77,8 +91,43 @@ impl SchemaFile {
 
     /// The column that identifies the patient: `named`, or in a table without it, the model's.
     pub(crate) fn patient_column<'a>(&'a self, named: &'a str) -> &'a str {
-        let model = self.model.as_ref().filter(|model| model.position(named).is_none());
+        let model = self.consent_model().filter(|model| model.position(named).is_none());
         model.and_then(|model| model.patient.as_deref()).unwrap_or(named)
+    }
+
+    /// The key by which a table without a patient column reaches its patients, such as a visit's.
+    pub(crate) fn through(&self, named: &str) -> Option<&Column> {
+        let model = self.consent_model().filter(|model| model.through.is_some())?;
+        let lacks_patient = model.position(self.patient_column(named)).is_none();
+        model.link().filter(|link| lacks_patient && link.key.is_some())
+    }
+
+    /// Refuses a modelled table that has no patient column.
+    pub(crate) fn check_patient_column(&self, named: &str) -> Result<(), Reason> {
+        let (path, column) = (&self.path, self.patient_column(named));
+        if self.model.is_none() || self.has_column(column) {
+            return Ok(());
+        }
+        let fault = format!(
+            "{path}: there is no column `{column}`; give the table its `patient`, `through` or \
+             `reference = true` in the dataset's schema file"
+        );
+        Err(Reason::Source { fault })
+    }
+
+    /// The model that ties rows to consents. It is the older one wherever that has an answer, so
+    /// that auditors of earlier versions agree, unless the steward has given another.
+    fn consent_model(&self) -> Option<&Table> {
+        let is_overruled = self.confirmed.as_ref().is_some_and(names_link);
+        let has_answer = |model: &&Table| model.patient.is_some() || is_unlinked(model);
+        self.model
+            .as_ref()
+            .filter(|model| !is_overruled && has_answer(model))
+            .or(self.latest_model())
+    }
+
+    fn latest_model(&self) -> Option<&Table> {
+        self.newer_model.as_ref().or(self.model.as_ref())
     }
 
     /// The patient column according to the model alone.
@@ -87,12 +136,14 @@ impl SchemaFile {
     }
 
     /// Whether this is a reference table, such as a vocabulary or the care sites of a known schema,
-    /// that lacks the patient column.
+    /// that lacks the patient column. So is a confirmed table with no way to a patient.
     pub(crate) fn is_reference(&self, patient: &str) -> bool {
         let column = self.patient_column(patient);
-        self.model.as_ref().is_some_and(|model| {
-            let is_unlinked = model.standard.is_some() && model.through.is_none();
-            (model.reference || is_unlinked) && model.position(column).is_none()
+        self.consent_model().is_some_and(|model| {
+            let is_confirmed = self.confirmed.as_ref().is_some_and(|confirmed| {
+                confirmed.columns.len() == model.columns.len() && model.link().is_none()
+            });
+            (is_confirmed || is_unlinked(model)) && model.position(column).is_none()
         })
     }
 
@@ -118,6 +169,10 @@ impl SchemaFile {
 
     pub(crate) fn column_names(&self) -> impl Iterator<Item = &str> {
         self.columns.iter().map(|column| column.name.as_str())
+    }
+
+    pub(crate) fn has_column(&self, name: &str) -> bool {
+        self.column_names().any(|column| same_header(column, name))
     }
 
     /// The kind of a column under any plan: by the model, if one was registered.
@@ -156,6 +211,30 @@ impl SchemaFile {
     pub(crate) fn layout(&self) -> Option<Layout> {
         self.source().map(Layout::released)
     }
+}
+
+/// The tables in which the values of a [link](SchemaFile::through) are looked up, each with its
+/// column. If some have the key as their primary one, only these count.
+pub(crate) fn parents<'a>(
+    files: &'a [SchemaFile],
+    link: &Column,
+    named: &str,
+) -> Vec<(usize, &'a Column)> {
+    let mut found = Vec::new();
+    for (at, file) in files.iter().enumerate() {
+        let is_sibling = file.through(named).is_some_and(|own| own.key == link.key);
+        let model = file.latest_model().filter(|_| !is_sibling && !file.is_reference(named));
+        let columns = model.into_iter().flat_map(|model| &model.columns);
+        let columns = columns.filter(|column| column.key == link.key);
+        found.extend(columns.min_by_key(|column| !column.primary).map(|column| (at, column)));
+    }
+    let has_primary = found.iter().any(|(_, column)| column.primary);
+    found.retain(|(_, column)| column.primary || !has_primary);
+    found
+}
+
+fn is_unlinked(model: &Table) -> bool {
+    model.reference || model.standard.is_some() && model.through.is_none()
 }
 
 #[cfg(test)]

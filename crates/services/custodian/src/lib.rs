@@ -43,6 +43,8 @@
 //! | `versions` | registers the present files as a new version |
 //! | `variables` | the draft of a dataset's variables, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
+//! | `confirmed_schema` | the steward's schema, which a registration binds |
+//! | `record_patients` | the patient of every record, also through other tables |
 //! | `amendments` | what the check of a whole dataset adds to those models for one release |
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
@@ -66,7 +68,7 @@
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
-//! | [`preview`] | what a request would get, for the steward |
+//! | [`preview`] | what a request would get, for the steward and the committee |
 //! | [`bundle`] | a release as one file, for custody |
 //! | `interrupt` | points at which tests stop a custodian |
 
@@ -77,6 +79,7 @@ mod case;
 mod challenge_answer;
 pub mod classes;
 mod cohort;
+mod confirmed_schema;
 mod conversion;
 pub mod credential_records;
 mod custodian;
@@ -113,6 +116,7 @@ pub mod preview;
 mod progress;
 mod prune;
 mod reason;
+mod record_patients;
 mod records;
 mod recovery;
 pub mod register;

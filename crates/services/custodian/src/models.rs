@@ -1,21 +1,39 @@
 //! The registered models of a dataset's tables, fitted to a release.
 //!
-//! An auditor repeats single records. So a record's release may depend only on that record and on
-//! the registered schema with its [amendments](crate::amendments): nothing is inferred from the
-//! cohort, or looked up in another table.
+//! An auditor repeats single records. So the schema is never inferred from the cohort: it is the
+//! registered one with its [amendments](crate::amendments). Whatever a run takes from other records
+//! is among its [`Facts`], of which the auditor gets those that the opened records need.
+
+use std::sync::Arc;
 
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
-use medveil_schema::{Column, Index, Schema, Table, ValueType};
+use medveil_deid_core::rules::Rules;
+use medveil_errors::Message;
+use medveil_schema::parts::Owners;
+use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 
-use crate::layout::SchemaFile;
+use crate::layout::{Layout, SchemaFile};
+use crate::records::patient_of;
 
 /// What the owner's run and the auditor's both know of the whole dataset.
 pub(crate) struct Models {
     tables: Vec<Table>,
     index: Index,
     open_questions: Option<usize>,
+    follows_keys: bool,
+}
+
+/// What a run on selected records knows of the others.
+#[derive(Default)]
+pub(crate) struct Facts {
+    /// The patients of the rows that name only a visit or another key.
+    pub(crate) owners: Owners,
+    /// The identifiers for the residual check, with the journal of the run.
+    pub(crate) identifiers: Option<Arc<Identifiers>>,
+    /// The tables that are left out, each with the reason, for the report.
+    pub(crate) omitted: Vec<(String, Message)>,
 }
 
 impl Models {
@@ -29,8 +47,12 @@ impl Models {
             set_patient(&mut tables, subject);
         }
         let common_dates = files.iter().flat_map(SchemaFile::common_dates).collect();
-        let mut models = Models { tables, index: Index::default(), open_questions: None };
-        let outliving = files.iter().filter_map(|file| Some((file, models.link(&file.path)?)));
+        // Auditors of earlier versions would find no patient for such rows.
+        let follows_keys = Rules::of_plan(plan).checks_release && plan.infers_schema();
+        let index = Index::default();
+        let mut models = Models { tables, index, open_questions: None, follows_keys };
+        let outliving =
+            files.iter().filter_map(|file| Some((file, models.patient_key(&file.path)?)));
         let outliving =
             outliving.flat_map(|(file, link)| file.outliving.iter().map(|id| link.identity(id)));
         models.index = Index::from_common_dates(common_dates).with_outliving(outliving);
@@ -42,16 +64,56 @@ impl Models {
         Models { open_questions, ..self }
     }
 
-    /// The column by which a run finds the patients of a table.
-    pub(crate) fn link(&self, file: &str) -> Option<&Column> {
-        self.tables.iter().find(|table| table.file == file)?.link()
+    pub(crate) fn schema(&self) -> Schema {
+        Schema::new(self.tables.clone())
+    }
+
+    /// The column with the numbers of a table's patients: its own, or one of another table.
+    pub(crate) fn patient_key(&self, file: &str) -> Option<&Column> {
+        let table = self.tables.iter().find(|table| table.file == file)?;
+        if table.through.is_none() {
+            return table.link();
+        }
+        self.tables.iter().filter(|table| table.through.is_none()).find_map(Table::link)
+    }
+
+    /// The column by which a run finds the patients of a table in other tables, and theirs.
+    pub(crate) fn through(&self, file: &str) -> Option<(&Column, &Column)> {
+        let mut indirect = self.tables.iter().filter(|table| table.through.is_some());
+        indirect.find(|table| table.file == file)?.link().zip(self.patient_key(file))
+    }
+
+    /// The owners for a run on some records of a file, each of which comes with its patient.
+    pub(crate) fn owners<'a>(
+        &self,
+        (file, layout, header): (&str, Layout, Option<&[u8]>),
+        records: impl Iterator<Item = (&'a str, &'a [u8])>,
+    ) -> Owners {
+        let mut owners = Owners::default();
+        let Some((link, key)) = self.through(file).filter(|_| self.follows_keys) else {
+            return owners;
+        };
+        for (patient, record) in records {
+            if let Some(cell) = patient_of(layout, header, record, &link.name) {
+                owners.insert(link, &cell, &key.identity(patient));
+            }
+        }
+        owners
+    }
+
+    /// Whether the plan's rules can release tables that reach their patients through others.
+    pub(crate) fn follows_keys(&self) -> bool {
+        self.follows_keys
     }
 
     /// The extract of a run on some of the files.
-    pub(crate) fn extract(&self, is_input: impl Fn(&str) -> bool) -> Extract {
+    pub(crate) fn extract(&self, is_input: impl Fn(&str) -> bool, facts: Facts) -> Extract {
         let tables = self.tables.iter().filter(|table| is_input(&table.file));
+        let mut index = self.index.record_local().with_identifiers(facts.identifiers);
+        index.add_owners(facts.owners);
         Extract::fixed(Schema::new(tables.cloned().collect()))
-            .with_index(self.index.record_local())
+            .with_index(index)
+            .with_omitted(facts.omitted)
             .with_open_questions(self.open_questions)
     }
 }

@@ -10,13 +10,14 @@ use medveil_schema::table_name;
 use crate::classes::columns::{classify, is_key};
 use crate::classes::scope::Scope;
 use crate::layout::{Layout, SchemaFile};
+use crate::record_patients::RecordPatients;
 use crate::variables::PublicNames;
 
 /// A file of which no record is released.
 pub(crate) struct Omitted<'a> {
     pub(crate) file: &'a SchemaFile,
-    /// The patient of each record.
-    pub(crate) patients: &'a [Option<String>],
+    /// Its patients, each once. `None` stands for records without one.
+    pub(crate) patients: Vec<Option<String>>,
     /// Whether the grant's classes cover any record.
     pub(crate) is_covered: bool,
 }
@@ -25,14 +26,15 @@ pub(crate) struct Omitted<'a> {
 pub(crate) fn explain(
     omitted: &[Omitted<'_>],
     scope: Scope<'_>,
-    patients: &[Vec<Option<String>>],
+    patients: &RecordPatients,
 ) -> Vec<(String, Message)> {
     if omitted.is_empty() {
         return Vec::new();
     }
-    let names = PublicNames::new(patients);
+    let patients = patients.distinct();
+    let names = PublicNames::new(&patients);
     let entries = omitted.iter().filter_map(|omitted| {
-        let stem = names.stem(omitted.file, omitted.patients);
+        let stem = names.stem(omitted.file, &omitted.patients);
         let table = table_name(&omitted.file.path);
         let name =
             if stem == table || is_generic_name(table) { table.to_owned() } else { stem + "*" };

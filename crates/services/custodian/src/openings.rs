@@ -12,6 +12,8 @@
 //!  if the plan links: for each released patient, who it is and the members' proven answers
 //!  if the release was made with a list of known people: that list
 //!  if the check has amended the schema: those changes, and the drawn patients whose ages go
+//!  if an opened row names only a visit: the rows that lead to its patient
+//!  if the run took results from other records: those that the opened rows need
 //!  all of it sealed to the auditor's key
 //! ```
 //!
@@ -26,6 +28,7 @@ use std::io::{self, Read, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::merkle::Hash;
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId};
+use medveil_schema::Lookups;
 use medveil_vault::committee::{BadSealKey, OneTimeSecret, SealKey, Sealed};
 use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
@@ -181,9 +184,32 @@ const SELECTION: &[u8; 32] = b"medveil/openings/cohort-proof/1\n";
 /// that earlier versions cannot read have them.
 const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
 
+/// The marks before the lookups of a run, as JSON, and before parent rows. They come first, and
+/// only such plans have them too.
+const LOOKUPS: &[u8; 32] = b"medveil/openings/run-lookups/1\n\n";
+const PARENTS: &[u8; 32] = b"medveil/openings/parent-rows/1\n\n";
+
+/// A row through which rows of another table reach their patient.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(crate) struct OpenedParent {
+    /// The index of that other table among the files of the source.
+    pub(crate) child: u32,
+    /// Its own number over all files.
+    pub(crate) row: u64,
+    pub(crate) raw: OpenedRecord,
+}
+
+impl Drop for OpenedParent {
+    fn drop(&mut self) {
+        self.raw.record.zeroize();
+    }
+}
+
 /// What is sealed together with [`Openings`].
 #[derive(Default)]
 pub(crate) struct Attachments {
+    pub(crate) lookups: Lookups,
+    pub(crate) parents: Vec<OpenedParent>,
     pub(crate) amendments: Amendments,
     pub(crate) selection: Option<Evidence>,
     pub(crate) register: OpenedRegister,
@@ -296,9 +322,14 @@ impl Openings {
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
         let mut rest = text.as_slice();
+        let lookups = read_marked::<String>(LOOKUPS, &mut rest)?;
+        let lookups = lookups.as_deref().map(serde_json::from_str).transpose();
+        let parents = read_marked(PARENTS, &mut rest)?.unwrap_or_default();
         let amendments = read_marked::<String>(AMENDMENTS, &mut rest)?;
         let amendments = amendments.as_deref().map(serde_json::from_str).transpose();
         let attachments = Attachments {
+            lookups: lookups.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
+            parents,
             amendments: amendments.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             selection: read_marked(SELECTION, &mut rest)?,
             register: read_marked(REGISTER, &mut rest)?.unwrap_or_default(),
@@ -307,12 +338,16 @@ impl Openings {
     }
 
     fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
-        let Attachments { amendments, selection, register } = attachments;
+        let Attachments { lookups, parents, amendments, selection, register } = attachments;
+        let json = (!lookups.is_empty()).then(|| serde_json::json!(lookups).to_string());
+        let lookups = marked(LOOKUPS, json.as_ref());
+        let parents = marked(PARENTS, Some(parents).filter(|parents| !parents.is_empty()));
         let json = (!amendments.is_empty()).then(|| serde_json::json!(amendments).to_string());
         let amendments = marked(AMENDMENTS, json.as_ref());
         let selection = marked(SELECTION, selection.as_ref());
         let register = marked(REGISTER, Some(register).filter(|register| !register.is_empty()));
-        Zeroizing::new([&amendments[..], &selection, &register, &self.encode()].concat())
+        let parts = [&lookups[..], &parents, &amendments, &selection, &register, &self.encode()];
+        Zeroizing::new(parts.concat())
     }
 
     fn encode(&self) -> Zeroizing<Vec<u8>> {

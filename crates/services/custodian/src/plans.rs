@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use medveil_deid_core::hierarchy::HierarchySpec;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Plan, Strength, builtin};
 use medveil_ledger::Digest;
 
 use crate::layout::SchemaFile;
@@ -50,6 +50,15 @@ pub(crate) fn by_record(plan: &Plan) -> Plan {
 pub(crate) fn agreed(plan: &Plan) -> Plan {
     let copy = Plan::from_json(&plan.to_json().to_string());
     copy.expect("the canonical form of a plan is a plan").agreed()
+}
+
+/// The plan with a contract's digest from which a run's plan may have been made for its
+/// [case](crate::case). Whether it was made rightly is not checked.
+pub(crate) fn named_by(plan: &Plan, digest: Digest) -> Option<Plan> {
+    let mut fixed = agreed(plan);
+    fixed.privacy.iter_mut().for_each(|privacy| privacy.strength = Strength::Fixed);
+    let built_in = builtin::find(&plan.head.name).map(builtin::Builtin::plan);
+    [agreed(plan), fixed].into_iter().chain(built_in).find(|plan| plan.digest() == digest.0)
 }
 
 /// The most of `records` that a plan may suppress for its requirements on whole tables. If a

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::cell::identity;
-use medveil_deid_core::merkle::{Hash, Tree, leaf};
+use medveil_deid_core::merkle::{self, Builder, Hash, Tree, leaf, leaves};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::Image;
 use medveil_run::formats::RecordIndex;
@@ -61,10 +61,10 @@ impl Records {
 
     /// The Merkle tree over the header and the records.
     pub(crate) fn tree(&self, suite: Suite, key: &Prf) -> Result<Tree, Reason> {
-        let mut leaves: Vec<Hash> =
+        let mut all: Vec<Hash> =
             self.header().into_iter().map(|header| leaf(key, header)).collect();
-        self.each(|_, record| leaves.push(leaf(key, record)))?;
-        Ok(Tree::new(suite, leaves))
+        self.each(|_, record| all.push(leaf(key, record)))?;
+        Ok(Tree::new(suite, all))
     }
 
     /// Writes a file with only these records. There must be at least one, and the numbers must
@@ -79,6 +79,35 @@ impl Records {
         Ok(patients.into_iter().map(patient_id).collect())
     }
 
+    /// Like [`Records::patients`], without holding them all.
+    pub(crate) fn each_patient(
+        &self,
+        column: &str,
+        mut each: impl FnMut(Option<&str>),
+    ) -> Result<(), Reason> {
+        let mut normalised = |cell: Option<&str>| {
+            each(cell.map(identity).as_deref().filter(|patient| !patient.is_empty()));
+        };
+        self.index.each_patient(column, &mut normalised).map_err(|fault| self.fault(fault))
+    }
+
+    /// The root of [`Records::tree`], without holding the tree.
+    pub(crate) fn root(&self, suite: Suite, key: &Prf) -> Result<Hash, Reason> {
+        let (mut tree, mut bytes, mut ends) = (Builder::new(suite), Vec::new(), Vec::new());
+        tree.extend(&leaves(key, self.header().into_iter()));
+        self.each(|number, record| {
+            bytes.extend_from_slice(record);
+            ends.push(bytes.len());
+            // Many leaves are hashed faster together.
+            if bytes.len() >= 1 << 18 || number + 1 == self.len() {
+                tree.extend(&leaves(key, merkle::records(&bytes, &ends)));
+                bytes.clear();
+                ends.clear();
+            }
+        })?;
+        Ok(tree.root())
+    }
+
     fn fault(&self, fault: String) -> Reason {
         Reason::Source { fault: format!("{}: {fault}", self.name) }
     }
@@ -86,10 +115,10 @@ impl Records {
 
 /// The positions from which the noise of these records follows. The place of a file in a folder
 /// changes when others are added, and its noise must not: it follows from its bytes alone.
-pub(crate) fn positions(layout: Layout, records: &[u64]) -> Arc<[u64]> {
+pub(crate) fn positions(layout: Layout, records: Arc<[u64]>) -> Arc<[u64]> {
     match layout.format().is_folder() {
         true => vec![0; records.len()].into(),
-        false => records.into(),
+        false => records,
     }
 }
 

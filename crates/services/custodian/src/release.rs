@@ -12,6 +12,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::io::{BufWriter, Write as _};
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -36,11 +37,11 @@ use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
 use crate::keys::ReleaseKeys;
 use crate::ledger::{Ledger, latest};
-use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::run::{Patients, Private, Purpose, engine, run};
 use crate::selection::Selection;
 use crate::store::Job;
@@ -231,8 +232,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, study) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
-        let Checked { amendments, open_questions } = self.amend(source, &mut dataset, &plan)?;
-        let patients = self.patients_of(progress.dataset, &dataset)?;
+        let Checked { amendments, open_questions, identifiers } =
+            self.amend(source, &mut dataset, &plan)?;
+        let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = ReleaseKeys::derive(&study, progress.request, progress.dataset).knowing(list);
@@ -255,18 +257,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             time_ms,
         };
         let everyone = includes_everyone(&grant.request, &grant.terms);
-        let patients = Patients { column: &settings.patient, of: &patients };
+        let patients = Patients { of: &patients, members: &members, everyone };
         let source = (progress.dataset, &dataset);
         let link = || {
             if is_preview {
-                return Ok(Codes { known: Vec::new(), may_lack: true });
+                return self.trial_codes(&dataset, &patients, &purpose, &grant.terms);
             }
-            self.linked_codes(source, &patients, &members, &purpose, &grant.terms)
+            self.linked_codes(source, &patients, &purpose, &grant.terms)
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let mut made =
-            run(&dataset, &patients, &members, everyone, &purpose, &folder, &self.settings)?;
+        let mut made = run(&dataset, &patients, &purpose, identifiers, &folder, &self.settings)?;
         (made.private.known, made.private.amendments) = (known, amendments);
         make_private(&folder)?;
         if !is_preview {
@@ -354,9 +355,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         private: &Private,
     ) -> Result<(), CustodianError> {
         let path = self.private_path(id, version);
-        let text = serde_json::to_vec(private).expect("names and numbers");
         let partial = path.with_extension("partial");
-        fs::write(&partial, text).map_err(file_fault(&partial))?;
+        let write = || {
+            let mut file = BufWriter::new(fs::File::create(&partial)?);
+            serde_json::to_writer(&mut file, private)?;
+            file.flush()
+        };
+        write().map_err(file_fault(&partial))?;
         fs::rename(&partial, &path).map_err(file_fault(&path))
     }
 

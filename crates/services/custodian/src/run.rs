@@ -1,8 +1,9 @@
-//! Applies a plan to the records of a release's patients. The plan gets no other data of the
-//! dataset.
+//! Hands the records of a release's patients to the pipeline of `medveil deid`. Of the other
+//! records it gets only the identifiers, to remove them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::Assessment;
@@ -10,10 +11,11 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::study::Prf;
-use medveil_errors::{Message, recall};
+use medveil_errors::recall;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
+use medveil_schema::{Identifiers, Lookups};
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
 
@@ -21,15 +23,16 @@ use crate::amendments::Amendments;
 use crate::classes::scope::Scope;
 use crate::error::JobError;
 use crate::keys::ReleaseKeys;
-use crate::layout::Layout;
+use crate::layout::{Layout, SchemaFile};
 use crate::linked_codes::Codes;
-use crate::models::Models;
+use crate::models::{Facts, Models};
 use crate::omissions::{self, Omitted};
 use crate::plans::{omits_entries, suppression_limit};
 use crate::reason::{NEEDED_COLUMN_LOST, Reason};
+use crate::record_patients::RecordPatients;
 use crate::records::images::MAX_IMAGE;
 use crate::records::{MAX_RECORD, Records, positions};
-use crate::selection::evaluate::{Evaluation, Input};
+use crate::selection::evaluate::{self, Evaluation};
 use crate::settings::Settings;
 use crate::source::Dataset;
 
@@ -54,6 +57,9 @@ pub(crate) struct Private {
     pub(crate) known: Option<String>,
     #[serde(default, skip_serializing_if = "Amendments::is_empty")]
     pub(crate) amendments: Amendments,
+    /// What the run took from other records than the one at hand.
+    #[serde(default, skip_serializing_if = "Lookups::is_empty")]
+    pub(crate) lookups: Lookups,
 }
 
 /// The result of a run.
@@ -70,12 +76,21 @@ pub(crate) struct RunResult {
     pub(crate) private: Private,
 }
 
-/// The patients of a dataset's records.
+/// The patients of a dataset's records, and those of them who are released.
 pub(crate) struct Patients<'a> {
-    /// The column of tables that identifies them.
-    pub(crate) column: &'a str,
-    /// For each file, the patient of each record.
-    pub(crate) of: &'a [Vec<Option<String>>],
+    pub(crate) of: &'a RecordPatients,
+    pub(crate) members: &'a BTreeSet<String>,
+    /// Whether records without a patient are released too.
+    pub(crate) everyone: bool,
+}
+
+/// The records of a release, as files for the pipeline.
+#[derive(Default)]
+struct Input {
+    settled: BTreeMap<String, Settled>,
+    /// For each file, the numbers of its records in the source.
+    given: BTreeMap<String, Arc<[u64]>>,
+    facts: Facts,
 }
 
 /// The release that a run makes.
@@ -97,74 +112,27 @@ pub(crate) fn engine() -> Slug {
     Slug::new(&ENGINE.replace([' ', '.'], "-")).expect("name and version are of a slug's alphabet")
 }
 
-/// Applies a plan to the records of some patients, and writes the folder
-/// `out`, as a whole or not at all. With `everyone`, records without a patient are included.
+/// Applies a plan to the records of some patients, and writes the folder `out`, as a whole or not
+/// at all. `identifiers` are those of the whole dataset.
 pub(crate) fn run(
     dataset: &Dataset,
     patients: &Patients<'_>,
-    members: &BTreeSet<String>,
-    everyone: bool,
     purpose: &Purpose<'_>,
+    identifiers: Option<Arc<Identifiers>>,
     out: &Path,
     settings: &Settings,
 ) -> Result<RunResult, JobError> {
-    let failed = |error: std::io::Error| Reason::PlanFailed { fault: error.to_string() };
     let work =
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
-    purpose.scope.check_filters(purpose.plan)?;
-    let filter = purpose.scope.selection.map(|selection| {
-        let inputs =
-            Input::read(dataset, patients.of, members, |file| selection.filters_rows(file));
-        Evaluation::new(selection, inputs, purpose, settings)
-    });
-    let filter = filter.transpose()?;
-    let (mut uncovered, mut omitted) = (0, Vec::new());
-    let (mut private, mut settled) = (Private::default(), BTreeMap::new());
-    for ((records, schema), whose) in dataset.files.iter().zip(&dataset.schema).zip(patients.of) {
-        let of_member = |patient: &Option<String>| match patient {
-            Some(patient) => members.contains(patient),
-            None => everyone && purpose.scope.covers_unattributed(schema),
-        };
-        let covered = purpose.scope.records(schema, records)?;
-        uncovered += covered.iter().filter(|covered| !**covered).count();
-        let given: Vec<u64> = (0..)
-            .zip(whose)
-            .filter(|(record, patient)| covered[*record as usize] && of_member(patient))
-            .map(|(record, _)| record)
-            .filter(|record| filter.as_ref().is_none_or(|filter| filter.has_row(schema, *record)))
-            .collect();
-        if given.is_empty() {
-            let is_covered = covered.contains(&true);
-            omitted.push(Omitted { file: schema, patients: whose, is_covered });
-            continue;
-        }
-        let path = work.path().join(&records.name);
-        if let Some(folder) = path.parent() {
-            std::fs::create_dir_all(folder).map_err(failed)?;
-        }
-        records.write_part(&given, &path)?;
-        let file = Settled {
-            format: Some(records.layout.format()),
-            hints: records.layout.hints(),
-            kinds: schema.kinds(purpose.plan),
-            patient: Some(patients.column.to_owned()),
-            positions: positions(records.layout, &given),
-        };
-        settled.insert(records.name.clone(), file);
-        private.given.insert(records.name.clone(), given);
-    }
-    let columns: usize = purpose.scope.withheld().values().map(BTreeSet::len).sum();
-    if uncovered + columns > 0 {
-        let release = purpose.release;
-        tracing::info!(%release, records = uncovered, columns, "withheld: not granted");
-    }
-    if private.given.is_empty() {
-        return Err(Reason::Empty.into());
-    }
-    let omitted = omissions::explain(&omitted, purpose.scope, patients.of);
-    let released = deidentify(work.path(), &settled, omitted, purpose, out, settings)?;
+    let Input { settled, given, facts } =
+        write_input(dataset, patients, purpose, work.path(), settings)?;
+    let facts = Facts { identifiers: identifiers.clone(), ..facts };
+    let released = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
+    let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
+    drop(settled);
     check_read_back(&released, out)?;
-    let mut result = measure(&released, private);
+    let given = given.into_iter().map(|(name, records)| (name, records.to_vec())).collect();
+    let mut result = measure(&released, Private { given, lookups, ..Private::default() });
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -182,8 +150,99 @@ pub(crate) fn run(
         let fault = format!("{} of {given} records would be left out", result.suppressed);
         return Err(Reason::PlanRefused { fault }.into());
     }
-    result.patients = released_patients(dataset, patients, &result.private);
+    result.patients = released_patients(dataset, patients.of, &result.private);
     Ok(result)
+}
+
+/// Writes the records that consents, classes and the selection admit into the folder `to`.
+fn write_input(
+    dataset: &Dataset,
+    patients: &Patients<'_>,
+    purpose: &Purpose<'_>,
+    to: &Path,
+    settings: &Settings,
+) -> Result<Input, JobError> {
+    let scope = purpose.scope;
+    scope.check_filters(purpose.plan)?;
+    let filter = scope.selection.map(|selection| {
+        let is_filtered = |file: &SchemaFile| selection.filters_rows(file);
+        let inputs = evaluate::Input::read(dataset, patients.of, patients.members, is_filtered);
+        Evaluation::new(selection, inputs, purpose, settings)
+    });
+    let filter = filter.transpose()?;
+    let (mut input, mut uncovered, mut omitted) = (Input::default(), 0, Vec::new());
+    for (at, (records, schema)) in dataset.files.iter().zip(&dataset.schema).enumerate() {
+        let is_member = |patient: Option<&str>| match patient {
+            Some(patient) => patients.members.contains(patient),
+            None => patients.everyone && scope.covers_unattributed(schema),
+        };
+        let covered = scope.records(schema, records)?;
+        uncovered += covered.iter().filter(|covered| !**covered).count();
+        let given: Arc<[u64]> = (patients.of.runs(at))
+            .filter(|(_, patient)| is_member(*patient))
+            .flat_map(|(records, _)| records)
+            .filter(|record| covered[*record as usize])
+            .filter(|record| filter.as_ref().is_none_or(|filter| filter.has_row(schema, *record)))
+            .collect();
+        if given.is_empty() {
+            let (patients, is_covered) = (patients.of.distinct_in(at), covered.contains(&true));
+            omitted.push(Omitted { file: schema, patients, is_covered });
+            continue;
+        }
+        add_owners((records, at), patients.of, purpose, &mut input.facts)?;
+        let path = to.join(&records.name);
+        std::fs::create_dir_all(path.parent().unwrap_or(to)).map_err(failed)?;
+        records.write_part(&given, &path)?;
+        let file = Settled {
+            format: Some(records.layout.format()),
+            hints: records.layout.hints(),
+            kinds: schema.kinds(purpose.plan),
+            patient: Some(scope.patient.to_owned()),
+            positions: positions(records.layout, Arc::clone(&given)),
+        };
+        input.settled.insert(records.name.clone(), file);
+        input.given.insert(records.name.clone(), given);
+    }
+    let columns: usize = scope.withheld().values().map(BTreeSet::len).sum();
+    if uncovered + columns > 0 {
+        let release = purpose.release;
+        tracing::info!(%release, records = uncovered, columns, "withheld: not granted");
+    }
+    if input.given.is_empty() {
+        return Err(Reason::Empty.into());
+    }
+    input.facts.omitted = omissions::explain(&omitted, scope, patients.of);
+    Ok(input)
+}
+
+/// Tells the run the patients of a table that names only a visit or another key. The table that
+/// links the two may not be among its input.
+fn add_owners(
+    (records, at): (&Records, usize),
+    patients: &RecordPatients,
+    purpose: &Purpose<'_>,
+    facts: &mut Facts,
+) -> Result<(), Reason> {
+    let Purpose { models, scope, .. } = purpose;
+    let Some((link, key)) = models.through(&records.name).filter(|_| models.follows_keys()) else {
+        if scope.schema[at].through(scope.patient).is_none() {
+            return Ok(());
+        }
+        let (path, patient) = (&records.name, scope.patient);
+        let fault = format!("{path}: without a column `{patient}`, it needs a plan with rules 4");
+        return Err(Reason::Source { fault });
+    };
+    let mut record = 0;
+    records.each_patient(&link.name, |cell| {
+        if let Some((cell, patient)) = cell.zip(patients.get(at, record)) {
+            facts.owners.insert(link, cell, &key.identity(patient));
+        }
+        record += 1;
+    })
+}
+
+fn failed(error: std::io::Error) -> Reason {
+    Reason::PlanFailed { fault: error.to_string() }
 }
 
 /// Checks that released records can be told apart as they were written. Otherwise an auditor could
@@ -197,7 +256,7 @@ fn check_read_back(released: &Released, out: &Path) -> Result<(), Reason> {
             continue;
         };
         let records = Records::read(&out.join(&file.path), &file.path, layout)?;
-        if records.tree(receipt.suite, &key)?.root() != file.output.root {
+        if records.root(receipt.suite, &key)? != file.output.root {
             let fault = format!("{}: the released messages run into each other", file.path);
             return Err(Reason::PlanFailed { fault });
         }
@@ -221,22 +280,27 @@ fn note_images(images: &Records, origins: &[u64], private: &mut Private) {
 }
 
 /// The number of patients with a record that remains after the plan.
-fn released_patients(dataset: &Dataset, patients: &Patients<'_>, private: &Private) -> u64 {
+fn released_patients(dataset: &Dataset, patients: &RecordPatients, private: &Private) -> u64 {
     let mut released = BTreeSet::new();
-    for ((records, _), patients) in dataset.files.iter().zip(&dataset.schema).zip(patients.of) {
+    for (file, records) in dataset.files.iter().enumerate() {
         let given = private.given.get(&records.name).map_or(&[][..], Vec::as_slice);
         let dropped = private.dropped.get(&records.name).map_or(&[][..], Vec::as_slice);
-        let kept = (0_u64..).zip(given).filter(|(at, _)| dropped.binary_search(at).is_err());
-        released.extend(kept.filter_map(|(_, record)| patients.get(*record as usize)?.as_deref()));
+        let mut kept =
+            (0_u64..).zip(given).filter(|(at, _)| dropped.binary_search(at).is_err()).peekable();
+        for (run, patient) in patients.runs(file) {
+            let in_run = std::iter::from_fn(|| kept.next_if(|(_, record)| run.contains(*record)));
+            let count = in_run.count();
+            released.extend(patient.filter(|_| count > 0));
+        }
     }
     released.len() as u64
 }
 
-/// Applies a plan to the files of a folder. The report names the `omitted` tables.
+/// Applies a plan to the files of a folder.
 pub(crate) fn deidentify(
     input: &Path,
     settled: &BTreeMap<String, Settled>,
-    omitted: Vec<(String, Message)>,
+    facts: Facts,
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
@@ -244,7 +308,7 @@ pub(crate) fn deidentify(
     let Purpose { release, version, plan, models, scope, keys, codes, time_ms } = *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
-    let extract = models.extract(|file| settled.contains_key(file)).with_withheld(scope.withheld());
+    let extract = models.extract(|file| settled.contains_key(file), facts);
     let inputs = [PathBuf::from(input)];
     let request = Request {
         inputs: &inputs,
@@ -253,7 +317,7 @@ pub(crate) fn deidentify(
         study: &keys
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
-            .with_extract(extract.with_omitted(omitted).with_waived(scope.waived(plan))),
+            .with_extract(extract.with_withheld(scope.withheld()).with_waived(scope.waived(plan))),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
         earlier: &[],

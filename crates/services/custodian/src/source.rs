@@ -1,9 +1,8 @@
 //! A registered version of a dataset: its files with their records and Merkle trees.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use medveil_deid_core::merkle::{Checkpoints, Hash, Tree};
+use medveil_deid_core::merkle::{Checkpoints, Hash};
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_run::{Source, discover_plain};
@@ -11,6 +10,7 @@ use medveil_table::Side;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::records::images::{self, MAX_IMAGE};
 
@@ -51,58 +51,18 @@ impl Dataset {
         Ok(Dataset { files, schema })
     }
 
-    /// The trees of the files, and the root over them.
-    pub(crate) fn trees(
-        &self,
-        suite: Suite,
-        key: impl Fn(&str) -> Prf,
-    ) -> Result<(Vec<Tree>, Hash), Reason> {
-        let trees = self.files.iter().map(|file| file.tree(suite, &key(&file.name)));
-        let trees: Vec<Tree> = trees.collect::<Result<_, _>>()?;
-        let root = root(
-            suite,
-            self.files
-                .iter()
-                .zip(&trees)
-                .map(|(file, tree)| (file.name.as_str(), file.len(), tree.root())),
-        );
-        Ok((trees, root))
+    /// The root over the trees of the files.
+    pub(crate) fn root(&self, suite: Suite, key: impl Fn(&str) -> Prf) -> Result<Hash, Reason> {
+        let mut files = Vec::new();
+        for file in &self.files {
+            files.push((file.name.as_str(), file.len(), file.root(suite, &key(&file.name))?));
+        }
+        Ok(root(suite, files))
     }
 
-    /// The patients of the records in each file. In tables, `column` names them, or another
-    /// column with the same ids.
+    /// The patients of the records in each file. [`RecordPatients`] takes far less memory.
     pub(crate) fn patients(&self, column: &str) -> Result<Vec<Vec<Option<String>>>, Reason> {
-        let read = |(file, schema): (&Records, &SchemaFile)| {
-            if schema.is_reference(column) {
-                return Ok((0..file.len()).map(|_| None).collect());
-            }
-            file.patients(schema.patient_column(column))
-        };
-        let patients: Vec<_> =
-            self.files.iter().zip(&self.schema).map(read).collect::<Result<_, _>>()?;
-        self.check_same_ids(column, &patients)?;
-        Ok(patients)
-    }
-
-    /// Refuses an inferred patient column with another kind of id, whose rows would escape their
-    /// patients' objections. At least half of the smaller set of ids must be in the other.
-    fn check_same_ids(&self, column: &str, patients: &[Vec<Option<String>>]) -> Result<(), Reason> {
-        let files = self.schema.iter().zip(patients);
-        let (named, inferred): (Vec<_>, Vec<_>) =
-            files.partition(|(file, _)| file.patient_column(column) == column);
-        if inferred.is_empty() {
-            return Ok(());
-        }
-        let known: BTreeSet<_> = named.into_iter().flat_map(|(_, ids)| ids).flatten().collect();
-        for (file, ids) in inferred {
-            let ids: BTreeSet<_> = ids.iter().flatten().collect();
-            if 2 * ids.intersection(&known).count() < ids.len().min(known.len().max(1)) {
-                let (path, other) = (&file.path, file.patient_column(column));
-                let fault = format!("{path}: no column `{column}`, and `{other}` has other ids");
-                return Err(Reason::Source { fault });
-            }
-        }
-        Ok(())
+        Ok(RecordPatients::read(self, column)?.to_lists())
     }
 }
 

@@ -117,8 +117,10 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
     check_joined(&source.schema, &ids, &patient)?;
     let files = source.schema.iter().zip(&ids).map(|(file, ids)| FileContents {
         path: file.path.clone(),
-        patient_column: (is_table(file) && !file.is_reference(&patient))
-            .then(|| file.patient_column(&patient).to_owned()),
+        patient_column: (is_table(file) && !file.is_reference(&patient)).then(|| {
+            let link = file.through(&patient).map(|link| link.name.as_str());
+            link.unwrap_or(file.patient_column(&patient)).to_owned()
+        }),
         records: ids.len(),
         without_patient: ids.iter().filter(|id| id.is_none()).count(),
     });

@@ -121,6 +121,8 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
             "GET /api/v1/jobs/{id}/result",
             Op::json::<Map<String, Value>>().with(&["answer-format", "answer-lang"]),
         ),
+        ("GET /api/v1/requests/{id}/previews", Op::json::<Previews>()),
+        ("POST /api/v1/previews", Op::json::<Previews>().takes::<DraftContract>()),
         ("GET /api/v1/requests/{id}/counts", Op::list::<CohortCount>(&[])),
         ("GET /api/v1/jobs/{id}/review", Op::json::<HeldAnswer>()),
         (
@@ -255,6 +257,7 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/plans/{id}", Op::bytes(PLAN)),
         ("PUT /api/v1/plans/{id}", Op::json::<Empty>().takes_bytes(PLAN)),
         ("GET /internal/v1/plans/{id}", Op::bytes(PLAN)),
+        ("GET /internal/v1/requests/{id}/previews", Op::json::<Previews>()),
         ("GET /api/v1/members/{id}/staff", Op::list::<StaffAccount>(&[]).id(Id::Name)),
         ("PUT /api/v1/staff/{id}", Op::json::<Empty>().takes::<Person>()),
         (

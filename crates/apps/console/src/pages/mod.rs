@@ -32,6 +32,7 @@ mod ledger;
 mod members;
 mod new_key;
 mod patients;
+mod previews;
 mod progress;
 mod proposals;
 mod provenance;

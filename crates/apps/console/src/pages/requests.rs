@@ -134,6 +134,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     };
     let dossier = dossier::section(&visit, &names, id).await;
     let outlook = super::application::before_approval(&visit, id, value).await;
+    let previews = super::previews::before_voting(&visit, &names, id, value).await;
     // These hold only digests. The status above says what they mean.
     let (notes, history): (Vec<_>, Vec<_>) =
         history.into_iter().partition(|event| event.kind == "audit.notarised");
@@ -152,7 +153,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             None => p { (status(look, &found)) },
         }
         (progress)
-        @if is_staff { (dossier) (outlook) (question) }
+        @if is_staff { (dossier) (outlook) (previews) (question) }
         h2 { (look.say("Requested data", "申请内容")) }
         (datasets)
         (facts(look, &names, value))

@@ -155,17 +155,20 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     let names = Names::ask(&visit).await?;
     let (value, terms) = (&found.value, &found.value.terms);
     let look = &*visit;
+    let contract = id.parse().map_err(|_| unreadable(&visit))?;
     let mut details = html! {};
     if step.standing.is_none() {
         let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
         let plan = plan(&visit, &id, value).await;
         let assumptions = super::contracts::assumptions(&visit, &found.id).await?;
+        let preview = super::previews::before_signing(&visit, &names, contract, terms).await;
         details = html! {
             (super::contracts::terms(look, &names, terms))
             (assumptions)
             (super::contracts::policy(look, value.policy.as_deref().unwrap_or_default()))
             (datasets)
             (plan)
+            (preview)
         };
     }
     let asked = Asked {
@@ -181,7 +184,6 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
         back: actor.at(&back),
         at_once: false,
     };
-    let contract = id.parse().map_err(|_| unreadable(&visit))?;
     signing::ask(&visit, step.action(contract, value.revision), asked).await
 }
 

@@ -3,8 +3,10 @@
 use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_schema::Column;
 
 use super::compare::{Columns, label_check, names};
+use super::parents::KeyPatients;
 use super::rerun::Rerun;
 use crate::keys::ReleaseKeys;
 use crate::layout::{Layout, SchemaFile};
@@ -30,6 +32,7 @@ pub(super) struct Context<'a> {
     pub(super) schema: Vec<SchemaFile>,
     pub(super) layouts: Vec<Layout>,
     pub(super) source_suite: Suite,
+    pub(super) key_patients: KeyPatients,
 }
 
 impl<'a> Context<'a> {
@@ -61,8 +64,17 @@ impl<'a> Context<'a> {
 
     /// The patient that a record of a file of the source names.
     pub(super) fn patient_in(&self, file: usize, record: &[u8]) -> Option<String> {
-        let column = self.schema[file].patient_column(&self.openings.patient);
-        patient_of(self.layouts[file], self.header(file), record, column)
+        let (schema, named) = (&self.schema[file], &self.openings.patient);
+        if let Some(link) = schema.through(named) {
+            return self.key_patients.get(&(file, self.key_in(file, record, link)?))?.clone();
+        }
+        patient_of(self.layouts[file], self.header(file), record, schema.patient_column(named))
+    }
+
+    /// The value of a key in a record of a file of the source.
+    pub(super) fn key_in(&self, file: usize, record: &[u8], column: &Column) -> Option<String> {
+        let cell = patient_of(self.layouts[file], self.header(file), record, &column.name)?;
+        Some(column.identity(&cell).into_owned()).filter(|value| !value.is_empty())
     }
 
     /// The header of a file of the source.

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::linked_codes::LinkedCode;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::receipt::repeats;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::day_of_run;
 use medveil_ledger::state::challenge::{Challenge, Verdict, row};
 use medveil_ledger::state::consent::Answer;
@@ -17,12 +19,14 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
 use medveil_ledger::{AccountId, ChallengeId, Digest, Versioned};
 use medveil_protocol::document::Document;
+use medveil_schema::Identifiers;
 use medveil_table::Order;
 use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree, names};
 use super::context::{Context, Row, header_holds, sides};
 use super::links::proven_codes;
+use super::parents;
 use super::rerun::{Opened, Rerun, rerun};
 use super::selection::repeat;
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
@@ -37,7 +41,7 @@ use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
 use crate::plans::{
-    agreed, by_record, looks_at_table, may_suppress, omits_entries, suppression_limit,
+    by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
 use crate::run::Purpose;
 use crate::selection::Selection;
@@ -104,6 +108,11 @@ pub fn judge(
                     .collect::<Vec<_>>()
             };
             unproven = openings.generalised.iter().flat_map(columns).collect();
+            let formats = audit.attachments.lookups.recoded_formats();
+            unproven.extend(formats.map(|format| Unproven {
+                file: format.to_owned(),
+                column: "demographics".to_owned(),
+            }));
         }
     }
     // A correction may explain a difference, so only the rules that made a release can fail it.
@@ -267,8 +276,7 @@ impl Audit<'_> {
         }
         let plan = Plan::from_json(&openings.plan).ok();
         let plan = plan.filter(|plan| {
-            let digest = agreed(plan).digest();
-            digest == figures.plan.0 && digest == self.case.contract.terms.plan.0
+            figures.plan == self.case.contract.terms.plan && named_by(plan, figures.plan).is_some()
         });
         let (ask, evidence) = (&self.case.request.ask, self.attachments.selection.as_ref());
         let selection = evidence
@@ -318,8 +326,13 @@ impl Audit<'_> {
                 wrong.push((Verdict::AlteredValue, Fault::Output));
             }
         }
-        let amendments = &self.attachments.amendments;
-        if plan.as_ref().is_some_and(|plan| !amendments.are_allowed(&schema, plan)) {
+        let Attachments { amendments, lookups, .. } = &self.attachments;
+        let is_allowed = |plan: &Plan| {
+            amendments.are_allowed(&schema, plan)
+                && (lookups.is_empty() || Rules::of_plan(plan).checks_release)
+                && (lookups.recoded_formats().next().is_none() || plan.recodes_locally())
+        };
+        if plan.as_ref().is_some_and(|plan| !is_allowed(plan)) {
             wrong.push((Verdict::OtherPlan, Fault::Plan));
         }
         amendments.apply(&mut schema);
@@ -337,7 +350,19 @@ impl Audit<'_> {
             self.find(*verdict, *fault, None, None, None);
         }
         let plan = plan.filter(|_| wrong.is_empty())?;
-        Some(Context { openings, plan, selection, keys, schema, layouts, source_suite })
+        let key_patients = BTreeMap::new();
+        let mut context = Context {
+            openings,
+            plan,
+            selection,
+            keys,
+            schema,
+            layouts,
+            source_suite,
+            key_patients,
+        };
+        parents::prove(&mut context, &self.attachments.parents);
+        Some(context)
     }
 
     /// The drawn rows that are in the source, each once.
@@ -521,7 +546,8 @@ impl Audit<'_> {
         let RequestStatus::Granted(obligations) = &request.status else { return Ok(()) };
         let figures = &posted.value.figures;
         let source = (posted.value.dataset, figures.dataset_version);
-        let due = plan_for(self.ledger, agreed(&context.plan), (request, obligations), source)?;
+        let Some(agreed) = named_by(&context.plan, figures.plan) else { return Ok(()) };
+        let due = plan_for(self.ledger, agreed, (request, obligations), source)?;
         if due.digest() != context.plan.digest()
             || due.case().is_some_and(|case| figures.risk_ppm > case.risk_ppm())
         {
@@ -702,6 +728,7 @@ impl Audit<'_> {
         let models = Models::new(&context.schema, &plan, &context.openings.patient);
         let purpose =
             Purpose { plan: &plan, codes, ..self.case.purpose(self.ledger, context, &models)? };
+        let identifiers = &Arc::new(Identifiers::replaying(self.attachments.lookups.clone()));
         let mut made = BTreeMap::new();
         for (file, schema) in context.schema.iter().enumerate() {
             let of_file = admitted.iter().filter(|(of, _)| *of == file);
@@ -713,11 +740,14 @@ impl Audit<'_> {
             self.checked.run_again += records.len() as u64;
             let is_released =
                 |record: &u64| matches!(rows[&(file, *record)].opened.fate, Fate::Released { .. });
+            let patient = |record: &u64| Some((*record, context.patient(&rows[&(file, *record)])?));
             let opened = Opened {
                 file: &context.openings.source[file],
                 schema,
                 layout: context.layouts[file],
                 released: records.keys().copied().filter(is_released).collect(),
+                patients: records.keys().filter_map(patient).collect(),
+                identifiers,
                 records,
             };
             match rerun(&opened, &purpose, scratch) {

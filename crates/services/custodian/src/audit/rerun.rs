@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::study::day_of_run;
 use medveil_run::Settled;
+use medveil_schema::Identifiers;
 
 use crate::layout::{Layout, SchemaFile};
+use crate::models::Facts;
 use crate::openings::OpenedFile;
 use crate::reason::Reason;
 use crate::records::{self, Records, write_opened};
@@ -15,7 +18,7 @@ use crate::run::{Purpose, deidentify, loss_of};
 use crate::settings::Settings;
 
 /// The plan's result for the opened records of one file.
-pub(super) struct Rerun {
+pub(crate) struct Rerun {
     /// The header in the output.
     pub(super) header: Option<Vec<u8>>,
     /// The released record for each record number of the source; `None` if the plan drops it.
@@ -27,18 +30,22 @@ pub(super) struct Rerun {
 }
 
 /// A file with opened records.
-pub(super) struct Opened<'a> {
-    pub(super) file: &'a OpenedFile,
-    pub(super) schema: &'a SchemaFile,
-    pub(super) layout: Layout,
-    pub(super) records: BTreeMap<u64, &'a [u8]>,
+pub(crate) struct Opened<'a> {
+    pub(crate) file: &'a OpenedFile,
+    pub(crate) schema: &'a SchemaFile,
+    pub(crate) layout: Layout,
+    pub(crate) records: BTreeMap<u64, &'a [u8]>,
     /// The records that are said to be in the release.
-    pub(super) released: BTreeSet<u64>,
+    pub(crate) released: BTreeSet<u64>,
+    /// The patients of the records that have one.
+    pub(crate) patients: BTreeMap<u64, String>,
+    /// The lookups of the owner's run, to replay.
+    pub(crate) identifiers: &'a Arc<Identifiers>,
 }
 
 /// Applies a plan to the opened records of a file. Each keeps its position in the source. `plan`
 /// must have no requirements for the whole table.
-pub(super) fn rerun(
+pub(crate) fn rerun(
     opened: &Opened<'_>,
     purpose: &Purpose<'_>,
     scratch: &Path,
@@ -101,17 +108,23 @@ fn run(
         chosen.iter().filter_map(|record| opened.records.get(record).copied()).collect();
     write_opened(opened.layout, header, &records, &path)
         .map_err(|fault| Reason::Source { fault })?;
-    let positions: Vec<u64> = chosen.iter().copied().collect();
     let settled = Settled {
         format: Some(opened.layout.format()),
         hints: opened.layout.hints(),
         kinds: opened.schema.kinds(purpose.plan),
         patient: None,
-        positions: records::positions(opened.layout, &positions),
+        positions: records::positions(opened.layout, chosen.iter().copied().collect()),
     };
     let settled = BTreeMap::from([(opened.file.path.clone(), settled)]);
-    let released =
-        deidentify(&input, &settled, Vec::new(), purpose, &output, &Settings::default())?;
+    let attributed = chosen.iter().filter_map(|record| {
+        Some((opened.patients.get(record)?.as_str(), *opened.records.get(record)?))
+    });
+    let facts = Facts {
+        owners: purpose.models.owners((&opened.file.path, opened.layout, header), attributed),
+        identifiers: Some(Arc::clone(opened.identifiers)),
+        omitted: Vec::new(),
+    };
+    let released = deidentify(&input, &settled, facts, purpose, &output, &Settings::default())?;
     let made = Records::read(&output.join(&opened.file.path), &opened.file.path, opened.layout)?;
     let mut records = Vec::new();
     made.each(|_, record| records.push(record.to_vec()))?;

@@ -9,6 +9,7 @@ use medveil_run::formats::Structure;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::records::{Records, patient_of};
 
 /// A patient, with the rows that say who it is.
@@ -19,17 +20,18 @@ pub(crate) struct Identity {
     pub(crate) rows: Vec<u64>,
 }
 
-/// The identities of the `wanted` patients. Each file comes with the patients of its records.
+/// The identities of the `wanted` patients.
 pub(crate) fn of_source<'a>(
-    files: impl Iterator<Item = ((&'a Records, &'a SchemaFile), &'a Vec<Option<String>>)>,
+    files: impl Iterator<Item = (&'a Records, &'a SchemaFile)>,
+    patients: &RecordPatients,
     wanted: &BTreeSet<String>,
 ) -> Result<BTreeMap<String, Identity>, Reason> {
     let mut found: BTreeMap<_, _> =
         wanted.iter().map(|number| (number.clone(), Identity::default())).collect();
     let mut first = 0;
-    for ((records, schema), patients) in files {
+    for (file, (records, schema)) in files.enumerate() {
         let mut add = |record: u64, inputs: &dyn Fn() -> Inputs| {
-            let number = patients.get(record as usize).and_then(Option::as_ref);
+            let number = patients.get(file, record);
             let Some(known) = number.and_then(|number| found.get_mut(number)) else { return };
             let before = known.patient.clone();
             known.patient.add(inputs());

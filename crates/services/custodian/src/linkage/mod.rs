@@ -57,21 +57,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         &self,
         (id, dataset): (DatasetId, &Dataset),
         patients: &Patients<'_>,
-        members: &BTreeSet<String>,
         purpose: &Purpose<'_>,
         terms: &Terms,
     ) -> Result<Codes, JobError> {
         let study = study_of(terms)?;
-        check_plan(purpose.plan, dataset, patients.column)?;
-        let files = dataset.files.iter().zip(&dataset.schema).zip(patients.of);
-        let identities = identities::of_source(files, members)?;
+        let identities = linkable(dataset, patients, purpose)?;
         let inputs: BTreeSet<&str> =
-            identities.values().filter_map(|it| it.patient.input()).collect();
-        if inputs.is_empty() {
-            return Err(
-                unfit("no patient has an identity number, or a name and a birth date").into()
-            );
-        }
+            identities.values().filter_map(|identity| identity.patient.input()).collect();
         let (_, key) = self.dataset(id)?;
         let mut evaluations = Evaluations::open(&self.settings.folder, id, &key, study)?;
         let new = inputs.into_iter().filter(|input| evaluations.of(input).is_none());
@@ -91,6 +83,26 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Some((LinkedCode::digest(&secrets, number), code))
         });
         Ok(Codes { known: known.collect(), may_lack: false })
+    }
+
+    /// Checks all that linkage needs except the members' answers, which cost quota. The codes are
+    /// only for a preview.
+    pub(crate) fn trial_codes(
+        &self,
+        dataset: &Dataset,
+        patients: &Patients<'_>,
+        purpose: &Purpose<'_>,
+        terms: &Terms,
+    ) -> Result<Codes, JobError> {
+        let study = study_of(terms)?;
+        linkable(dataset, patients, purpose)?;
+        match self.keyed(study) {
+            // Hospitals often approve the study after they have signed its contract.
+            Ok(_) | Err(JobError::Reason(Reason::LinkageWaits { .. })) => {
+                Ok(Codes { known: Vec::new(), may_lack: true })
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// Has the members evaluate inputs. The same inputs give the same batches, so one that was paid
@@ -202,13 +214,28 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
+/// The identities of a release's patients, if the plan and the dataset allow linkage.
+fn linkable(
+    dataset: &Dataset,
+    patients: &Patients<'_>,
+    purpose: &Purpose<'_>,
+) -> Result<BTreeMap<String, Identity>, Reason> {
+    check_plan(purpose.plan, dataset, purpose.scope.patient)?;
+    let files = dataset.files.iter().zip(&dataset.schema);
+    let identities = identities::of_source(files, patients.of, patients.members)?;
+    if identities.values().all(|identity| identity.patient.input().is_none()) {
+        return Err(unfit("no patient has an identity number, or a name and a birth date"));
+    }
+    Ok(identities)
+}
+
 /// Refuses a plan whose run an auditor could not repeat.
-fn check_plan(plan: &Plan, dataset: &Dataset, patient: &str) -> Result<(), Reason> {
+fn check_plan(plan: &Plan, dataset: &Dataset, named: &str) -> Result<(), Reason> {
     if plan.rules.iter().any(Rule::draws_codes) {
         return Err(unfit("a custodian draws no random codes"));
     }
     for file in dataset.schema.iter().filter(|it| it.layout().is_some_and(|it| it.is_table())) {
-        let kinds = file.kinds(plan);
+        let (kinds, patient) = (file.kinds(plan), file.patient_column(named));
         // `None` if the column gets no pseudonyms.
         let is_linked = |name: &str, kind| {
             let rule = &plan.rules[plan.rule_in_table(&file.path, name, kind)?];

@@ -1,22 +1,33 @@
 //! Previews the release that a request would get.
 //!
 //! A preview takes the same steps as a release, in a temporary folder. It can run beside the
-//! node's custodian, because it changes neither the ledger nor the private database.
+//! node's custodian, because it changes neither the ledger nor the private database. `terms.rs`
+//! previews a contract before its owner signs, and `committee.rs` a request before the vote.
+
+mod committee;
+mod terms;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use medveil_deid_core::receipt::Receipt;
-use medveil_ledger::state::contract::Contract;
+use medveil_ledger::answer_rules::AnswerPlan;
+use medveil_ledger::role::Role;
+use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::{Ask, Obligations, Request, RequestStatus};
+use medveil_ledger::terms::Terms;
 use medveil_ledger::{
     AccountId, Action, ChainId, CustodyId, DatasetId, Digest, Event, Key, OrganisationId,
     ReleaseId, RequestId, Slug,
 };
+use medveil_protocol::{Notice, PreviewVerdict, ReleasePreview, build};
 
+#[doc(hidden)]
+pub use self::{committee::preview_for_committee, terms::preview_terms};
 use crate::bundle::lost_columns;
-use crate::custodian::Custodian;
+use crate::custodian::{Custodian, reason_digest};
+use crate::delivery::Obstacle;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::grant::Grant;
 use crate::interrupt::Never;
@@ -29,6 +40,9 @@ use crate::selection::members::Draft;
 use crate::selection::refusal::Stop;
 use crate::settings::Settings;
 use crate::vault::{Vault, VaultError};
+
+/// No request has this id, so no release shares the keys of a preview.
+const NO_REQUEST: RequestId = RequestId([0; 32]);
 
 /// What a request would get from one dataset.
 #[derive(Clone, Debug)]
@@ -113,11 +127,7 @@ pub fn preview_selection(
     let mut previews = Vec::new();
     for id in grant.request.ask.datasets.iter().filter(|id| grant.terms.datasets.contains(id)) {
         let Some((dataset, _)) = custodian.datasets.get(id) else { continue };
-        let outcome = match custodian.estimate(*id, &grant, selection, tip) {
-            Ok(estimate) => Ok(estimate),
-            Err(JobError::Reason(reason)) => Err(reason),
-            Err(JobError::Error(error)) => return Err(error.into()),
-        };
+        let outcome = outcome(custodian.estimate(*id, &grant, selection, tip))?;
         previews.push(Preview { dataset: dataset.label, outcome });
     }
     if previews.is_empty() { Err(PreviewError::Datasets) } else { Ok(previews) }
@@ -169,6 +179,16 @@ pub(crate) fn assumed_grant(
         .map(|member| member.value.role)
         .filter(|role| terms.recipients.include(recipient, *role))
         .ok_or(PreviewError::Recipient(recipient))?;
+    Ok(grant_under(terms, standing, ask, (recipient, role), tip))
+}
+
+fn grant_under(
+    terms: Terms,
+    standing: Standing,
+    ask: Ask,
+    (recipient, role): (OrganisationId, Role),
+    tip: Tip,
+) -> Grant {
     let end_ms =
         terms.sandbox.map_or(u64::MAX, |sandbox| sandbox.until_ms).min(terms.term.until_ms);
     let obligations = Obligations {
@@ -192,7 +212,46 @@ pub(crate) fn assumed_grant(
         votes: BTreeMap::new(),
         released: BTreeSet::new(),
     };
-    Ok(Grant { request, terms, obligations, standing })
+    Grant { request, terms, obligations, standing }
+}
+
+/// Whether a contract releases the records of cohorts, and not answers or single histories.
+fn releases_cohorts(terms: &Terms) -> bool {
+    AnswerPlan::parse(terms.plan).is_none() && !terms.is_about_one_patient()
+}
+
+/// The verdict and the lost columns of a trial, with the fixed explanation of a refusal.
+fn judged(dataset: DatasetId, outcome: Result<&Estimate, &Reason>) -> ReleasePreview {
+    let verdict = match outcome {
+        Ok(_) => PreviewVerdict::Passes,
+        Err(reason) if reason.may_pass() => PreviewVerdict::Waits,
+        Err(_) => PreviewVerdict::Fails,
+    };
+    let notice = |reason: &Reason| {
+        let release = ReleaseId([0; 32]);
+        let obstacle =
+            Obstacle::decode(reason_digest(reason.code(), Digest(release.0), 0), release, 0);
+        let (en, zh) = obstacle.map_or(("", ""), |obstacle| (obstacle.text.en, obstacle.text.zh));
+        build!(Notice { reason: reason.code().into(), detail: en.into(), detail_zh: zh.into() })
+    };
+    build!(ReleasePreview {
+        dataset,
+        verdict,
+        patients: None,
+        below: None,
+        risk_ppm: None,
+        lost_columns: outcome.map(|estimate| estimate.lost_columns.clone()).unwrap_or_default(),
+        obstacle: outcome.err().map(notice)
+    })
+}
+
+/// Separates the reasons why a release would not be made from the faults of the preview itself.
+fn outcome<T>(result: Result<T, JobError>) -> Result<Result<T, Reason>, CustodianError> {
+    match result {
+        Ok(value) => Ok(Ok(value)),
+        Err(JobError::Reason(reason)) => Ok(Err(reason)),
+        Err(JobError::Error(error)) => Err(error),
+    }
 }
 
 impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
@@ -203,12 +262,10 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         selection: Option<&Selection>,
         tip: Tip,
     ) -> Result<Estimate, JobError> {
-        // No request has this id, so no release shares the keys of a preview.
-        let progress = Progress::new(RequestId([0; 32]), id);
-        let release = ReleaseId::derive(progress.request, id);
+        let release = ReleaseId::derive(NO_REQUEST, id);
         let (dataset_version, mut dataset) = self.current(id)?;
         self.amend_for_selection((id, dataset_version), &mut dataset, grant, selection)?;
-        let (request, source) = (progress.request, &dataset);
+        let (request, source) = (NO_REQUEST, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;
         let (added, removed) = self.differences(release, 1, id, grant, &mut members)?;
@@ -217,6 +274,20 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             return Err(Reason::CohortSmall { patients, least }.into());
         }
         let cohort = Cohort { at: tip.height, dataset_version, patients, added, removed };
+        self.trial(id, grant, selection, cohort, members)
+    }
+
+    /// Applies the plan to some patients, and discards the result.
+    fn trial(
+        &self,
+        id: DatasetId,
+        grant: &Grant,
+        selection: Option<&Selection>,
+        cohort: Cohort,
+        members: BTreeSet<String>,
+    ) -> Result<Estimate, JobError> {
+        let (progress, release) =
+            (Progress::new(NO_REQUEST, id), ReleaseId::derive(NO_REQUEST, id));
         // If a preview is killed, the custodian removes this folder at its next start.
         let scratch = tempfile::Builder::new().prefix("run-").tempdir_in(&self.settings.folder);
         let scratch = scratch.map_err(file_fault(&self.settings.folder))?;
@@ -235,7 +306,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             .map_err(|error| CustodianError::Job(error.to_string()))?;
         Ok(Estimate {
             open_questions: receipt.open_questions().unwrap_or(0),
-            patients,
+            patients: cohort.patients,
             records: figures.records,
             risk_ppm: figures.risk_ppm,
             epsilon: figures.epsilon,

@@ -35,8 +35,8 @@ use crate::vault::Vault;
 const NOISE_SCALE: u64 = 5;
 const ROUNDING: u64 = 10;
 /// The counts that an organisation gets of a dataset within the window.
-const MAX_COUNTS: u64 = 10;
-const WINDOW_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+pub(crate) const MAX_COUNTS: u64 = 10;
+pub(crate) const WINDOW_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 pub(crate) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS feasibility (
@@ -222,13 +222,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.check_columns(&draft, &self.store.given(dataset.0, request.organisation, release)?)?;
         self.store.charge_count(id, dataset, tip.time_ms)?;
         let seed = self.dataset(dataset)?.1.subkey(&["feasibility", &id.to_string()]);
-        let noise = DiscreteLaplace::new(Scale::new(NOISE_SCALE, 1).expect("a positive scale"));
-        let noisy = exact as i128 + noise.sample(&mut ChaCha20Rng::from_seed(*seed));
-        let noisy = u64::try_from(noisy).unwrap_or(0);
-        let least = ROUNDING.max(grant.obligations.min_cohort.into());
-        let rounded = (noisy + ROUNDING / 2) / ROUNDING * ROUNDING;
-        Ok(if noisy < least { Note::Below(least) } else { Note::About(rounded) })
+        Ok(match blurred(exact as u64, grant.obligations.min_cohort, &seed) {
+            Ok(count) => Note::About(count),
+            Err(least) => Note::Below(least),
+        })
     }
+}
+
+/// A count with noise and rounded, or else the minimum that it does not reach.
+pub(crate) fn blurred(exact: u64, min_cohort: u32, seed: &[u8; 32]) -> Result<u64, u64> {
+    let noise = DiscreteLaplace::new(Scale::new(NOISE_SCALE, 1).expect("a positive scale"));
+    let noisy = i128::from(exact) + noise.sample(&mut ChaCha20Rng::from_seed(*seed));
+    let (noisy, least) = (u64::try_from(noisy).unwrap_or(0), ROUNDING.max(min_cohort.into()));
+    if noisy < least { Err(least) } else { Ok((noisy + ROUNDING / 2) / ROUNDING * ROUNDING) }
 }
 
 fn refusal(code: &str, id: RequestId, dataset: DatasetId) -> Digest {

@@ -14,6 +14,7 @@ use super::refusal::{INVALID, MISMATCH, Stop, refused};
 use super::view::View;
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::run::Purpose;
 use crate::settings::Settings;
 use crate::source::Dataset;
@@ -38,15 +39,15 @@ impl<'a> Input<'a> {
     /// The rows of `members` in the wanted files, one file at a time.
     pub(crate) fn read(
         dataset: &'a Dataset,
-        patients: &'a [Vec<Option<String>>],
+        patients: &'a RecordPatients,
         members: &BTreeSet<String>,
         is_wanted: impl Fn(&SchemaFile) -> bool,
     ) -> impl Iterator<Item = Result<Input<'a>, Reason>> {
-        let files = dataset.schema.iter().zip(&dataset.files).zip(patients);
-        files.filter(move |((file, _), _)| is_wanted(file)).map(|((file, records), patients)| {
+        let files = dataset.schema.iter().zip(&dataset.files).enumerate();
+        files.filter(move |(_, (file, _))| is_wanted(file)).map(move |(at, (file, records))| {
             let mut rows = BTreeMap::new();
             records.each(|number, record| {
-                let patient = patients[number as usize].as_deref();
+                let patient = patients.get(at, number);
                 if let Some(patient) = patient.filter(|patient| members.contains(*patient)) {
                     rows.insert(number, (patient, record.to_vec()));
                 }

@@ -9,6 +9,7 @@ use zeroize::Zeroize as _;
 use super::Selection;
 use crate::layout::SchemaFile;
 use crate::openings::OpenedRecord;
+use crate::record_patients::RecordPatients;
 
 /// The number of rows after which no further patient is opened.
 pub(crate) const MAX_ROWS: usize = 50_000;
@@ -30,21 +31,22 @@ impl Drop for Evidence {
 pub(crate) fn deciding_rows(
     selection: &Selection,
     schema: &[SchemaFile],
-    patients: &[Vec<Option<String>>],
+    patients: &RecordPatients,
     sample: &[&str],
 ) -> Vec<u64> {
     let mut by_patient: BTreeMap<&str, Vec<u64>> =
         sample.iter().map(|patient| (*patient, Vec::new())).collect();
     let mut first = 0;
-    for (file, patients) in schema.iter().zip(patients) {
-        if selection.decides_by(file) {
-            for (row, patient) in (first..).zip(patients) {
-                if let Some(rows) = patient.as_deref().and_then(|id| by_patient.get_mut(id)) {
-                    rows.push(row);
-                }
+    for (at, file) in schema.iter().enumerate() {
+        let mut end = first;
+        for (records, patient) in patients.runs(at) {
+            end = first + records.end;
+            let rows = patient.and_then(|id| by_patient.get_mut(id));
+            if let Some(rows) = rows.filter(|_| selection.decides_by(file)) {
+                rows.extend(first + records.start..end);
             }
         }
-        first += patients.len() as u64;
+        first = end;
     }
     let mut rows = Vec::new();
     for patient in sample {

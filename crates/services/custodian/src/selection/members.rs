@@ -21,6 +21,7 @@ use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, latest};
 use crate::models::Models;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::run::Purpose;
 use crate::source::Dataset;
 use crate::store::Given;
@@ -83,8 +84,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// patients, so the checks of the first one cover all who are released.
     pub(crate) fn members(&self, draft: &Draft<'_>) -> Result<Members, Stop> {
         let Draft { source, grant, version, .. } = *draft;
-        let patients = self.patients_of(draft.dataset, source)?;
-        let mut candidates = self.consenting(&patients, grant, draft.tip)?;
+        let patients = RecordPatients::read(source, &self.dataset(draft.dataset)?.0.patient)?;
+        let mut candidates = self.consenting(&patients.distinct(), grant, draft.tip)?;
         let Some(selection) = draft.selection else {
             return Ok(Members { selected: candidates, excluded: BTreeSet::new() });
         };
@@ -145,7 +146,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Releases can be joined by their test results. Age in one and district in another would each
     /// pass the risk limit, and identify patients together. The check ignores whether the cohorts
     /// overlap, or a refusal would reveal that.
-    pub(super) fn check_columns(&self, draft: &Draft<'_>, earlier: &[Given]) -> Result<(), Stop> {
+    pub(crate) fn check_columns(&self, draft: &Draft<'_>, earlier: &[Given]) -> Result<(), Stop> {
         for release in earlier.iter().map(|given| given.release).collect::<BTreeSet<_>>() {
             let Some(release) = latest::<Release>(&self.ledger, &release)? else { continue };
             let id = release.value.request;

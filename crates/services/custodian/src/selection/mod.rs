@@ -12,7 +12,7 @@
 //! | `count` | feasibility counts |
 //! | `evidence` | the rows that an auditor needs |
 
-mod count;
+pub(crate) mod count;
 mod definition;
 pub(crate) mod evaluate;
 pub(crate) mod evidence;

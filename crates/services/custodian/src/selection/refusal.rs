@@ -41,7 +41,7 @@ pub(super) const COLUMNS: Cause = (
     "an earlier release of the dataset has other demographic columns",
     "该数据集此前的发布含有不同的人口学列",
 );
-pub(super) const QUOTA: Cause = (
+pub(crate) const QUOTA: Cause = (
     "custodian.selection_quota",
     "the organisation has used its 10 counts of this dataset in 30 days",
     "本机构 30 天内对该数据集的 10 次计数已用完",

@@ -14,6 +14,7 @@ use super::guard::{change, header};
 use super::refusal::{HIDDEN, Stop, refused};
 use crate::layout::SchemaFile;
 use crate::linked_codes::Codes;
+use crate::models::Facts;
 use crate::plans::by_record;
 use crate::reason::Reason;
 use crate::records::{Records, positions, write_opened};
@@ -99,13 +100,16 @@ fn apply_rules(
         hints: layout.hints(),
         kinds: input.file.kinds(&plan),
         patient: None,
-        positions: positions(layout, &numbers),
+        positions: positions(layout, numbers.into()),
     };
     // Criteria cannot read pseudonyms, so the other members are not asked for linked ones.
     let codes = plan.links().then(|| Codes { known: Vec::new(), may_lack: true });
     let purpose = Purpose { plan: &plan, codes: codes.as_ref(), ..*purpose };
+    let rows = input.rows.values().map(|(patient, record)| (*patient, record.as_slice()));
+    let owners = purpose.models.owners((name, layout, input.header), rows);
+    let facts = Facts { owners, ..Facts::default() };
     let released =
-        deidentify(&from, &[(name.clone(), settled)].into(), Vec::new(), &purpose, &to, settings)?;
+        deidentify(&from, &[(name.clone(), settled)].into(), facts, &purpose, &to, settings)?;
     let dropped = released.dropped.get(name).cloned().unwrap_or_default();
     Ok((Records::read(&to.join(name), name, layout)?, dropped))
 }

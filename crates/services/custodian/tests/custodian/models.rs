@@ -149,14 +149,6 @@ fn a_registration_whose_schema_cannot_be_opened_is_not_adopted() {
     assert_eq!(faulty, [(world.dataset, "custodian.source".to_owned())]);
 }
 
-#[test]
-fn a_table_that_reaches_its_patients_only_through_visits_stops_the_release() {
-    let world = study(CURRENT);
-    fs::write(world.home.path().join("data/scores.csv"), "visit_id,kps\nV000079,70\n").unwrap();
-    let request = world.granted();
-    assert_eq!(crate::refusals::refused(&world, request), "custodian.source");
-}
-
 /// Patients of 56 to 89 years. `x7` repeats the age, and those over 77 are seen again at over 90.
 fn cohort_with_a_copied_age() -> World {
     let mut people = "patient_id,enrol_date,age,x7,qrs\n".to_owned();

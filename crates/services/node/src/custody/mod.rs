@@ -48,6 +48,7 @@ mod job_reviews;
 mod local_client;
 mod peers;
 mod plans;
+mod previews;
 mod progress;
 mod recipient;
 mod release;
@@ -101,6 +102,8 @@ pub use medveil_protocol::custody::{
     CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster, ShardCheck,
 };
 pub use peers::PeerError;
+#[doc(hidden)]
+pub use previews::Reviewers;
 pub use recipient::Download;
 pub use shards::{ShardError, Shards};
 pub use studies::StudyError;
@@ -139,6 +142,7 @@ struct Inner {
     folder: crate::Folder,
     /// Its lock also lets the front desk serve one request at a time.
     patients: Arc<tokio::sync::Mutex<medveil_custodian::front_desk::PatientIndex>>,
+    preview: previews::Running,
     documents: DocumentStore,
     tickets: Mutex<recipient::Tickets>,
     /// Files that no member had, with the time of the search.
@@ -213,6 +217,7 @@ impl Custody {
             plans: config.plans,
             folder: config.folder,
             patients: Arc::default(),
+            preview: previews::Running::default(),
             documents: DocumentStore::new(config.data.with_file_name("documents")),
             tickets: Mutex::default(),
             failed_searches: Mutex::default(),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_ledger::state::request::{Ask, Request};
+use medveil_ledger::state::request::{Ask, Request, RequestStatus};
 use medveil_ledger::{Digest, ObjectRef, OrganisationId, RequestId};
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_protocol::{Application, Attachment, CommitteeVote, Dossier, Record};
@@ -13,6 +13,7 @@ use serde_json::json;
 use super::arguments::digest_of;
 use super::documents::{self, invalid, section};
 use super::output;
+use super::previews;
 use super::request_lookup::IdOrContract;
 use crate::command::write_new;
 use crate::console::{Console, Lang};
@@ -200,12 +201,21 @@ pub(super) fn read(args: &ReadArgs, console: &Console) -> Result<(), Failure> {
         }
     }
     let status = request.status.name();
+    let previews = (request.status == RequestStatus::Pending)
+        .then(|| previews::before_voting(signer.client(), id, console))
+        .unwrap_or_default();
     if args.target.json {
-        console.json(&json!({ "request": id, "status": status, "dossier": dossier }))?;
+        let found =
+            json!({ "request": id, "status": status, "dossier": dossier, "previews": previews });
+        console.json(&found)?;
     } else {
         let status = console.text(status, super::request::chinese(status));
         console.print(format_args!("request/{id} ({}): {status}", request.organisation))?;
         print(&dossier, console)?;
+        let lines = previews::lines(signer.client(), &previews, false, console);
+        if !lines.is_empty() {
+            section(console.text("Preview", "预览"), &lines.join("\n"), console)?;
+        }
     }
     require_complete(&dossier, console)
 }

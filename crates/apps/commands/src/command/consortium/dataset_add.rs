@@ -41,6 +41,9 @@ pub struct AddArgs {
     /// Data classes of columns; the file replaces plans/classes/LABEL.toml
     #[arg(long, value_name = "FILE")]
     classes: Option<PathBuf>,
+    /// The confirmed schema, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
+    #[arg(long, value_name = "FILE")]
+    schema: Option<PathBuf>,
     /// For a database: an SQL file, or a folder of them
     #[arg(long, value_name = "PATH")]
     queries: Option<PathBuf>,
@@ -121,7 +124,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             key::write(&dataset.key, false)?;
         }
         read_key(&dataset.key)?;
-        copy_classes(args, &settings.plans)?;
+        copy_corrections(args, &settings.plans)?;
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;
@@ -149,27 +152,30 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     console.print(format!("{owner}/{label} {}: {patients}", console.text(outcome.0, outcome.1)))
 }
 
-/// Checks the only dataset in `settings`. `--classes` is tried in a temporary folder.
+/// Checks the only dataset in `settings`. Corrections are tried in a temporary folder.
 fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure> {
     let mut settings = settings.clone();
-    let trial = args.classes.is_some().then(tempfile::tempdir);
+    let trial = (args.classes.is_some() || args.schema.is_some()).then(tempfile::tempdir);
     let trial = trial.transpose().map_err(Failure::unusable)?;
     if let Some(trial) = &trial {
         settings.plans = trial.path().into();
-        copy_classes(args, &settings.plans)?;
+        copy_corrections(args, &settings.plans)?;
     }
     check(&settings, &settings.datasets[0])
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
 }
 
-/// Puts `--classes` where the custodian reads it for every version.
-fn copy_classes(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
-    let Some(path) = &args.classes else { return Ok(()) };
-    let text = read_text(path, MAX_TEXT_BYTES)
-        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
-    let folder = plans.join("classes");
-    std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
-    write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)
+/// Puts `--classes` and `--schema` where the custodian reads them for every version.
+fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
+    for (path, folder) in [(&args.classes, "classes"), (&args.schema, "schemas")] {
+        let Some(path) = path else { continue };
+        let text = read_text(path, MAX_TEXT_BYTES)
+            .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
+        let folder = plans.join(folder);
+        std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
+        write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)?;
+    }
+    Ok(())
 }
 
 impl Entry {

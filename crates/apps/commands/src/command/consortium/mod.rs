@@ -7,6 +7,7 @@
 //! | `arguments`, `references`, `request_lookup`, `measure` | parsing arguments |
 //! | `output`, `evidence` | printing objects; reading evidence files |
 //! | `documents`, `catalogue`, `application` | what the ledger binds by salted digests |
+//! | `previews` | what a release would be, before signing or voting |
 //! | `custody`, `release_files` | objects in custody; taking a release out of it |
 //! | `study_client`, `seat_claim`, `secret_file` | a study's key; claims to seats; secret files |
 
@@ -43,6 +44,7 @@ mod node_card;
 mod node_join;
 pub mod output;
 pub mod patient;
+mod previews;
 pub mod proof;
 pub mod references;
 pub mod register;

@@ -188,6 +188,7 @@ impl TermsPage<'_> {
         let Self { visit, names, actor, draft } = *self;
         let (look, policy) = (&**visit, policy_text(form));
         let plan_notice = plan::store(visit, form, terms.plan).await?;
+        let preview = super::previews::before_signing(visit, names, draft.id(), &terms).await;
         let title = documents::store_content(visit, title).await?;
         let datasets = super::datasets::links(visit, names, &terms.datasets).await?;
         let mut others = draft.owners();
@@ -201,6 +202,7 @@ impl TermsPage<'_> {
                 (contracts::terms(look, names, &terms))
                 (contracts::policy(look, &policy))
                 (plan_notice)
+                (preview)
                 (findings)
                 p {
                     @if others.is_empty() {

@@ -31,6 +31,7 @@ use self::terms::TermsArgs;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::documents;
 use super::output::{self, decode, get};
+use super::previews;
 use super::references::IdOrLabel;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -113,6 +114,9 @@ pub enum ContractCommand {
         /// The revision to agree to [default: the latest]
         #[arg(long, value_name = "N")]
         revision: Option<u64>,
+        /// Do not sign if the preview on your own data shows that a release would fail
+        #[arg(long)]
+        strict: bool,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
@@ -189,6 +193,9 @@ pub struct PublishArgs {
     /// Validate the terms and print them as TOML, without publishing
     #[arg(long)]
     pub dry_run: bool,
+    /// Do not publish if the preview on your own data shows that a release would fail
+    #[arg(long, conflicts_with = "dry_run")]
+    pub strict: bool,
     /// The account that signs.
     #[command(flatten)]
     pub common: TransactionArgs,
@@ -226,26 +233,8 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
             }
             if *json { console.json(&found) } else { show(&found, console) }
         }
-        ContractCommand::Countersign { contract, revision, common } => {
-            let signer = Signer::new(&common.sign, console)?;
-            let contract = contract.contract(signer.chain());
-            let revision = match revision {
-                Some(revision) => *revision,
-                None => Terms::of(signer.client(), contract, console)?.revision,
-            };
-            plan::prefetch(contract, &common.sign, console);
-            let answer = signer.act(ContractCountersign { contract, revision }, console)?;
-            let said = match console.lang() {
-                Lang::En => format!("agreed to contract/{contract}, revision {revision}"),
-                Lang::Zh => format!("已会签 contract/{contract} 第 {revision} 版条款"),
-            };
-            done(
-                &answer,
-                json!({ "contract": contract, "revision": revision }),
-                &said,
-                common.json,
-                console,
-            )
+        ContractCommand::Countersign { contract, revision, strict, common } => {
+            countersign(*contract, *revision, *strict, common, console)
         }
         ContractCommand::Freeze { contract, common } => {
             stand(*contract, Standing::Frozen, common, console)
@@ -348,7 +337,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         )));
     }
     let contract = ContractId::derive(signer.chain(), publisher, args.label);
-    let plan = args.terms.plan.as_deref().map(|name| args.terms.derived_plan(name)).transpose()?;
+    let plan = args.terms.plan_name().map(|name| args.terms.derived_plan(name)).transpose()?;
     let assumptions = args.assumptions.resolve(contract, &terms, plan, &signer, console)?;
     if args.dry_run {
         let written = policy::Written { policy: policy.as_deref(), terms: &terms };
@@ -382,9 +371,14 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         Err(error) if error.is_not_found() => 1,
         Err(error) => return Err(error.failure(console)),
     };
-    if let Some(name) = &args.terms.plan {
+    if let Some(name) = args.terms.plan_name() {
         plan::share(&args.terms.derived_plan(name)?, &args.common.sign, console);
     }
+    // The ledger explains terms that contradict each other.
+    let preview = terms.check(now_ms).is_ok().then(|| {
+        previews::before_signing(signer.client(), (contract, &terms), args.strict, console)
+    });
+    let previews = preview.transpose()?.unwrap_or_default().datasets;
     let title = args.title.clone().map(|title| store_title(&signer, title, console)).transpose()?;
     let template = terms.template;
     let label = args.label;
@@ -432,8 +426,37 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     let extra = json!({
         "contract": contract, "organisation": publisher, "label": args.label, "revision": revision,
         "template": template, "awaiting": awaiting, "assumptions": assumptions,
+        "previews": previews,
     });
     done(&answer, extra, &said, args.common.json, console)
+}
+
+fn countersign(
+    contract: IdOrLabel,
+    revision: Option<u64>,
+    is_strict: bool,
+    common: &TransactionArgs,
+    console: &Console,
+) -> Result<(), Failure> {
+    let signer = Signer::new(&common.sign, console)?;
+    let contract = contract.contract(signer.chain());
+    // With a revision, the ledger explains an unknown contract.
+    let (revision, latest) = match (revision, Terms::of(signer.client(), contract, console)) {
+        (Some(revision), Err(_)) => (revision, None),
+        (named, latest) => latest.map(|latest| (named.unwrap_or(latest.revision), Some(latest)))?,
+    };
+    plan::prefetch(contract, &common.sign, console);
+    let preview = latest.filter(|latest| latest.revision == revision).map(|latest| {
+        previews::before_signing(signer.client(), (contract, &latest.terms), is_strict, console)
+    });
+    let previews = preview.transpose()?.unwrap_or_default().datasets;
+    let answer = signer.act(ContractCountersign { contract, revision }, console)?;
+    let said = match console.lang() {
+        Lang::En => format!("agreed to contract/{contract}, revision {revision}"),
+        Lang::Zh => format!("已会签 contract/{contract} 第 {revision} 版条款"),
+    };
+    let extra = json!({ "contract": contract, "revision": revision, "previews": previews });
+    done(&answer, extra, &said, common.json, console)
 }
 
 fn templates(as_json: bool, console: &Console) -> Result<(), Failure> {

@@ -41,14 +41,14 @@ pub struct TermsArgs {
     #[arg(long, value_name = "DATASET", num_args = 1.., required_unless_present = "terms")]
     pub dataset: Vec<IdOrLabel>,
     /// The de-identification plan: a file, or the name of a built-in plan; the ledger gets its
-    /// digest
-    #[arg(long, value_name = "PLAN", required_unless_present_any = ["terms", "answers"])]
+    /// digest [default: the template's own]
+    #[arg(long, value_name = "PLAN")]
     pub plan: Option<String>,
     /// Columns that the study needs, by name or kind; others are generalised first
-    #[arg(long, value_name = "COLUMN", value_delimiter = ',', requires = "plan")]
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
     /// Also write the contract's plan to this JSON file
-    #[arg(long, value_name = "FILE", requires = "plan")]
+    #[arg(long, value_name = "FILE", conflicts_with = "answers")]
     pub plan_out: Option<PathBuf>,
     /// Release only query results instead of records, under these disclosure rules: cell-key (the
     /// default), cms, essnet, datashield or opensafely
@@ -203,20 +203,28 @@ impl TermsArgs {
         now_ms: u64,
     ) -> Result<Terms, Failure> {
         let ethics = self.ethics_of.as_deref().map(digest_of).transpose()?;
-        let plan = self.plan.as_deref().map(|name| self.derived_plan(name)).transpose()?;
+        let plan = self.plan_name().map(|name| self.derived_plan(name)).transpose()?;
+        if plan.is_none() && (!self.need.is_empty() || self.plan_out.is_some()) {
+            return Err(Failure::unusable("with --terms, --need and --plan-out need --plan"));
+        }
+        let is_own_plan = plan.is_some() && self.plan.is_none();
+        let defaults = if is_own_plan { Template::terms_for_own_plan } else { Template::terms };
         let links = plan.as_ref().is_some_and(|plan| plan.links());
         let plan = plan.map(|plan| Digest(plan.digest()));
         let datasets = self.dataset.iter().map(|dataset| dataset.dataset(chain));
         let mut terms = match (&self.terms, self.template) {
             (Some(file), _) => read(file)?,
-            (None, Some(template)) => template.terms(&Particulars {
-                owner,
-                datasets: bounded("dataset", datasets.clone())?,
-                plan: plan.unwrap_or(Digest([0; 32])),
-                ethics: ethics.unwrap_or(Digest([0; 32])),
-                now_ms,
-                committee: bounded("committee", self.committee.iter().copied())?,
-            }),
+            (None, Some(template)) => defaults(
+                template,
+                &Particulars {
+                    owner,
+                    datasets: bounded("dataset", datasets.clone())?,
+                    plan: plan.unwrap_or(Digest([0; 32])),
+                    ethics: ethics.unwrap_or(Digest([0; 32])),
+                    now_ms,
+                    committee: bounded("committee", self.committee.iter().copied())?,
+                },
+            ),
             (None, None) => return Err(Failure::unusable("--template or --terms is needed")),
         };
         if !self.dataset.is_empty() {
@@ -270,6 +278,12 @@ impl TermsArgs {
             terms.approvals.needed = needed;
         }
         Ok(terms)
+    }
+
+    /// The named plan, or else the template's own; `None` if the terms come with theirs.
+    pub(super) fn plan_name(&self) -> Option<&str> {
+        let own = self.template.filter(|_| self.answers.is_none()).map(Template::plan);
+        self.plan.as_deref().or(own)
     }
 
     /// The plan with the needed columns. They change its digest.

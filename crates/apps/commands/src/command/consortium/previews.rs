@@ -1,0 +1,109 @@
+//! Asks a node for previews of releases, and puts them into words.
+
+use std::time::Duration;
+
+use medveil_client::{Client, ClientError};
+use medveil_ledger::state::dataset::Dataset;
+use medveil_ledger::terms::Terms;
+use medveil_ledger::{ContractId, RequestId};
+use medveil_protocol::{DraftContract, PreviewVerdict, Previews, Record, build};
+
+use super::release::percent;
+use crate::command::extract_summary::lost_columns_line;
+use crate::console::Console;
+use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
+
+/// Tries terms on the datasets of the signer's node, and tells the result. With `is_strict`, it
+/// refuses terms unless the preview ran and no release would fail.
+pub(super) fn before_signing(
+    client: &Client,
+    (contract, terms): (ContractId, &Terms),
+    is_strict: bool,
+    console: &Console,
+) -> Result<Previews, Failure> {
+    let draft = serde_json::json!(build!(DraftContract { contract, terms: terms.clone() }));
+    let ask = || {
+        let answer = client.post_to_node("/api/v1/previews", &draft)?;
+        serde_json::from_value(answer).map_err(|error| ClientError::Answer(error.to_string()))
+    };
+    let previews = match wait(ask, console) {
+        Ok(previews) => previews,
+        Err(error) if is_strict => return Err(error.failure(console)),
+        // Older nodes and those of other members make no preview, and signing needs none.
+        Err(error) if error.is_not_found() || error.code() == Some("access.own_node") => {
+            return Ok(Previews::default());
+        }
+        Err(error) => {
+            let text = console.text("warning: no preview", "提醒：未能预览");
+            console.note(format_args!("{text}: {}", error.failure(console)));
+            return Ok(Previews::default());
+        }
+    };
+    for line in lines(client, &previews, true, console) {
+        console.note(format_args!("{}{line}", console.text("preview: ", "预览：")));
+    }
+    let mut verdicts = previews.datasets.iter().map(|preview| preview.verdict);
+    if is_strict && verdicts.any(|verdict| verdict == PreviewVerdict::Fails) {
+        let text = console.text("not signed: a release would fail", "未签署：发布将失败");
+        return Err(Failure::Refused(text.to_owned()));
+    }
+    Ok(previews)
+}
+
+/// The owners' previews of a pending request. There are none for the applicant, or at older nodes.
+pub(super) fn before_voting(client: &Client, request: RequestId, console: &Console) -> Previews {
+    let path = format!("/api/v1/requests/{request}/previews");
+    wait(|| client.get_as(&path), console).unwrap_or_default()
+}
+
+/// One line for each dataset, and further ones for its lost columns and for advice.
+pub(super) fn lines(
+    client: &Client,
+    previews: &Previews,
+    is_exact: bool,
+    console: &Console,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    for preview in &previews.datasets {
+        let found =
+            client.get_as::<Record<Dataset>>(&format!("/api/v1/datasets/{}", preview.dataset));
+        let name = found.map_or_else(
+            |_| format!("dataset/{}", preview.dataset),
+            |found| format!("{}/{}", found.value.organisation, found.value.label),
+        );
+        let risk = preview.risk_ppm.map(|risk| {
+            format!("{}{}", console.text("; risk ", "；风险 "), percent(u64::from(risk)))
+        });
+        let summary = preview.summary(is_exact);
+        let summary = console.text(&summary.en, &summary.zh);
+        lines.push(format!("{name}: {summary}{}", risk.unwrap_or_default()));
+        // Another member may have named the columns.
+        let lost = lost_columns_line(&preview.lost_columns, console);
+        lines.extend(lost.map(|line| line.replace(char::is_control, " ")));
+        lines.extend(preview.advice().map(|advice| {
+            format!("{} (`contract publish --answers`)", console.text(advice.en, advice.zh))
+        }));
+    }
+    let silent = console.text("its node gave no preview", "其节点未提供预览");
+    lines.extend(previews.unavailable.iter().map(|owner| format!("{owner}: {silent}")));
+    lines
+}
+
+fn wait(
+    ask: impl Fn() -> Result<Previews, ClientError>,
+    console: &Console,
+) -> Result<Previews, ClientError> {
+    let mut previews = ask()?;
+    if previews.pending {
+        console.note(console.text(
+            "trying the plan on the data, which takes as long as a release",
+            "正在用数据试运行方案，耗时与一次发布相当",
+        ));
+    }
+    while previews.pending {
+        std::thread::sleep(Duration::from_millis(200));
+        previews = ask()?;
+    }
+    Ok(previews)
+}

@@ -1,0 +1,102 @@
+//! Previews of releases, for owners before they sign and for committees before they vote.
+
+use std::collections::BTreeMap;
+
+use medveil_ledger::terms::Terms;
+use medveil_ledger::{ContractId, DatasetId, OrganisationId, Text};
+use serde::{Deserialize, Serialize};
+
+use crate::Notice;
+use crate::message::messages;
+
+messages! {
+    /// Terms that need not be on the ledger yet.
+    #[serde(deny_unknown_fields)]
+    pub struct DraftContract {
+        pub contract: ContractId,
+        pub terms: Terms,
+    }
+
+    /// The previews that owners have made so far.
+    #[derive(Default)]
+    pub struct Previews {
+        pub datasets: Vec<ReleasePreview>,
+        /// Whether a preview is still running. Ask again for its result.
+        pub pending: bool,
+        /// The owners whose nodes gave no preview.
+        pub unavailable: Vec<OrganisationId>,
+    }
+
+    /// What a release of one dataset would be. A committee gets a noisy size, and no risk.
+    pub struct ReleasePreview {
+        pub dataset: DatasetId,
+        pub verdict: PreviewVerdict,
+        /// The number of consenting patients.
+        pub patients: Option<u64>,
+        /// The minimum that this number does not reach.
+        pub below: Option<u64>,
+        /// The risk of re-identification, in parts per million.
+        pub risk_ppm: Option<u32>,
+        /// The columns that lose most of their information, by file.
+        pub lost_columns: BTreeMap<String, Vec<String>>,
+        /// Why the release would wait or fail.
+        pub obstacle: Option<Notice>,
+    }
+}
+
+/// Whether a custodian would make a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[non_exhaustive]
+#[serde(rename_all = "kebab-case")]
+pub enum PreviewVerdict {
+    /// It would be made.
+    Passes,
+    /// It would wait, for example for more consents.
+    Waits,
+    /// It would fail.
+    Fails,
+    /// The plan was not tried, because its result could reveal a patient.
+    Untried,
+}
+
+impl ReleasePreview {
+    /// The cohort and the verdict in one sentence. `is_exact` is false for a committee's preview.
+    pub fn summary(&self, is_exact: bool) -> Text<String> {
+        let (about, about_zh) = if is_exact { ("", "") } else { ("about ", "约 ") };
+        let (size, size_zh) = match (self.patients, self.below) {
+            (Some(count), _) => {
+                (format!("{about}{count} patients; "), format!("{about_zh}{count} 名患者；"))
+            }
+            (None, Some(least)) => (
+                format!("probably fewer than {least} patients; "),
+                format!("可能不足 {least} 名患者；"),
+            ),
+            (None, None) => Default::default(),
+        };
+        let (verdict, verdict_zh) = match self.verdict {
+            PreviewVerdict::Passes => ("the release would succeed", "可以发布"),
+            PreviewVerdict::Waits => ("the release would wait", "发布须等待"),
+            PreviewVerdict::Fails => ("the release would fail", "发布将失败"),
+            PreviewVerdict::Untried => ("the plan was not tried", "未试运行方案"),
+        };
+        let (mut en, mut zh) = (size + verdict, size_zh + verdict_zh);
+        if let Some(Notice { reason, detail, detail_zh }) = &self.obstacle {
+            en += &format!(": {detail} ({reason})");
+            zh += &format!("：{detail_zh}（{reason}）");
+        }
+        // Another member may have written the text.
+        let [en, zh] = [en, zh].map(|text| text.replace(char::is_control, " "));
+        Text { en, zh }
+    }
+
+    /// The way out, if no release of records can meet the contract's requirements.
+    pub fn advice(&self) -> Option<Text> {
+        let unfit = ["custodian.risk", "custodian.plan_refused", "custodian.needed_column"];
+        let is_unfit = unfit.contains(&self.obstacle.as_ref()?.reason.as_str());
+        is_unfit.then_some(Text {
+            en: "Choose another plan, or offer federated queries, which release no records",
+            zh: "请改用其他方案，或改为提供不发布明细记录的联合统计",
+        })
+    }
+}

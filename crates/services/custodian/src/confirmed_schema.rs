@@ -1,0 +1,102 @@
+//! The schema that the steward has confirmed, `schemas/LABEL.toml` in the folder of plans.
+//!
+//! Each registration binds it. So it may also release a column that inference would protect, and an
+//! auditor still knows that it was not made up after a challenge.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
+use medveil_ledger::Slug;
+use medveil_schema::{Schema, SchemaError, Table};
+use serde_json::{Map, Value, json};
+
+use crate::layout::{Layout, SchemaFile};
+use crate::reason::Reason;
+
+#[derive(Default)]
+pub(crate) struct ConfirmedSchema(Schema);
+
+impl ConfirmedSchema {
+    pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
+        match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
+            Ok(text) => Schema::from_toml(&text).map(Self).map_err(invalid),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
+            Err(error) => Err(invalid(error)),
+        }
+    }
+
+    /// Text that changes with the schema; empty if there is none.
+    pub(crate) fn stamp(&self) -> String {
+        self.0.tables().iter().map(|table| json!(table).to_string()).collect()
+    }
+
+    /// A registration's schema with these tables in place of its confirmed ones. If they agree, it
+    /// is unchanged.
+    pub(crate) fn bind(&self, schema: &str) -> Result<String, Reason> {
+        let files = SchemaFile::parse(schema).unwrap_or_default();
+        self.check(&files).map_err(invalid)?;
+        if files.iter().all(|file| file.confirmed.as_ref() == self.0.table(&file.path)) {
+            return Ok(schema.to_owned());
+        }
+        let mut objects: Vec<Map<String, Value>> = serde_json::from_str(schema).map_err(invalid)?;
+        for (object, file) in objects.iter_mut().zip(&files) {
+            object.insert("confirmed".to_owned(), json!(self.0.table(&file.path)));
+        }
+        Ok(json!(objects).to_string())
+    }
+
+    /// As in a run, a schema may cover more than the data, unless it omits one of their tables.
+    fn check(&self, files: &[SchemaFile]) -> Result<(), SchemaError> {
+        let mut tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
+        let omits_a_table = tables.any(|file| self.0.table(&file.path).is_none());
+        for table in self.0.tables() {
+            let Some(file) = files.iter().find(|file| file.path == table.file) else {
+                if omits_a_table {
+                    return Err(SchemaError::UnknownTable(table.file.clone()));
+                }
+                continue;
+            };
+            let columns = table.columns.iter().map(|column| &column.name);
+            let mut names = columns.chain(&table.patient).chain(&table.through);
+            if let Some(name) = names.find(|name| !file.has_column(name)) {
+                return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Replaces the inferred parts of a table's model by the confirmed ones. What follows from them for
+/// other columns is left to the [check](crate::amendments).
+pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
+    for entry in &confirmed.columns {
+        let found = model.position(&entry.name).zip(confirmed.declaration(entry));
+        let Some((at, mut column)) = found else { continue };
+        let inferred = &model.columns[at];
+        column.name.clone_from(&inferred.name);
+        let is_link = [&confirmed.patient, &confirmed.through].contains(&&Some(entry.name.clone()));
+        if column.key.is_none() && (is_link || column.kind == inferred.kind) {
+            (column.key, column.space) = (inferred.key.clone(), inferred.space.clone());
+            (column.primary, column.integer) = (inferred.primary, inferred.integer);
+        }
+        model.columns[at] = column;
+    }
+    if names_link(confirmed) {
+        model.patient.clone_from(&confirmed.patient);
+        model.through.clone_from(&confirmed.through);
+        model.reference = confirmed.reference;
+    }
+    model.keep_types |= confirmed.keep_types;
+    model.date_order = confirmed.date_order.or(model.date_order);
+    model
+}
+
+/// Whether a confirmed table says how its rows reach their patients, or that they have none.
+pub(crate) fn names_link(confirmed: &Table) -> bool {
+    confirmed.patient.is_some() || confirmed.through.is_some() || confirmed.reference
+}
+
+fn invalid(fault: impl std::fmt::Display) -> Reason {
+    Reason::Source { fault: format!("the confirmed schema: {fault}") }
+}

@@ -1,0 +1,152 @@
+//! Previews a pending request for its committee: the size of the cohort, the verdict and the lost
+//! columns.
+//!
+//! Criteria could be chosen so that one patient decides the answer. So the size has the noise of a
+//! feasibility count, each request is previewed once, previews are rationed like counts, and
+//! criteria are tried only on a cohort that is clearly above the minimum.
+
+use std::fs;
+use std::path::Path;
+
+use medveil_ledger::state::request::{Request, RequestStatus};
+use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
+use medveil_protocol::document::Document;
+use medveil_protocol::{PreviewVerdict, ReleasePreview};
+
+use super::{
+    NO_REQUEST, PreviewError, ReadOnly, assumed_grant, judged, outcome, read_only, releases_cohorts,
+};
+use crate::custodian::Custodian;
+use crate::error::{CustodianError, JobError, file_fault};
+use crate::files::make_private;
+use crate::grant::Grant;
+use crate::ledger::{Reader, Tip, latest};
+use crate::progress::Cohort;
+use crate::reason::Reason;
+use crate::selection::Selection;
+use crate::selection::count::{MAX_COUNTS, WINDOW_MS, blurred};
+use crate::selection::members::Draft;
+use crate::selection::refusal::QUOTA;
+use crate::settings::Settings;
+
+/// Four times the scale of a count's noise.
+const MARGIN: u64 = 20;
+
+/// Previews each of the `owner`'s datasets in a request. `criteria` is the document that the
+/// request binds, if any. There are no previews unless the request is for a cohort and pending.
+///
+/// # Errors
+/// [`PreviewError`]. A release that would be refused is a verdict, not an error.
+pub fn preview_for_committee(
+    settings: Settings,
+    ledger: &dyn Reader,
+    owner: OrganisationId,
+    id: RequestId,
+    criteria: Option<Document>,
+) -> Result<Vec<ReleasePreview>, PreviewError> {
+    let request = latest::<Request>(ledger, &id)?.map(|found| found.value);
+    let Some(request) = request.filter(|request| request.status == RequestStatus::Pending) else {
+        return Ok(Vec::new());
+    };
+    let (ask, tip) = (&request.ask, ledger.tip()?);
+    let criteria = criteria.filter(|document| document.digest() == ask.query);
+    let selection = criteria.and_then(|document| Selection::new(document).ok());
+    let selection = selection.filter(|selection| !selection.is_count());
+    let mut grant = assumed_grant(ledger, ask.clone(), request.organisation, tip)?;
+    grant.obligations.epsilon = ask.epsilon;
+    if !releases_cohorts(&grant.terms) || Selection::is_bound_to(ask) && selection.is_none() {
+        return Ok(Vec::new());
+    }
+    let custodian = read_only(settings, ledger, owner)?;
+    let own = ask.datasets.iter().filter(|dataset| custodian.datasets.contains_key(dataset));
+    let once = |dataset: &DatasetId| custodian.once(id, *dataset, &grant, selection.as_ref(), tip);
+    Ok(own.map(once).collect::<Result<_, _>>()?)
+}
+
+impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
+    /// The stored preview, or a new one. Repeated previews would show each change of a consent.
+    fn once(
+        &self,
+        id: RequestId,
+        dataset: DatasetId,
+        grant: &Grant,
+        selection: Option<&Selection>,
+        tip: Tip,
+    ) -> Result<ReleasePreview, CustodianError> {
+        let applicant = grant.request.organisation;
+        let folder = self.settings.folder.join("previews").join(format!("{dataset}-{applicant}"));
+        let path = folder.join(format!("{id}.json"));
+        if let Some((_, preview)) = read(&path) {
+            return Ok(preview);
+        }
+        let stored = fs::read_dir(&folder).into_iter().flatten().flatten();
+        let times = stored.filter_map(|entry| Some(read(&entry.path())?.0));
+        let recent = times.filter(|time_ms| tip.time_ms.saturating_sub(*time_ms) < WINDOW_MS);
+        if recent.count() as u64 >= MAX_COUNTS {
+            let mut rationed = judged(dataset, Err(&Reason::Ledger { name: QUOTA.0.into() }));
+            rationed.verdict = PreviewVerdict::Untried;
+            return Ok(rationed);
+        }
+        let preview = match outcome(self.count_and_try(id, dataset, grant, selection, tip))? {
+            Ok(preview) => preview,
+            // Nothing was counted, so there is nothing to ration.
+            Err(reason) if reason.may_pass() => return Ok(judged(dataset, Err(&reason))),
+            Err(reason) => judged(dataset, Err(&reason)),
+        };
+        make_private(&folder)?;
+        let text = serde_json::json!([tip.time_ms, preview]).to_string();
+        crate::durable::write(&path, &path.with_extension("partial"), text.as_bytes())
+            .map_err(file_fault(&path))?;
+        Ok(preview)
+    }
+
+    fn count_and_try(
+        &self,
+        id: RequestId,
+        dataset: DatasetId,
+        grant: &Grant,
+        selection: Option<&Selection>,
+        tip: Tip,
+    ) -> Result<ReleasePreview, JobError> {
+        self.agreed_plan(grant)?;
+        let (dataset_version, mut source) = self.current(dataset)?;
+        self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
+        let (request, source) = (NO_REQUEST, &source);
+        let draft = Draft { request, dataset, version: 1, source, grant, selection, tip };
+        let mut members = self.members(&draft)?.selected;
+        let release = ReleaseId::derive(request, dataset);
+        let earlier = self.store.given(dataset.0, grant.request.organisation, release)?;
+        self.check_columns(&draft, &earlier)?;
+        let (patients, least) = (members.len() as u64, grant.obligations.min_cohort);
+        let seed = self.dataset(dataset)?.1.subkey(&["committee-preview", &id.to_string()]);
+        let size = blurred(patients, least, &seed);
+        let least = u64::from(least);
+        let has_criteria = selection.is_some_and(Selection::has_criteria);
+        let mut preview = if has_criteria && !size.is_ok_and(|size| size >= least + MARGIN) {
+            let mut untried = judged(dataset, Err(&Reason::Empty));
+            (untried.verdict, untried.obstacle) = (PreviewVerdict::Untried, None);
+            untried
+        } else {
+            let try_plan = || -> Result<_, JobError> {
+                if patients < least {
+                    return Err(Reason::CohortSmall { patients, least }.into());
+                }
+                // Under criteria, the comparison with earlier releases could single out a patient.
+                let (added, removed) = match has_criteria {
+                    true => (0, 0),
+                    false => self.differences(release, 1, dataset, grant, &mut members)?,
+                };
+                let cohort = Cohort { at: tip.height, dataset_version, patients, added, removed };
+                self.trial(dataset, grant, selection, cohort, members)
+            };
+            judged(dataset, outcome(try_plan())?.as_ref())
+        };
+        (preview.patients, preview.below) = (size.ok(), size.err());
+        Ok(preview)
+    }
+}
+
+/// A stored preview, with the ledger's time at which it was made.
+fn read(path: &Path) -> Option<(u64, ReleasePreview)> {
+    serde_json::from_slice(&fs::read(path).ok()?).ok()
+}

@@ -1,0 +1,164 @@
+//! A release under a contract has what `medveil deid` takes from other records, and its single
+//! records can still be audited.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
+use medveil_custodian::audit::Fault;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::plan::builtin;
+use medveil_ledger::RequestId;
+use medveil_ledger::state::challenge::Verdict;
+use medveil_ledger::terms::ConsentMode;
+use medveil_ledger::vocabulary::DataClass;
+
+use crate::challenge::caught;
+use crate::images::passes;
+use crate::world::*;
+
+const PLAN: &str = "hipaa-limited-data-set";
+
+/// Two visits of each of 40 patients, of whom 30 consent. Orders name only their visit, and results
+/// only their order. `score` is the patient's number.
+fn hospital(plan: &str) -> World {
+    let mut people = "patient_id,name,mrn\n".to_owned();
+    let mut visits = "visit_id,patient_id,visit_date,score,arm\n".to_owned();
+    let mut orders = "order_id,visit_id,order_date,score\n".to_owned();
+    let mut results = "order_id,result_date,score\n".to_owned();
+    for number in 1..=40_u8 {
+        people += &format!("{},Ada Quill{number},{}\n", patient(number), record_number(number));
+    }
+    for row in 0..80_u8 {
+        let (number, day) = (row / 2 + 1, format!("2023-{:02}-{:02}", row % 11 + 1, row % 27 + 1));
+        // The record number of a patient who does not consent was typed into a code.
+        let arm = if row == 7 { record_number(40) } else { format!("X{}", row % 3) };
+        visits += &format!("V{row:06},{},{day},{number},{arm}\n", patient(number));
+        orders += &format!("R{row:06},V{row:06},{day},{number}\n");
+        results += &format!("R{row:06},{day},{number}\n").repeat(2);
+    }
+    let files = [("people", people), ("visits", visits), ("orders", orders), ("results", results)];
+    let files = files.map(|(name, text)| (format!("{name}.csv"), text));
+    World::new(1).holding(files, builtin::text(plan).unwrap()).consenting(1..=30)
+}
+
+fn record_number(number: u8) -> String {
+    format!("KQ{}WZ{}M", 310 + u32::from(number) * 7, number % 9)
+}
+
+fn release(world: &World, classes: &[DataClass], consent: ConsentMode) -> RequestId {
+    world.keeper().turn().unwrap();
+    let request = crate::classes::request(world, classes, consent);
+    let turn = world.keeper().turn().unwrap();
+    assert!(world.posted(request).is_some(), "{turn:?}");
+    request
+}
+
+fn text(world: &World, request: RequestId, file: &str) -> String {
+    fs::read_to_string(world.release_folder(request, 1).join(file)).unwrap()
+}
+
+/// The released dates of a table, by `score`.
+fn dates(world: &World, request: RequestId, file: &str) -> BTreeMap<u8, BTreeSet<Date>> {
+    let (text, mut dates) = (text(world, request, file), BTreeMap::<_, BTreeSet<_>>::new());
+    let score = text.lines().next().unwrap().split(',').position(|name| name == "score").unwrap();
+    for line in text.lines().skip(1) {
+        let cells: Vec<&str> = line.split(',').collect();
+        let date = Date::parse(cells[score - 1]).unwrap().date;
+        dates.entry(cells[score].parse().unwrap()).or_default().insert(date);
+    }
+    dates
+}
+
+fn confirm(world: &World, tables: &str) {
+    let folder = world.settings().plans.join("schemas");
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join(format!("{LABEL}.toml")), format!("version = 1\n{tables}")).unwrap();
+}
+
+#[test]
+fn rows_that_name_only_a_visit_follow_their_patient_s_consent_and_date_shift() {
+    let world = hospital(PLAN);
+    let request = release(&world, DataClass::ALL, ConsentMode::Required);
+    let visits = dates(&world, request, "visits.csv");
+    assert!(visits.keys().copied().eq(1..=30));
+    assert_eq!(dates(&world, request, "orders.csv"), visits);
+    assert_eq!(dates(&world, request, "results.csv"), visits);
+    let checked = passes(&world, request, 60).checked;
+    assert!(checked.run_again > 40 && checked.outside > 0, "{checked:?}");
+}
+
+#[test]
+fn a_row_of_a_visit_without_consent_fails_the_audit() {
+    let world = hospital(PLAN);
+    world.classify("['*']\n'*' = ['observations']");
+    let (world, request) = crate::cheat::cheated(world, "orders.csv", |output, private| {
+        output.lines.push(output.lines[1].clone());
+        private["given"]["orders.csv"].as_array_mut().unwrap().push(79.into());
+    });
+    caught(&world, request, 400, Verdict::NoConsent, Fault::Consent);
+}
+
+#[test]
+fn an_earlier_plan_does_not_release_rows_that_name_only_a_visit() {
+    let world = hospital("hipaa-limited-data-set@3");
+    world.keeper().turn().unwrap();
+    let request = crate::classes::request(&world, DataClass::ALL, ConsentMode::Required);
+    assert_eq!(crate::refusals::refused(&world, request), "custodian.source");
+}
+
+#[test]
+fn an_identifier_of_another_record_is_removed_and_the_audit_agrees() {
+    let world = hospital(PLAN);
+    confirm(
+        &world,
+        "[[table]]\nfile = 'visits.csv'\ncolumns = [{ name = 'arm', type = 'public' }]",
+    );
+    let request = release(&world, DataClass::ALL, ConsentMode::Required);
+    let visits = text(&world, request, "visits.csv");
+    assert!(visits.contains(",X1") && !visits.contains(&record_number(40)));
+    passes(&world, request, 600);
+}
+
+#[test]
+fn the_confirmed_schema_releases_a_column_that_inference_would_remove() {
+    let released = |tables: &str| {
+        let world = hospital(PLAN);
+        confirm(&world, tables);
+        let request = release(&world, DataClass::ALL, ConsentMode::Required);
+        passes(&world, request, 30);
+        text(&world, request, "people.csv").contains(&record_number(1))
+    };
+    let entry = "{ name = 'mrn', type = 'public', reviewed = true }";
+    assert!(released(&format!("[[table]]\nfile = 'people.csv'\ncolumns = [{entry}]")));
+    assert!(!released(""));
+}
+
+#[test]
+fn a_changed_schema_is_registered_and_a_misspelt_one_is_refused() {
+    let world = hospital(PLAN);
+    world.keeper().turn().unwrap();
+    confirm(&world, "[[table]]\nfile = 'visits.csv'\ncolumns = [{ name = 'arm', type = 'code' }]");
+    world.keeper().turn().unwrap();
+    assert_eq!(world.applied("dataset.register"), 2);
+    confirm(&world, "[[table]]\nfile = 'visits.csv'\ncolumns = [{ name = 'amr', type = 'code' }]");
+    assert_eq!(world.keeper().turn().unwrap().faulty, [(world.dataset, "custodian.source".into())]);
+}
+
+#[test]
+fn the_patients_of_fhir_resources_are_recoded_and_pass_an_audit() {
+    let resource = |number: u8| {
+        let resource = serde_json::json!({
+            "resourceType": "Patient",
+            "id": patient(number),
+            "gender": (["male", "female"][usize::from(number % 2)]),
+            "birthDate": format!("{}-03-{:02}", 1940 + u32::from(number), number % 27 + 1),
+        });
+        format!("{resource}\n")
+    };
+    let files = [("Patient.ndjson".to_owned(), (1..=40).map(resource).collect())];
+    let world = World::new(1).holding(files, builtin::text("gbt-37964-controlled").unwrap());
+    let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
+    assert!(world.posted(request).unwrap().value.figures.risk_ppm <= 200_000);
+    assert_eq!(text(&world, request, "Patient.ndjson").matches("birthDate").count(), 40);
+    assert_eq!(passes(&world, request, 10).unproven.len(), 1);
+}

@@ -1,0 +1,131 @@
+//! Faults show before a contract is signed and before its committee votes.
+
+use std::fs;
+
+use medveil_custodian::Ledger as _;
+use medveil_custodian::preview::{preview_for_committee, preview_terms};
+use medveil_deid_core::plan::builtin;
+use medveil_ledger::state::request::Ask;
+use medveil_ledger::template::Template;
+use medveil_ledger::terms::{Approvals, ConsentMode, Terms};
+use medveil_ledger::vocabulary::StudyId;
+use medveil_ledger::{ContractId, Digest};
+use medveil_protocol::document::{Document, DocumentKind};
+use medveil_protocol::{PreviewVerdict, ReleasePreview};
+
+use crate::common::organisation;
+use crate::images::passes;
+use crate::scene::{particulars, set};
+use crate::world::*;
+
+/// One visit of each of 120 patients.
+fn clinic() -> World {
+    let mut table = "patient_id,sex,age,visit_date,diagnosis_code,glucose,hba1c\n".to_owned();
+    for n in 1..=120_u8 {
+        let (sex, age) = (["male", "female"][usize::from(n % 2)], 30 + n % 47);
+        let (day, code) = (format!("2023-{:02}-{:02}", n % 12 + 1, n % 27 + 1), n % 3);
+        let results = format!("{}.{},{}.{}", 4 + n % 7, n % 10, 5 + n % 4, n % 9);
+        table += &format!("{},{sex},{age},{day},E11.{code},{results}\n", patient(n));
+    }
+    let world = World::new(1).holding([("visits.csv".to_owned(), table)], PLAN);
+    world.chain().adopt_newest_rules();
+    world.keeper().turn().unwrap();
+    world
+}
+
+fn digest(plan: &str) -> Digest {
+    Digest(builtin::find(plan).unwrap().plan().digest())
+}
+
+fn tried(world: &World, terms: &Terms) -> Option<ReleasePreview> {
+    let (owner, contract) = (world.book.organisation(), ContractId([7; 32]));
+    preview_terms(world.settings(), &world.book, owner, contract, terms).unwrap().pop()
+}
+
+#[test]
+fn every_template_agrees_with_its_plan() {
+    let world = clinic();
+    for template in Template::ALL {
+        let mut particulars = particulars(&world.chain(), "hospital-1", [world.dataset]);
+        particulars.plan = digest(template.plan());
+        let mut terms = template.terms_for_own_plan(&particulars);
+        (terms.consent, terms.study) = (ConsentMode::OptOut, Some(StudyId([9; 32])));
+        let Some(preview) = tried(&world, &terms) else {
+            assert!(terms.is_about_one_patient() && terms.max_risk_ppm == 1_000_000, "{template}");
+            continue;
+        };
+        assert_eq!(preview.verdict, PreviewVerdict::Passes, "{template}: {preview:?}");
+    }
+}
+
+#[test]
+fn the_k_of_a_built_in_plan_follows_the_contract_and_the_auditor_agrees() {
+    for plan in ["gbt-37964-controlled", "public-health-report"] {
+        let world = clinic();
+        let request = world.request("research", |terms| {
+            (terms.plan, terms.max_risk_ppm) = (digest(plan), 90_910);
+            terms.consent = ConsentMode::OptOut;
+        });
+        let turn = world.keeper().turn().unwrap();
+        let posted = world.posted(request).unwrap_or_else(|| panic!("{plan}: {turn:?}"));
+        assert_eq!(posted.value.figures.plan, digest(plan));
+        assert!((1..=90_910).contains(&posted.value.figures.risk_ppm), "{plan}");
+        passes(&world, request, 20);
+    }
+}
+
+#[test]
+fn terms_are_tried_before_anybody_has_consented() {
+    let world = clinic();
+    let terms = |plan| Terms { plan: digest(plan), ..research(&world.chain(), [world.dataset]) };
+    let fitting = tried(&world, &terms("gbt-37964-controlled")).unwrap();
+    assert_eq!((fitting.verdict, fitting.patients), (PreviewVerdict::Waits, Some(0)));
+    let risky = tried(&world, &terms("hipaa-limited-data-set")).unwrap();
+    assert_eq!(risky.verdict, PreviewVerdict::Fails);
+    assert!(risky.advice().is_some() && risky.summary(true).en.contains("custodian.risk"));
+}
+
+/// Submits a request that stays pending, and returns a function that previews it.
+fn for_committee(world: &World, plan: &str, criteria: Option<&str>) -> impl Fn() -> ReleasePreview {
+    let document = criteria.map(|text| Document::new(DocumentKind::Selection, text.as_bytes()));
+    let (document, mut chain) = (document.transpose().unwrap(), world.chain());
+    let terms = Terms {
+        plan: digest(plan),
+        consent: ConsentMode::OptOut,
+        approvals: Approvals { committee: set([organisation("hospital-2")]), needed: 1 },
+        ..research(&chain, [world.dataset])
+    };
+    let whole = ask(chain.publish(HOSPITAL, "study", terms), [world.dataset]);
+    let query = document.as_ref().map_or(whole.query, Document::digest);
+    let request = chain.request(RESEARCHER, Ask { query, ..whole });
+    move || {
+        let (owner, criteria) = (world.book.organisation(), document.clone());
+        let found = preview_for_committee(world.settings(), &world.book, owner, request, criteria);
+        found.unwrap().remove(0)
+    }
+}
+
+#[test]
+fn the_committee_sees_a_rounded_size_the_verdict_and_the_lost_columns_once() {
+    let world = clinic();
+    let preview = for_committee(&world, "gbt-37964-controlled", None);
+    let first = preview();
+    assert_eq!((first.verdict, first.risk_ppm), (PreviewVerdict::Passes, None));
+    assert!(first.patients.is_some_and(|size| size % 10 == 0 && size.abs_diff(120) <= 60));
+    fs::write(world.home.path().join("data/more.csv"), "patient_id,sex\nP0200,male\n").unwrap();
+    world.keeper().turn().unwrap();
+    assert_eq!(serde_json::json!(preview()), serde_json::json!(first));
+
+    let world = clinic();
+    let risky = for_committee(&world, "hipaa-limited-data-set", None)();
+    assert_eq!(risky.obstacle.unwrap().reason, "custodian.risk");
+}
+
+#[test]
+fn criteria_that_select_few_patients_are_not_tried() {
+    let criteria = "[release.visits]\nwhere = { diagnosis_code = ['C50*'] }\nrequired = true";
+    let world = clinic();
+    let preview = for_committee(&world, "gbt-37964-controlled", Some(criteria))();
+    assert_eq!(preview.verdict, PreviewVerdict::Untried, "{preview:?}");
+    assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
+}

@@ -1,0 +1,173 @@
+//! Runs the custodian's previews, and asks other members for theirs.
+//!
+//! A preview costs as much as a release. So a node runs one at a time, and a caller who would wait
+//! too long is told to ask again.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+use medveil_custodian::Settings;
+use medveil_custodian::preview::{PreviewError, preview_for_committee, preview_terms};
+use medveil_custodian::selection::Selection;
+use medveil_ledger::answer_rules::AnswerPlan;
+use medveil_ledger::state::{contract::Contract, dataset::Dataset, request::Request};
+use medveil_ledger::{Canonical as _, Digest, OrganisationId, RequestId};
+use medveil_protocol::{DraftContract, Previews, ReleasePreview};
+use tokio::runtime::Handle;
+use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
+
+use super::Custody;
+use crate::custodian::NodeLedger;
+use crate::read::ReadError;
+
+/// The preview that was started last, with the digest of its input.
+pub(super) type Running =
+    tokio::sync::Mutex<Option<(Digest, JoinHandle<io::Result<Vec<ReleasePreview>>>)>>;
+
+/// How long a caller waits for a preview.
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Those who take part in the decision on a request.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Reviewers {
+    request: Request,
+    plan: Digest,
+    owners: BTreeSet<OrganisationId>,
+    committee: BTreeSet<OrganisationId>,
+}
+
+impl Reviewers {
+    /// Whether an organisation may read the request's previews. The applicant may not, as such.
+    pub fn include(&self, organisation: OrganisationId) -> bool {
+        self.owners.contains(&organisation) || self.committee.contains(&organisation)
+    }
+}
+
+#[doc(hidden)]
+impl Custody {
+    /// Previews this member's datasets under terms that need not be published.
+    ///
+    /// # Errors
+    /// The settings, the ledger or the custodian's files cannot be read.
+    pub async fn preview_terms(&self, draft: DraftContract) -> io::Result<Previews> {
+        let DraftContract { contract, terms, .. } = draft;
+        let key = Digest::of("medveil/preview/1", &[&contract.0, &terms.encode()]);
+        self.preview(key, terms.plan, move |settings, ledger, owner| {
+            preview_terms(settings, ledger, owner, contract, &terms)
+        })
+        .await
+    }
+
+    /// The committee and the data owners of a request; `None` if it does not exist.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub async fn reviewers(&self, id: RequestId) -> Result<Option<Reviewers>, ReadError> {
+        let node = self.agent().node();
+        let Some(request) = node.latest::<Request>(&id).await? else { return Ok(None) };
+        let request = request.value;
+        let contract = node.latest::<Contract>(&request.ask.contract).await?;
+        let Some(terms) = contract.map(|contract| contract.value.terms) else { return Ok(None) };
+        let mut owners = BTreeSet::new();
+        for dataset in request.ask.datasets.iter() {
+            let dataset = node.latest::<Dataset>(dataset).await?;
+            owners.extend(dataset.map(|dataset| dataset.value.organisation));
+        }
+        let committee = terms.approvals.committee.iter().copied().collect();
+        Ok(Some(Reviewers { request, plan: terms.plan, owners, committee }))
+    }
+
+    /// Previews this member's datasets for the committee of a request.
+    ///
+    /// # Errors
+    /// As [`Custody::preview_terms`], or no member supplies the request's criteria.
+    pub async fn preview_request(&self, id: RequestId, of: &Reviewers) -> io::Result<Previews> {
+        let ask = &of.request.ask;
+        let mut criteria = None;
+        if Selection::is_bound_to(ask) {
+            criteria = Some(self.request_document(id, ask.query).await.map_err(io::Error::other)?);
+        }
+        self.preview(Digest(id.0), of.plan, move |settings, ledger, owner| {
+            preview_for_committee(settings, ledger, owner, id, criteria)
+        })
+        .await
+    }
+
+    /// The previews of all owners of a request's datasets.
+    pub async fn collect_previews(&self, id: RequestId, of: &Reviewers) -> Previews {
+        let (mut asked, own) = (JoinSet::new(), self.organisation());
+        for &owner in of.owners.iter().filter(|owner| **owner != own) {
+            let (custody, runtime) = (self.clone(), Handle::current());
+            asked.spawn_blocking(move || {
+                let path = format!("/internal/v1/requests/{id}/previews");
+                let answer = custody.0.peers.ask(&runtime, owner, "GET", &path, &[]).ok();
+                (owner, answer.and_then(|json| serde_json::from_slice::<Previews>(&json).ok()))
+            });
+        }
+        let mut answers = Vec::new();
+        if of.owners.contains(&own) {
+            let answer = self.preview_request(id, of).await;
+            let answer = answer.inspect_err(|error| tracing::warn!(%error, "a preview failed"));
+            answers.push((own, answer.ok()));
+        }
+        answers.extend(asked.join_all().await);
+        answers.sort_by_key(|(owner, _)| *owner);
+        let mut all = Previews::default();
+        for (owner, answer) in answers {
+            all.unavailable.extend(answer.is_none().then_some(owner));
+            all.pending |= answer.as_ref().is_some_and(|answer| answer.pending);
+            all.datasets.extend(answer.into_iter().flat_map(|answer| answer.datasets));
+        }
+        all
+    }
+
+    async fn preview(
+        &self,
+        key: Digest,
+        plan: Digest,
+        run: impl FnOnce(
+            Settings,
+            &NodeLedger,
+            OrganisationId,
+        ) -> Result<Vec<ReleasePreview>, PreviewError>
+        + Send
+        + 'static,
+    ) -> io::Result<Previews> {
+        let mut previews = Previews::default();
+        if AnswerPlan::parse(plan).is_some() {
+            return Ok(previews);
+        }
+        let (folder, owner) = (self.0.folder.clone(), self.organisation());
+        let ledger = NodeLedger::new(self.agent().clone());
+        let work = move || {
+            let settings = folder.settings().map_err(io::Error::other)?.releases;
+            let settings = settings.map(|settings| settings.within(folder.root()));
+            let Some(settings) = settings.filter(|settings| settings.folder.is_dir()) else {
+                return Ok(Vec::new());
+            };
+            run(settings, &ledger, owner).map_err(io::Error::other)
+        };
+        // A preview asks no other member, so the plan is fetched before it.
+        if self.agent().node().custodian_folder().is_some() {
+            self.plan(plan).await;
+        }
+        let finish = async {
+            let mut running = self.0.preview.lock().await;
+            if let Some((_, other)) = running.as_mut().filter(|(other, _)| *other != key) {
+                let _ = other.await;
+                *running = None;
+            }
+            let (_, task) = running.get_or_insert_with(|| (key, spawn_blocking(work)));
+            let result = task.await;
+            *running = None;
+            result?
+        };
+        match tokio::time::timeout(TIMEOUT, finish).await {
+            Ok(datasets) => previews.datasets = datasets?,
+            Err(_) => previews.pending = true,
+        }
+        Ok(previews)
+    }
+}
