@@ -39,12 +39,14 @@
 //! | `period` | times such as `15m` |
 //! | `act` | what an event says that somebody did |
 //! | `memory` | earlier events that later ones refer to |
+//! | `exports` | unusual versions of datasets |
 //! | `habit` | what is usual for somebody |
 //! | `group` | the acts that a rule counts together |
 //! | `watch`, `alert` | the rules applied to blocks; what they find |
 
 mod act;
 mod alert;
+mod exports;
 mod group;
 mod habit;
 mod memory;

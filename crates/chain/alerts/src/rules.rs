@@ -92,7 +92,7 @@ pub struct Rule {
     /// How much it matters.
     pub level: Level,
     /// The acts that it counts.
-    #[serde(deserialize_with = "some")]
+    #[serde(default, deserialize_with = "some")]
     pub acts: Vec<ActKind>,
     /// For whom it counts them.
     pub by: By,
@@ -275,6 +275,8 @@ impl Rules {
             let rule = found.get_ref();
             let said = if !names.insert(rule.name) {
                 format!("duplicate rule `{}`", rule.name)
+            } else if rule.acts.is_empty() && rule.name.as_str() != crate::exports::RULE {
+                "missing field `acts`".to_owned()
             } else if rule.unusual_hours && rule.by != By::Account {
                 "`unusual-hours` needs `by = \"account\"`".to_owned()
             } else if rule.times.is_some() && rule.by == By::Patient {

@@ -8,6 +8,7 @@ use medveil_ledger::{Action, Digest, Event, ObjectRef};
 use crate::{
     act::{Act, ActKind, short},
     alert::{self, Alert, Place},
+    exports,
     group::Group,
     habit::Hours,
     memory::Memory,
@@ -106,6 +107,8 @@ impl Watch {
             for act in self.state.memory.acts(&entry, time_ms) {
                 self.count(&act, &mut found);
             }
+            let export = exports::alert(&self.rules, &entry, time_ms);
+            found.extend(export.map(|alert| (alert.id, alert)));
         }
         let mut found: Vec<Alert> = found.into_values().collect();
         found.sort_unstable_by_key(|alert| (alert.raised_ms, alert.id));

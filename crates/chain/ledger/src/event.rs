@@ -81,6 +81,7 @@ kinds! {
     "governance.rejected" "a proposal was rejected" "议案已否决";
     "governance.failed" "an approved proposal could no longer be enacted" "议案已无法执行";
     "dataset.registered" "a version of a dataset was registered" "已登记数据集版本";
+    "dataset.updated" "the changes of a dataset's version were counted" "已记录数据集版本的变更";
     "audit.notarised" "an entry was appended to an audit log" "审计记录已追加";
     "patient.invited" "a hospital invited a patient" "已建立患者标识";
     "patient.enrolled" "a patient enrolled" "患者已绑定密钥";

@@ -108,6 +108,7 @@ extensions! {
     DeliveryDescribe;
     DeliveryAttest;
     JobConfirm;
+    DatasetUpdate;
 }
 
 /// The registration of the action that an envelope names.

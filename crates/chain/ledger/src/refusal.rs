@@ -48,6 +48,7 @@ pub const CATALOGUE: &[&[Reason]] = &[
     crate::state::parameters::ParameterRefusal::ALL,
     crate::state::freeze::FreezeRefusal::ALL,
     crate::action::dataset_register::DatasetRefusal::ALL,
+    crate::action::dataset_update::UpdateRefusal::ALL,
     crate::action::audit_notarise::AuditRefusal::ALL,
     crate::state::patient::PatientRefusal::ALL,
     crate::state::consent::ConsentRefusal::ALL,

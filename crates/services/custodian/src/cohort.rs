@@ -26,13 +26,10 @@ use crate::store::{Given, Tie};
 use crate::vault::Vault;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// The present version of a dataset on the ledger with its copy, if the source has not changed
-    /// since the registration.
+    /// The present version of a dataset on the ledger with its copy.
     pub(crate) fn current(&self, id: DatasetId) -> Result<(u64, Dataset), JobError> {
         let (settings, study) = self.dataset(id)?;
-        if let Some((_, Some(_))) = self.store.source(settings.label)? {
-            return Err(Reason::SourceChanged { file: settings.label.to_string() }.into());
-        }
+        self.check_usable(id)?;
         let registered = latest::<Registered>(&self.ledger, &id)?;
         let registered = registered.ok_or(Reason::DatasetUnknown { dataset: id })?;
         let dataset = self.open_version(id, registered.version)?;

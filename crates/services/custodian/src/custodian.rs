@@ -29,6 +29,8 @@ pub struct Custodian<L, V, I = Never> {
     /// The datasets of the settings, with their keys.
     pub(crate) datasets: BTreeMap<DatasetId, (DatasetSettings, MasterKey)>,
     pub(crate) live_sources: LiveSources,
+    /// How long a folder with changed records must be unchanged before it is copied.
+    pub(crate) quiet_time: Duration,
     pub(crate) joint: Memory,
     pub(crate) recovery: crate::recovery::Attempts,
     pub(crate) review: crate::register::Review,
@@ -50,7 +52,7 @@ pub struct Turn {
     pub ended: Vec<(JobKind, Digest, u64, String)>,
     /// Waiting jobs, with the name of the reason.
     pub waiting: Vec<(JobKind, Digest, u64, String)>,
-    /// Sources that cannot be released, with the name of the reason.
+    /// Sources whose latest export is not in use, with the name of the reason.
     pub faulty: Vec<(DatasetId, String)>,
 }
 
@@ -119,6 +121,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             store,
             datasets,
             live_sources,
+            quiet_time: Duration::ZERO,
             joint,
             recovery: Default::default(),
             review: Default::default(),
@@ -135,6 +138,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.datasets.insert(id, (dataset.clone(), read_key(&dataset.key)?));
         self.settings.datasets.push(dataset);
         Ok(())
+    }
+
+    /// Takes a folder with changed records only after nothing was written to it for this time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_quiet_time(self, quiet_time: Duration) -> Self {
+        Custodian { quiet_time, ..self }
     }
 
     /// The custodian's ledger.

@@ -59,17 +59,6 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<(), JobE
 /// For rows in flight.
 const MEMORY: usize = 64 << 20;
 
-/// The queries. Versions are compared row by row, so each query must say in which order they come.
 fn queries(source: &DatabaseSource) -> Result<Vec<Query>, Reason> {
-    let queries = Query::read(&source.queries)
-        .map_err(|error| Reason::Source { fault: error.to_string() })?;
-    match queries.iter().find(|query| !query.is_ordered()) {
-        None => Ok(queries),
-        Some(query) => Err(Reason::Source {
-            fault: format!(
-                "the query `{}` has no ORDER BY, so its versions cannot be compared",
-                query.name()
-            ),
-        }),
-    }
+    Query::read(&source.queries).map_err(|error| Reason::Source { fault: error.to_string() })
 }

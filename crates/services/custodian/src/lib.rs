@@ -41,6 +41,9 @@
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
 //! | `conversion` | joins tables in parts before they are registered |
 //! | `versions` | registers the present files as a new version |
+//! | `exports`, `source_fault` | a changed source as the next version; why it waits |
+//! | `comparison`, `changes` | whether a source has changed; the counts of its changes |
+//! | `record_order` | keeps records at their positions, and so their noise |
 //! | `variables` | the draft of a dataset's variables, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
 //! | `confirmed_schema` | the steward's schema, which a registration binds |
@@ -77,8 +80,10 @@ pub mod audit;
 pub mod bundle;
 mod case;
 mod challenge_answer;
+mod changes;
 pub mod classes;
 mod cohort;
+mod comparison;
 mod confirmed_schema;
 mod conversion;
 pub mod credential_records;
@@ -89,6 +94,7 @@ mod destroy;
 mod durable;
 mod eligibility;
 mod error;
+mod exports;
 mod failed_grants;
 mod files;
 pub mod front_desk;
@@ -116,6 +122,7 @@ pub mod preview;
 mod progress;
 mod prune;
 mod reason;
+mod record_order;
 mod record_patients;
 mod records;
 mod recovery;
@@ -128,6 +135,7 @@ pub mod selection;
 mod settings;
 mod source;
 pub mod source_check;
+mod source_fault;
 pub mod store;
 mod temporary_refusals;
 mod turn;

@@ -22,6 +22,7 @@ use crate::pacs_source;
 use crate::reason::Reason;
 use crate::settings::{DatasetSettings, Place};
 use crate::source::live;
+use crate::source_fault::SourceFault;
 
 /// The listing of a live source.
 #[derive(Clone, Debug)]
@@ -80,9 +81,17 @@ pub(crate) struct LiveSources {
     listed: BTreeMap<Slug, (Instant, Listing)>,
     /// Stores that did not answer or denied access, and databases that failed: since when, and why.
     down: BTreeMap<Slug, (Instant, Reason)>,
-    /// Sources that were refused: the listing, the version on the ledger at the time, and the
-    /// reason.
-    refused: BTreeMap<Slug, (String, u64, Reason)>,
+    refused: BTreeMap<Slug, Refused>,
+}
+
+/// An export that was refused.
+#[derive(Debug)]
+struct Refused {
+    /// Its listing, and the version on the ledger at the time.
+    seen: (String, u64),
+    /// When it is examined again. A listing does not show everything, such as a file's permissions.
+    until: Option<Instant>,
+    fault: SourceFault,
 }
 
 /// The time between two such listings: blocks come faster than sources change.
@@ -197,18 +206,25 @@ impl LiveSources {
 
     /// The reason of an earlier refusal with the same listing and the same version on the ledger.
     /// It is not copied again, only to be refused again.
-    pub(crate) fn refused(&self, label: Slug, listing: &str, version: u64) -> Option<Reason> {
-        let (before, at_version, reason) = self.refused.get(&label)?;
-        (before == listing && *at_version == version).then(|| reason.clone())
+    pub(crate) fn refused(&self, label: Slug, listing: &str, version: u64) -> Option<SourceFault> {
+        let Refused { seen, until, fault } = self.refused.get(&label)?;
+        let is_recent = until.is_none_or(|until| Instant::now() < until);
+        (is_recent && (seen.0.as_str(), seen.1) == (listing, version)).then(|| fault.clone())
     }
 
     /// Notes why a source was refused, if that follows from its bytes.
-    pub(crate) fn refuse(&mut self, label: Slug, listing: String, version: u64, reason: &Reason) {
+    pub(crate) fn refuse(
+        &mut self,
+        label: Slug,
+        seen: (String, u64),
+        is_costly: bool,
+        fault: &SourceFault,
+    ) {
         // A database that failed gave no bytes: it may answer the next time.
-        if matches!(reason, Reason::SourceChanged { .. } | Reason::Source { .. })
-            && !self.down.contains_key(&label)
-        {
-            self.refused.insert(label, (listing, version, reason.clone()));
+        if fault.follows_from_content() && !self.down.contains_key(&label) {
+            let until =
+                (!is_costly && !fault.waits_for_steward()).then(|| Instant::now() + RETRY_INTERVAL);
+            self.refused.insert(label, Refused { seen, until, fault: fault.clone() });
         }
     }
 
@@ -304,7 +320,7 @@ pub(crate) fn copy_folder(home: &Path, label: Slug) -> PathBuf {
 }
 
 /// The listing of a folder as a text: names, sizes, times.
-fn sources_text(sources: &[Source]) -> String {
+pub(crate) fn sources_text(sources: &[Source]) -> String {
     let changed = |path: &Path| {
         let changed = std::fs::metadata(path).and_then(|metadata| metadata.modified());
         let changed = changed.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());

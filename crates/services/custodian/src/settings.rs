@@ -69,7 +69,7 @@ pub struct DatasetSettings {
     /// The hash functions of leaves and tree.
     #[serde(default = "international")]
     pub hashes: HashSuite,
-    /// Whether additions automatically become new versions.
+    /// Whether exports automatically become new versions.
     #[serde(default = "yes")]
     pub watch: bool,
 }

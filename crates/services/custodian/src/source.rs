@@ -33,22 +33,22 @@ impl Dataset {
         schema: &str,
         wanted: impl Fn(Layout) -> bool,
     ) -> Result<Self, Reason> {
-        let damaged =
-            || Reason::Source { fault: "the schema of the registered version is damaged".into() };
         let mut schema = SchemaFile::parse(schema).ok_or_else(damaged)?;
         if schema.iter().any(|file| file.layout().is_none()) {
             return Err(damaged());
         }
         schema.retain(|file| file.layout().is_some_and(&wanted));
-        let read = |file: &SchemaFile| {
-            let layout = file.source().ok_or_else(damaged)?;
-            // Images lie anywhere in the folder.
-            let path =
-                if layout.format().is_folder() { folder.into() } else { folder.join(&file.path) };
-            Records::read(&path, &file.path, layout)
-        };
-        let files = schema.iter().map(read).collect::<Result<_, _>>()?;
-        Ok(Dataset { files, schema })
+        let files = schema.iter().map(|file| Self::read_file(folder, file));
+        Ok(Dataset { files: files.collect::<Result<_, _>>()?, schema })
+    }
+
+    /// Reads one file of the copy of a version.
+    pub(crate) fn read_file(folder: &Path, file: &SchemaFile) -> Result<Records, Reason> {
+        let layout = file.source().ok_or_else(damaged)?;
+        // Images lie anywhere in the folder.
+        let path =
+            if layout.format().is_folder() { folder.into() } else { folder.join(&file.path) };
+        Records::read(&path, &file.path, layout)
     }
 
     /// The root over the trees of the files.
@@ -64,6 +64,10 @@ impl Dataset {
     pub(crate) fn patients(&self, column: &str) -> Result<Vec<Vec<Option<String>>>, Reason> {
         Ok(RecordPatients::read(self, column)?.to_lists())
     }
+}
+
+fn damaged() -> Reason {
+    Reason::Source { fault: "the schema of the registered version is damaged".into() }
 }
 
 /// The root over several files, from their paths, numbers of records and roots.

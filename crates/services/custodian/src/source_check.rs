@@ -1,6 +1,7 @@
 //! Validates a source at registration, so that errors surface before a grant.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::study::MasterKey;
@@ -13,6 +14,7 @@ use crate::classes::columns::classify;
 use crate::classes::corrections::Corrections;
 use crate::conversion::Conversion;
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::exports::acceptance_file;
 use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
@@ -82,6 +84,20 @@ pub fn registration(
     }
     let state = Store::open(&path, chain, owner)?.source(label)?;
     Ok(state.map(|(_, fault)| fault.map_or(Ok(()), Err)))
+}
+
+/// Lets the custodian register an export despite its `fault`, as [`registration`] gives it. Returns
+/// a file that exists until the custodian has looked at the source again.
+///
+/// # Errors
+/// The custodian's folder cannot be written.
+#[doc(hidden)]
+pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, CustodianError> {
+    let path = acceptance_file(&settings.folder, label);
+    let partial = path.with_extension("partial");
+    std::fs::write(&partial, fault).map_err(file_fault(&partial))?;
+    std::fs::rename(&partial, &path).map_err(file_fault(&path))?;
+    Ok(path)
 }
 
 fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobError> {

@@ -1,30 +1,31 @@
 //! Versions of datasets. Each is copied before it is registered. So releases are made from exactly
 //! the bytes whose fingerprint is on the ledger.
 //!
-//! Additions to a source become new versions automatically: new files, or records after the last
-//! one. If registered records have changed or are missing, nothing is released from the source.
-//! Somebody must first register its present state (`medveil dataset register`), and the custodian
-//! then copies that version.
+//! A source whose listing has changed is an [export](crate::exports), which may become the next
+//! version. A version that somebody else has registered is copied from the source, if it matches.
 
 use std::fs::File;
-use std::io::{BufReader, Read};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use medveil_dicom::Image;
-use medveil_ledger::action::DatasetRegister;
+use medveil_ledger::action::dataset_update::Changes;
+use medveil_ledger::action::{DatasetRegister, DatasetUpdate};
 use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
-use medveil_ledger::{DatasetId, Digest, Outcome, Versioned};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::state::trail::TrailEntry;
+use medveil_ledger::{Action, DatasetId, Digest, Outcome, Slug, Versioned};
 use medveil_run::formats::RecordFault;
 use medveil_run::{Converted, DatasetError, Source, fingerprint};
 use medveil_schema::Classifier;
 use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
+use crate::comparison::same_bytes;
 use crate::conversion::{Conversion, is_partition};
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::exports::{Export, acceptance, acceptance_file};
 use crate::files::{make_private, remove};
 use crate::interrupt::{Interrupt, Point};
 use crate::layout::SchemaFile;
@@ -35,118 +36,161 @@ use crate::records::MAX_RECORD;
 use crate::records::images::{self, MAX_IMAGE};
 use crate::settings::{DatasetSettings, Place, Settings};
 use crate::source::{Dataset, live};
+use crate::source_fault::SourceFault;
 use crate::vault::Vault;
-
-/// The difference between a live source and the copy of its latest version.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Change {
-    None,
-    Added,
-    /// Registered records have changed or are missing.
-    Altered {
-        file: String,
-    },
-}
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Updates the ledger's version of a dataset and its copy to the live source.
     pub(crate) fn sync(&mut self, id: DatasetId) -> Result<(), CustodianError> {
         let Ok((settings, _)) = self.dataset(id) else { return Ok(()) };
         let settings = settings.clone();
-        let fault = match self.sync_source(id, &settings) {
-            Ok(()) => return Ok(()),
-            Err(JobError::Error(error)) => return Err(error),
-            Err(JobError::Reason(reason)) => reason,
-        };
-        let before = self.store.source(settings.label)?;
-        if before.as_ref().and_then(|(_, fault)| fault.as_deref())
-            != Some(fault.to_string().as_str())
-        {
-            tracing::warn!(label = %settings.label, reason = fault.name(), "{fault}");
-        }
-        // The listing is not stored, so the next turn checks the source again.
-        self.store.set_source(settings.label, "", Some(&fault.to_string()))?;
-        self.turn.faulty.push((id, fault.name().to_owned()));
-        Ok(())
-    }
-
-    fn sync_source(&mut self, id: DatasetId, settings: &DatasetSettings) -> Result<(), JobError> {
-        let label = settings.label;
-        let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
-        let corrections = Corrections::read(&self.settings.plans, label)?;
-        let has_parts = listing.has_parts();
-        // The mark makes a source that was listed before parts were joined count as changed.
-        let mark = if has_parts { " joined" } else { "" };
-        let listed = listing.to_text() + mark + &corrections.stamp();
-        let registered = latest::<Registered>(&self.ledger, &id)?;
-        let version = registered.as_ref().map_or(0, |registered| registered.version);
-        let copied = self.store.versions(label)?.last().map_or(0, |(version, ..)| *version);
-        let known = self.store.source(label)?;
-        if copied == version && version > 0 && known == Some((listed.clone(), None)) {
-            return Ok(());
-        }
-        if let Some(reason) = self.live_sources.refused(label, &listed, version) {
-            return Err(reason.into());
-        }
-        let since = Instant::now();
-        let is_costly = listing.is_costly();
-        let updated = self
-            .update_versions(id, settings, listing, registered, copied)
-            .and_then(|()| self.join_partitions(id, settings))
-            .and_then(|()| self.reclassify(id, settings, &corrections));
-        let is_changed = matches!(updated, Err(JobError::Reason(Reason::SourceChanged { .. })));
-        if is_costly || has_parts && is_changed {
-            remove(&live_source::copy_folder(&self.settings.folder, label))?;
-            if let Err(JobError::Reason(reason)) = &updated {
-                self.live_sources.refuse(label, listed.clone(), version, reason);
+        let (label, accepted) = (settings.label, acceptance(&self.settings.folder, &settings));
+        if let Some(fault) = as_fault(self.sync_source(id, &settings, accepted.as_deref()))? {
+            let before = self.store.source(label)?.and_then(|(_, details)| details);
+            if before.as_ref() != Some(&fault.details) {
+                tracing::warn!(%label, reason = fault.name, "{}", fault.message);
+                // The listing is not stored, so the next turn checks the source again.
+                self.store.set_source(label, "", Some(&fault.details))?;
+            }
+            self.turn.faulty.push((id, fault.name.to_owned()));
+            // The steward's classes also apply to the version that stays in use.
+            if self.has_latest_copy(id, label)?
+                && let Ok(corrections) = Corrections::read(&self.settings.plans, label)
+            {
+                as_fault(self.reclassify(id, &settings, &corrections).map(|()| None))?;
             }
         }
-        updated?;
-        self.store.set_source(label, &listed, None)?;
-        self.record_step("source", since);
+        if accepted.is_some() {
+            remove(&acceptance_file(&self.settings.folder, label))?;
+        }
         Ok(())
     }
 
-    /// Updates the ledger's version and the copy to the live source.
+    /// Refuses to release from a dataset whose latest version has no copy, or lacks the steward's
+    /// present classes. A fault of its source does not matter.
+    pub(crate) fn check_usable(&self, id: DatasetId) -> Result<(), JobError> {
+        let label = self.dataset(id)?.0.label;
+        let Some((_, Some(_))) = self.store.source(label)? else { return Ok(()) };
+        let has_classes = self.store.versions(label)?.pop().is_some_and(|(.., schema)| {
+            let corrections = Corrections::read(&self.settings.plans, label);
+            corrections.and_then(|corrections| corrections.apply(&schema)) == Ok(schema)
+        });
+        match has_classes && self.has_latest_copy(id, label)? {
+            true => Ok(()),
+            false => Err(Reason::SourceChanged { file: label.to_string() }.into()),
+        }
+    }
+
+    fn has_latest_copy(&self, id: DatasetId, label: Slug) -> Result<bool, CustodianError> {
+        let registered = latest::<Registered>(&self.ledger, &id)?;
+        let copied = self.store.versions(label)?.pop().map(|(version, ..)| version);
+        Ok(registered.is_some_and(|registered| Some(registered.version) == copied))
+    }
+
+    fn sync_source(
+        &mut self,
+        id: DatasetId,
+        settings: &DatasetSettings,
+        accepted: Option<&str>,
+    ) -> Result<Option<SourceFault>, JobError> {
+        let label = settings.label;
+        let (registered, copied) = self.settle_registration(id, settings)?;
+        let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
+        let corrections = Corrections::read(&self.settings.plans, label)?;
+        // The mark makes a source that was listed before parts were joined count as changed.
+        let mark = if listing.has_parts() { " joined" } else { "" };
+        let listed = listing.to_text() + mark + &corrections.stamp();
+        let version = registered.as_ref().map_or(0, |registered| registered.version);
+        let known = self.store.source(label)?;
+        if copied == version && version > 0 && known == Some((listed.clone(), None)) {
+            return Ok(None);
+        }
+        let earlier = self.live_sources.refused(label, &listed, version);
+        if earlier.is_some() && accepted.is_none() {
+            return Ok(earlier);
+        }
+        let (since, is_costly) = (Instant::now(), listing.is_costly());
+        let mut updated = self.update_versions(id, settings, listing, registered, accepted);
+        if matches!(updated, Ok(None)) {
+            let joined = self.join_partitions(id, settings);
+            updated =
+                joined.and_then(|()| self.reclassify(id, settings, &corrections)).map(|()| None);
+        }
+        remove(&live_source::copy_folder(&self.settings.folder, label))?;
+        let fault = as_fault(updated)?;
+        match &fault {
+            Some(fault) => self.live_sources.refuse(label, (listed, version), is_costly, fault),
+            None => {
+                self.store.set_source(label, &listed, None)?;
+                self.record_step("source", since);
+            }
+        }
+        Ok(fault)
+    }
+
+    /// Completes a registration that was interrupted, and drops a copy whose number somebody else
+    /// has taken. Returns the ledger's latest version, and the number of the latest copy.
+    fn settle_registration(
+        &mut self,
+        id: DatasetId,
+        settings: &DatasetSettings,
+    ) -> Result<(Option<Versioned<Registered>>, u64), JobError> {
+        let label = settings.label;
+        while let Some((copied, noted, _)) = self.store.versions(label)?.pop() {
+            let noted: Fingerprint = serde_json::from_str(&noted)
+                .map_err(|error| CustodianError::Job(error.to_string()))?;
+            match crate::ledger::version::<Registered>(&self.ledger, &id, copied)? {
+                None => self.post_version(id, label, copied, noted)?,
+                Some(found) if found.value.fingerprint == noted => {}
+                Some(_) => {
+                    remove(&self.copy(settings, copied))?;
+                    self.store.remove_version(label, copied)?;
+                    continue;
+                }
+            }
+            return Ok((latest::<Registered>(&self.ledger, &id)?, copied));
+        }
+        Ok((latest::<Registered>(&self.ledger, &id)?, 0))
+    }
+
+    /// Updates the ledger's version and the copy to the live source. Returns why an export waits.
     fn update_versions(
         &mut self,
         id: DatasetId,
         settings: &DatasetSettings,
         listing: Listing,
         registered: Option<Versioned<Registered>>,
-        copied: u64,
-    ) -> Result<(), JobError> {
-        let mut version = registered.as_ref().map_or(0, |registered| registered.version);
-        if copied > version {
-            // A version was copied, but not registered, or the registration did not become final.
-            self.register(id, settings, copied)?;
-            version = copied;
-        }
+        accepted: Option<&str>,
+    ) -> Result<Option<SourceFault>, JobError> {
+        let base = self.store.versions(settings.label)?.pop();
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
-        let before = (copied == version && version > 0).then(|| self.copy(settings, version));
+        let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
         let sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
         let input = if let Place::Folder(path) = &settings.path { path } else { &folder };
         let scratch = &self.settings.folder.clone();
-        let source = Conversion { dataset: settings, input, sources: &sources, scratch };
-        if let Some(registered) = registered.filter(|_| copied < version) {
-            return self.adopt_source(id, &source, &registered);
-        }
-        let Some((.., schema)) = self.store.versions(settings.label)?.pop() else {
-            self.copy_converted(&source, source.all()?.as_ref(), 1, None)?;
-            return self.register(id, settings, 1);
+        let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
+        let Some(registered) = &registered else {
+            self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
+            return self.register(id, settings, 1).map(|()| None);
         };
-        let copy = self.copy(settings, version);
-        let converted = source.after(&copy, &schema)?;
-        let files = converted.as_ref().map(|converted| live(converted.path())).transpose()?;
-        match compare(&copy, files.as_ref().unwrap_or(&sources))? {
-            Change::Altered { file } => Err(Reason::SourceChanged { file }.into()),
-            Change::Added if settings.watch => {
-                self.copy_converted(&source, converted.as_ref(), version + 1, before)?;
-                self.register(id, settings, version + 1)
+        if base.as_ref().is_none_or(|(copied, ..)| *copied < registered.version) {
+            match self.adopt_source(id, source, registered) {
+                Err(JobError::Reason(Reason::SourceChanged { .. })) if base.is_some() => {}
+                // Without any copy, the key may be the wrong one, so the steward must decide.
+                Err(JobError::Reason(changed @ Reason::SourceChanged { .. }))
+                    if accepted == Some(&changed.to_string()) =>
+                {
+                    let version = registered.version + 1;
+                    self.copy_converted(source, source.all()?.as_ref(), version, None)?;
+                    self.store.set_changes(settings.label, version, None)?;
+                    return self.register(id, settings, version).map(|()| None);
+                }
+                adopted => return adopted.map(|()| None),
             }
-            Change::None | Change::Added => Ok(()),
         }
+        let Some((copied, _, schema)) = &base else { return Ok(None) };
+        self.take_export(&Export { id, source, base: (*copied, schema), registered, accepted })
     }
 
     /// Copies a version that somebody else registered. It must match the local source, converted
@@ -197,12 +241,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let source =
             Conversion { dataset: settings, input: &copy, sources: &live(&copy)?, scratch };
         let Some(converted) = source.all()? else { return Ok(()) };
+        self.begin_derived_version(settings, version + 1)?;
         self.copy_converted(&source, Some(&converted), version + 1, Some(&copy))?;
         self.register(id, settings, version + 1)
     }
 
+    /// Clears the place of a version that has the records of the one before. An interrupted export
+    /// may have left its copy and its changes there.
+    fn begin_derived_version(
+        &self,
+        settings: &DatasetSettings,
+        version: u64,
+    ) -> Result<(), CustodianError> {
+        remove(&self.copy(settings, version))?;
+        Ok(self.store.set_changes(settings.label, version, Some(Changes::default()))?)
+    }
+
     /// Like [`Self::copy_source`], from the converted source if there is one.
-    fn copy_converted(
+    pub(crate) fn copy_converted(
         &self,
         source: &Conversion<'_>,
         converted: Option<&Converted>,
@@ -232,12 +288,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let before = self.copy(settings, version);
         let from_copy = DatasetSettings { path: Place::Folder(before.clone()), ..settings.clone() };
+        self.begin_derived_version(settings, version + 1)?;
         self.copy_source(&from_copy, version + 1, &live(&before)?, Some(&before))?;
         self.register(id, settings, version + 1)
     }
 
-    /// Copies the live source beside the other versions, as a whole or not at all. `before` is the
-    /// copy of a version whose images are unchanged. They are shared with it.
+    /// Copies the live source beside the other versions, as a whole or not at all. Files that are
+    /// the same in `before`, the copy of another version, are shared with it.
     fn copy_source(
         &self,
         settings: &DatasetSettings,
@@ -252,29 +309,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let partial = to.with_extension("partial");
         remove(&partial)?;
         make_private(&partial)?;
-        let take = |from: &Path, to: &Path| {
+        let take = |from: &Path, name: &str| {
+            let to = partial.join(name);
+            // The folder of the copy is private, and with it all that is below.
+            std::fs::create_dir_all(to.parent().unwrap_or(&partial))?;
+            if let Some(known) = before.map(|before| before.join(name))
+                && same_bytes(from, &known)
+            {
+                return images::link(&known, &to);
+            }
             match settings.path {
-                Place::Folder(_) => std::fs::copy(from, to).map(drop),
-                // These files were written for this purpose, so they are moved.
-                Place::Bucket(_) | Place::Database(_) | Place::Pacs(_) => std::fs::rename(from, to),
+                Place::Folder(_) => std::fs::copy(from, &to).map(drop),
+                // These files were written for this purpose, and nobody changes them.
+                Place::Bucket(_) | Place::Database(_) | Place::Pacs(_) => images::link(from, &to),
             }?;
-            File::open(to)?.sync_all()
+            File::open(&to)?.sync_all()
         };
         for source in sources.iter().filter(|source| !source.format.is_folder()) {
-            let path = partial.join(&source.name);
-            make_private(path.parent().unwrap_or(&partial))?;
-            take(&source.path, &path).map_err(file_fault(&source.path))?;
+            take(&source.path, &source.name).map_err(source_file_fault(source))?;
         }
         for (record, image) in (0..).zip(sources.iter().flat_map(Source::images)) {
-            let path = partial.join(&image.name);
-            let known = before.map(|before| before.join(&image.name)).filter(|old| old.is_file());
-            // The folder of the copy is private, and with it all that is below.
-            std::fs::create_dir_all(path.parent().unwrap_or(&partial))
-                .and_then(|()| match known {
-                    Some(known) => images::link(&known, &path),
-                    None => take(&image.path, &path),
-                })
-                .map_err(|error| image_fault(record, error))?;
+            take(&image.path, &image.name).map_err(|error| image_fault(record, error))?;
         }
         std::fs::rename(&partial, &to).map_err(file_fault(&to))?;
         Ok(self.interrupt.at(Point::Copied)?)
@@ -287,18 +342,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         settings: &DatasetSettings,
         version: u64,
     ) -> Result<(), JobError> {
-        let found = self.fingerprint(id, settings, version).and_then(|(fingerprint, schema)| {
-            // A source that cannot be released in parts is not registered. An example is a Bundle
-            // with several patients.
-            let copy = self.copy(settings, version);
-            let mixed = Dataset::read_some(&copy, &schema, |layout| {
-                layout.format().facts().may_mix_patients
-            })?;
-            mixed.patients(&settings.patient)?;
-            check_whole_files(&copy, &schema)?;
-            Ok((fingerprint, schema))
-        });
-        let (fingerprint, schema) = match found {
+        let (fingerprint, schema) = match self.inspect(id, settings, version) {
             Ok(found) => found,
             // An unreadable copy is removed, since the source may be repaired.
             Err(stop) => {
@@ -309,22 +353,84 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // The version is noted before it is registered. So a version on the ledger always has its
         // copy here.
         self.note_version(settings, version, &fingerprint, &schema)?;
-        let action =
-            DatasetRegister { label: settings.label, version, fingerprint: fingerprint.clone() };
-        match self.act(action)? {
-            Outcome::Applied => Ok(()),
-            // It was registered before the custodian was stopped.
-            Outcome::Refused(refusal) => {
-                let found = latest::<Registered>(&self.ledger, &id)?;
-                let same = |found: &Versioned<Registered>| {
-                    found.version == version && found.value.fingerprint == fingerprint
-                };
-                if found.as_ref().is_some_and(same) {
-                    return Ok(());
+        self.post_version(id, settings.label, version, fingerprint)
+    }
+
+    /// The fingerprint and the schema of a copy from which releases can be made.
+    pub(crate) fn inspect(
+        &self,
+        id: DatasetId,
+        settings: &DatasetSettings,
+        version: u64,
+    ) -> Result<(Fingerprint, String), JobError> {
+        let (fingerprint, schema) = self.fingerprint(id, settings, version)?;
+        if fingerprint.count == 0 {
+            return Err(Reason::Source { fault: "it has no records".into() }.into());
+        }
+        // A source that cannot be released in parts is not registered. An example is a Bundle
+        // with several patients.
+        let copy = self.copy(settings, version);
+        let mixed =
+            Dataset::read_some(&copy, &schema, |layout| layout.format().facts().may_mix_patients)?;
+        mixed.patients(&settings.patient)?;
+        check_whole_files(&copy, &schema)?;
+        Ok((fingerprint, schema))
+    }
+
+    /// Puts a noted version on the ledger, with its changes if the rules in force take them.
+    pub(crate) fn post_version(
+        &self,
+        id: DatasetId,
+        label: Slug,
+        version: u64,
+        fingerprint: Fingerprint,
+    ) -> Result<(), JobError> {
+        let mut action =
+            Action::from(DatasetRegister { label, version, fingerprint: fingerprint.clone() });
+        if let Some(before) = latest::<Registered>(&self.ledger, &id)? {
+            let (count, count_before) = (fingerprint.count, before.value.fingerprint.count);
+            let changes = self.store.changes(label, version)?;
+            let changes =
+                changes.filter(|changes| changes.count_before(count) == Some(count_before));
+            let rules =
+                latest::<Parameters>(&self.ledger, &())?.map_or(1, |found| found.value.rules);
+            let update = changes.map(|changes| {
+                Action::from(DatasetUpdate {
+                    label,
+                    version,
+                    fingerprint: fingerprint.clone(),
+                    changes,
+                })
+            });
+            match update.filter(|update| update.spec().edition() <= rules) {
+                Some(update) => action = update,
+                None if changes.is_none_or(|changes| changes.is_unusual(count)) => {
+                    self.announce_unusual(id, before.height)?;
                 }
-                Err(Reason::Ledger { name: refusal.name.into_owned() }.into())
+                None => {}
             }
         }
+        let Outcome::Refused(refusal) = self.act(action)? else { return Ok(()) };
+        // It may have been registered before the custodian was stopped.
+        match crate::ledger::version::<Registered>(&self.ledger, &id, version)? {
+            Some(found) if found.value.fingerprint == fingerprint => Ok(()),
+            _ => Err(Reason::Ledger { name: refusal.name.into_owned() }.into()),
+        }
+    }
+
+    /// Notes on a dataset's audit log that its next version is unusual, unless that was done after
+    /// the height of the latest one.
+    fn announce_unusual(&self, id: DatasetId, height: u64) -> Result<(), CustodianError> {
+        let note = Changes::unusual_note(id);
+        let is_noted = latest::<TrailEntry>(&self.ledger, &note.object)?.is_some_and(|entry| {
+            entry.height > height
+                && (entry.value.organisation, entry.value.details)
+                    == (self.ledger.organisation(), note.details)
+        });
+        if !is_noted {
+            self.act(note)?;
+        }
+        Ok(())
     }
 
     /// Verifies and notes the copy of an earlier version, if the operator has put it back.
@@ -342,7 +448,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    fn note_version(
+    pub(crate) fn note_version(
         &self,
         settings: &DatasetSettings,
         version: u64,
@@ -451,15 +557,34 @@ pub(crate) fn check_whole_files(copy: &Path, schema: &str) -> Result<(), JobErro
     Ok(())
 }
 
-fn record_fault(fault: RecordFault, name: &str, path: &Path) -> JobError {
+pub(crate) fn record_fault(fault: RecordFault, name: &str, path: &Path) -> JobError {
     match fault {
         RecordFault::Read(error) => file_fault(path)(error).into(),
         RecordFault::Content(fault) => Reason::Source { fault: format!("{name}: {fault}") }.into(),
     }
 }
 
+/// The fault of a source in a result, or the error that stops the custodian.
+fn as_fault(
+    result: Result<Option<SourceFault>, JobError>,
+) -> Result<Option<SourceFault>, CustodianError> {
+    match result {
+        Ok(fault) => Ok(fault),
+        Err(JobError::Reason(reason)) => Ok(Some(reason.into())),
+        Err(JobError::Error(error)) => Err(error),
+    }
+}
+
+/// A file of a source that cannot be read or copied. It may have been removed since it was listed.
+pub(crate) fn source_file_fault(source: &Source) -> impl FnOnce(std::io::Error) -> JobError {
+    move |error| match error.kind() {
+        std::io::ErrorKind::NotFound => Reason::SourceUnsteady { file: source.name.clone() }.into(),
+        _ => file_fault(&source.path)(error).into(),
+    }
+}
+
 /// An image that cannot be read or copied. It may have been removed since it was listed.
-fn image_fault(record: u64, error: std::io::Error) -> JobError {
+pub(crate) fn image_fault(record: u64, error: std::io::Error) -> JobError {
     let image = images::shown(record);
     match error.kind() {
         std::io::ErrorKind::NotFound => Reason::SourceUnsteady { file: image }.into(),
@@ -467,176 +592,10 @@ fn image_fault(record: u64, error: std::io::Error) -> JobError {
     }
 }
 
-/// Compares the registered images with the present ones. Both are in the order of their names.
-fn compare_images(old: &[Image], new: &[Image]) -> Result<Change, JobError> {
-    for (record, old) in (0..).zip(old) {
-        let found = new.binary_search_by(|new| new.name.cmp(&old.name)).map(|at| &new[at]);
-        let same = match found {
-            Ok(new) if new.size == old.size => begins_with(&new.path, &old.path)
-                .map_err(|error| image_fault(record, error))?
-                .is_some(),
-            _ => false,
-        };
-        if !same {
-            return Ok(Change::Altered { file: images::shown(record) });
-        }
-    }
-    Ok(if new.len() > old.len() { Change::Added } else { Change::None })
-}
-
-/// Compares the copy of a version with the live source, which may have new files and additional
-/// records at the ends of files.
-fn compare(copy: &Path, sources: &[Source]) -> Result<Change, JobError> {
-    let mut change = Change::None;
-    let before = live(copy)?;
-    if sources.iter().any(|source| before.iter().all(|old| old.name != source.name)) {
-        change = Change::Added;
-    }
-    for old in &before {
-        let altered = || Change::Altered { file: old.name.clone() };
-        let Some(new) = sources.iter().find(|source| source.name == old.name) else {
-            return Ok(altered());
-        };
-        if old.format.is_folder() {
-            match compare_images(old.images(), new.images())? {
-                Change::None => {}
-                Change::Added => change = Change::Added,
-                altered @ Change::Altered { .. } => return Ok(altered),
-            }
-            continue;
-        }
-        match more_than(new, old)? {
-            None => return Ok(altered()),
-            Some(true) => change = Change::Added,
-            Some(false) => {}
-        }
-    }
-    Ok(change)
-}
-
-/// Whether a file has more records than its old version; `None` if old records are missing.
-fn more_than(new: &Source, old: &Source) -> Result<Option<bool>, JobError> {
-    let boundary = begins_with(&new.path, &old.path).map_err(file_fault(&new.path))?;
-    if boundary.is_some() && new.size <= old.size {
-        return Ok(Some(false));
-    }
-    let Some(access) = old.format.access() else { return Ok(None) };
-    access.has_more(old, new, boundary).map_err(|fault| record_fault(fault, &new.name, &new.path))
-}
-
-/// Whether a file begins with another one. If so, the result tells whether a line ends at that
-/// point.
-fn begins_with(longer: &Path, shorter: &Path) -> std::io::Result<Option<bool>> {
-    let (mut a, mut b) =
-        (BufReader::new(File::open(longer)?), BufReader::new(File::open(shorter)?));
-    let (mut one, mut other) = ([0; 64 << 10], [0; 64 << 10]);
-    let mut last = b'\n';
-    loop {
-        let read = b.read(&mut other)?;
-        if read == 0 {
-            break;
-        }
-        let same = match a.read_exact(&mut one[..read]) {
-            Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => false,
-            Err(error) => return Err(error),
-            Ok(()) => one[..read] == other[..read],
-        };
-        if !same {
-            return Ok(None);
-        }
-        last = other[read - 1];
-    }
-    let mut next = [0];
-    let more = a.read(&mut next)? > 0;
-    Ok(Some(last == b'\n' || !more || matches!(next[0], b'\n' | b'\r')))
-}
-
 /// Lets `deid` with the dataset's key and label give its receipt the registered root.
 pub(crate) fn note_beside_key(dataset: &DatasetSettings, schema: &str) {
     let label = dataset.label;
     if let Err(error) = medveil_run::note_registration(&dataset.key, label.as_str(), schema) {
         tracing::warn!(%label, %error, "cannot note the label beside the dataset's key");
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn of_parquet_records_are_compared_and_a_file_of_json_is_one() {
-        use medveil_table::parquet_record::record;
-        let home = tempfile::tempdir().unwrap();
-        let (copy, now) = (home.path().join("copy"), home.path().join("now"));
-        let write = |folder: &Path, rows: &[(&str, &str)], of: &str| {
-            let header = record(["id", "text", "x", of].map(|word| Some(word.as_bytes())));
-            let rows: Vec<_> = rows
-                .iter()
-                .map(|(id, x)| record([id, x].map(|cell| Some(cell.as_bytes()))))
-                .collect();
-            let rows: Vec<&[u8]> = rows.iter().map(Vec::as_slice).collect();
-            let _ = std::fs::create_dir(folder);
-            crate::records::write_opened(
-                crate::layout::Layout::of_source("parquet (zstd)").unwrap(),
-                Some(&header),
-                &rows,
-                &folder.join("a.parquet"),
-            )
-            .unwrap();
-        };
-        let change = || compare(&copy, &live(&now).unwrap()).unwrap();
-        let altered = |file: &str| Change::Altered { file: file.into() };
-        write(&copy, &[("P1", "1"), ("P2", "2")], "int32");
-        write(&now, &[("P1", "1"), ("P2", "2")], "int32");
-        assert_eq!(change(), Change::None);
-        write(&now, &[("P1", "1"), ("P2", "2"), ("P3", "3")], "int32");
-        assert_eq!(change(), Change::Added);
-        write(&now, &[("P1", "1"), ("P2", "7"), ("P3", "3")], "int32");
-        assert_eq!(change(), altered("a.parquet"));
-        write(&now, &[("P1", "1")], "int32");
-        assert_eq!(change(), altered("a.parquet"), "a record is gone");
-        write(&now, &[("P1", "1"), ("P2", "2")], "int64");
-        assert_eq!(change(), altered("a.parquet"), "a type is another");
-        write(&now, &[("P1", "1"), ("P2", "2")], "int32");
-        let json = |folder: &Path, name: &str, text: &str| {
-            std::fs::write(folder.join(name), text).unwrap()
-        };
-        json(&copy, "b.json", "{\n\"resourceType\":\"Patient\"}");
-        json(&now, "b.json", "{\n\"resourceType\":\"Patient\"}");
-        json(&now, "c.json", "{\n\"resourceType\":\"Patient\"}");
-        assert_eq!(change(), Change::Added);
-        json(&now, "b.json", "{\n\"resourceType\":\"Patient\"}\n");
-        assert_eq!(change(), altered("b.json"), "the record is not what it was");
-    }
-
-    #[test]
-    fn additions_are_told_from_changes() {
-        let home = tempfile::tempdir().unwrap();
-        let (copy, now) = (home.path().join("copy"), home.path().join("now"));
-        for folder in [&copy, &now] {
-            std::fs::create_dir(folder).unwrap();
-        }
-        let write = |folder: &Path, name: &str, text: &str| {
-            std::fs::write(folder.join(name), text).unwrap()
-        };
-        write(&copy, "a.csv", "id,x\nP1,1\n");
-        write(&copy, "b.csv", "id,y\nP1,2");
-        let change = || compare(&copy, &live(&now).unwrap()).unwrap();
-        let altered = |file: &str| Change::Altered { file: file.into() };
-        write(&now, "a.csv", "id,x\nP1,1\n");
-        assert_eq!(change(), altered("b.csv"), "a file is gone");
-        write(&now, "b.csv", "id,y\nP1,2");
-        assert_eq!(change(), Change::None);
-        write(&now, "b.csv", "id,y\nP1,25\n");
-        assert_eq!(change(), altered("b.csv"), "the last value was continued");
-        write(&now, "b.csv", "id,y\nP1,2\nP2,5\n");
-        assert_eq!(change(), Change::Added);
-        write(&now, "b.csv", "id,y\nP1,2");
-        write(&now, "c.csv", "id,z\nP1,2\n");
-        assert_eq!(change(), Change::Added);
-        write(&now, "a.csv", "id,x\nP1,7\n");
-        assert_eq!(change(), altered("a.csv"));
-        write(&now, "a.csv", "id,x\n");
-        assert_eq!(change(), altered("a.csv"), "a record is gone");
     }
 }

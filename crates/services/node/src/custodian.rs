@@ -42,6 +42,9 @@ const INDEXED: Duration = Duration::from_secs(5);
 /// The interval of the checks of the sources while nothing becomes final.
 const SOURCE_INTERVAL: Duration = Duration::from_secs(10);
 
+/// How long nothing must be written to a folder with changed records before it counts as an export.
+const QUIET_TIME: Duration = Duration::from_secs(3);
+
 /// How often a node without datasets looks for its first.
 const DATASET_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -373,7 +376,7 @@ fn work<V: Vault>(
             }),
             None => {
                 Custodian::open(settings.clone(), ledger.clone(), vault.clone()).map(|opened| {
-                    custodian = Some(opened);
+                    custodian = Some(opened.with_quiet_time(QUIET_TIME));
                 })
             }
         };

@@ -14,11 +14,11 @@ pub struct Source {
     pub label: Slug,
     /// `folder`, `bucket`, `database` or `pacs`.
     pub place: &'static str,
-    /// Whether additions become new versions by themselves.
+    /// Whether exports become new versions by themselves.
     pub is_watched: bool,
     /// The time of the last check, in milliseconds since 1970. `None` before the first.
     pub checked_ms: Option<u64>,
-    /// The name of the reason why nothing can be released from it.
+    /// The name of the reason why its latest export is not in use.
     pub fault: Option<String>,
 }
 

@@ -100,13 +100,13 @@ reasons! {
         } = "node.service_ended",
             "the service `{service}` has crashed: see the log, and restart the node",
             "服务 `{service}` 因故障终止，原因见日志：请重启节点";
-        /// The custodian cannot release from some of its sources.
+        /// The custodian cannot use the latest export of some of its sources.
         SourcesFaulty {
             /// The number of these sources.
             count: u64
         } = "custodian.sources",
-            "nothing can be released from {count} sources: the page /sources names them",
-            "有 {count} 个数据源无法用于发布：详见 /sources 页面";
+            "the latest export of {count} sources is not in use: the page /sources names them",
+            "有 {count} 个数据源的最新导出未被采用：详见 /sources 页面";
         /// Some validators are silent or far behind.
         MembersAway {
             /// The names of their organisations.

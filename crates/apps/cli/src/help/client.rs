@@ -107,6 +107,21 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "dataset accept",
+        &[
+            ("about", "查看节点为何未登记数据源的最新导出，并允许其登记"),
+            (
+                "after",
+                "示例：\n  medveil dataset accept visits --dir hospital-1\n\n\
+                 导出的数据被截断、大幅减少，或新增的列没有数据类别时，该导出须等待处理。\
+                 在此期间，发布沿用上一个完好的版本。",
+            ),
+            ("label", "数据集标签"),
+            ("dir", "运行中节点的文件夹"),
+            ("dry_run", "只显示等待的原因，不予接受"),
+        ],
+    ),
+    (
         "dataset register",
         &[
             ("about", "把数据集（或其下一版本）的指纹登记到账本"),

@@ -84,7 +84,7 @@ fn place(look: &Look, source: &Source) -> Markup {
             _ => look.say("files", "文件"),
         })
         @if source.watched {
-            (look.say(", additions are registered", "，新增内容自动登记"))
+            (look.say(", exports are registered", "，每次导出自动登记"))
         }
     }
 }
@@ -98,8 +98,16 @@ fn state(look: &Look, source: &Source) -> Markup {
     };
     let advice = match fault {
         "custodian.source_changed" => look.say(
-            "Records changed after registration. Restore them, or register a new version.",
-            "记录在登记后被修改。请恢复原状，或登记新版本。",
+            "It differs from the registered version. Restore it, or run `medveil dataset accept`.",
+            "数据源与已登记的版本不符。请恢复原状，或运行 `medveil dataset accept`。",
+        ),
+        "custodian.source_incomplete" => look.say(
+            "The export is cut off or much smaller. Export again, or run `medveil dataset accept`.",
+            "导出的数据被截断或大幅减少。请重新导出，或运行 `medveil dataset accept`。",
+        ),
+        "custodian.source_unclassified" => look.say(
+            "A new column needs a data class. `medveil dataset accept --dry-run` names it.",
+            "新增的列尚无数据类别。`medveil dataset accept --dry-run` 可列出这些列。",
         ),
         "custodian.source_unsteady" => look.say(
             "It changed while being read. The node will retry.",
@@ -115,7 +123,7 @@ fn state(look: &Look, source: &Source) -> Markup {
     };
     html! {
         span {
-            (parts::mark(Tone::Bad, look.say("unavailable", "不可用"))) " " (advice) " "
+            (parts::mark(Tone::Bad, look.say("not updated", "未更新"))) " " (advice) " "
             code { (fault) }
         }
     }

@@ -118,6 +118,30 @@ fn a_lost_shard_counts_for_the_member_that_notes_it_and_other_notes_do_not() {
 }
 
 #[test]
+fn a_version_with_many_edits_or_a_lost_column_raises_an_alert() {
+    use medveil_ledger::action::dataset_update::{Changes, DatasetUpdate};
+    use medveil_ledger::state::dataset::{Fingerprint, HashSuite, Level};
+    let object = ObjectRef::dataset(DATASET);
+    let update = |changes| {
+        let (root, level, suite) = (Digest([1; 32]), Level::new(4).unwrap(), HashSuite::National);
+        let fingerprint = Fingerprint { root, count: 1000, schema: root, level, suite };
+        let label = Slug::new("visits").unwrap();
+        let action = DatasetUpdate { label, version: 2, fingerprint, changes };
+        found(&[(0, event("dataset.updated", 2, object, Vec::new()), Some(action.into()))])
+    };
+    let usual = Changes { added: 200, changed: 30, removed: 5, ..Changes::default() };
+    assert!(update(Changes { reordered: true, columns_added: 2, ..usual }).is_empty());
+    for changes in [Changes { changed: 40, ..usual }, Changes { columns_removed: 1, ..usual }] {
+        let alerts = update(changes);
+        assert_eq!(rules(&alerts), ["unusual-export"]);
+        assert_eq!(alerts[0].about, ObjectRef::organisation(organisation(2)));
+    }
+    let noted = event("audit.notarised", 2, object, Vec::new());
+    let alerts = found(&[(0, noted, Some(Changes::unusual_note(DATASET).into()))]);
+    assert_eq!(rules(&alerts), ["unusual-export"]);
+}
+
+#[test]
 fn the_same_patient_again_is_nobody_new() {
     let deeds: Vec<Deed> = (0..20).map(|minute| look_up(minute * MINUTE, 1, 100)).collect();
     assert!(found(&deeds).is_empty());

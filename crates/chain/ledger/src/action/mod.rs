@@ -36,6 +36,8 @@ pub mod custody_report_partial;
 pub mod custody_request_key;
 pub mod custody_retire;
 pub mod dataset_register;
+#[doc(hidden)]
+pub mod dataset_update;
 pub mod delivery_attest;
 pub mod delivery_describe;
 pub mod destruction_attest;
@@ -120,6 +122,8 @@ pub use custody_report_partial::CustodyReportPartial;
 pub use custody_request_key::CustodyRequestKey;
 pub use custody_retire::CustodyRetire;
 pub use dataset_register::DatasetRegister;
+#[doc(hidden)]
+pub use dataset_update::DatasetUpdate;
 pub use delivery_attest::DeliveryAttest;
 pub use delivery_describe::DeliveryDescribe;
 pub use destruction_attest::DestructionAttest;

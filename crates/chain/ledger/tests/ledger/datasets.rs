@@ -1,6 +1,7 @@
 //! Tests of DATA: fingerprints.
 
-use medveil_ledger::action::DatasetRegister;
+use medveil_ledger::action::dataset_update::Changes;
+use medveil_ledger::action::{DatasetRegister, DatasetUpdate};
 use medveil_ledger::measure::Freeze;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint, HashSuite, Level};
 use medveil_ledger::*;
@@ -42,6 +43,26 @@ fn versions_follow_one_another_and_differ() {
     let mut empty = register(3, 3);
     empty.fingerprint.count = 0;
     assert_eq!(chain.refused(&key(1), empty).name, "dataset.empty");
+}
+
+#[test]
+fn an_update_needs_the_vote_and_counts_that_add_up() {
+    let mut chain = Chain::under_rules_2();
+    chain.apply_action(&key(1), register(1, 1));
+    let update = |added, changed, removed| {
+        let DatasetRegister { label, version, fingerprint } = register(2, 2);
+        let changes = Changes { added, changed, removed, ..Changes::default() };
+        DatasetUpdate { label, version, fingerprint, changes }
+    };
+    assert_eq!(chain.refused(&key(1), update(3, 7, 3)).name, "custody.round");
+    chain.adopt_newest_rules();
+    for wrong in [update(3, 7, 2), update(0, 1001, 0), update(u64::MAX, 0, u64::MAX)] {
+        assert_eq!(chain.refused(&key(1), wrong).name, "update.counts");
+    }
+    chain.apply_action(&key(1), update(3, 7, 3));
+    assert_eq!(chain.last_kinds(2), ["dataset.registered", "dataset.updated"]);
+    assert_eq!(chain.events.last().unwrap().fact("changed"), Some(&7_u64.into()));
+    assert_eq!(chain.refused(&key(1), update(3, 7, 3)).name, "dataset.version");
 }
 
 #[test]

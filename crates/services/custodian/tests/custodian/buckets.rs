@@ -106,21 +106,18 @@ fn a_source_in_a_bucket_is_registered_released_from_and_followed_like_a_folder()
     assert_eq!(away.keeper(&world).turn().unwrap().faulty, []);
     assert_eq!(registered(&world).version, 3);
 
-    // The registered records have changed or are missing.
+    // A record is corrected. Then most of them are missing, and then all.
     away.put("visits.csv", &table(1..=22).replacen(",IV,", ",I,", 1));
+    assert_eq!(away.keeper(&world).turn().unwrap().faulty, []);
+    away.delete("visits.csv");
     let mut keeper = away.keeper(&world);
     for _ in 0..2 {
-        assert_eq!(faulty(&keeper.turn().unwrap()), [(world.dataset, "custodian.source_changed")]);
+        let turn = keeper.turn().unwrap();
+        assert_eq!(faulty(&turn), [(world.dataset, "custodian.source_incomplete")]);
     }
-    away.put("visits.csv", &table(1..=22));
     away.delete("2026/march.csv");
-    assert_eq!(
-        faulty(&away.keeper(&world).turn().unwrap()),
-        [(world.dataset, "custodian.source_changed")]
-    );
-    away.delete("visits.csv");
     assert_eq!(faulty(&away.keeper(&world).turn().unwrap()), [(world.dataset, "custodian.source")]);
-    assert_eq!(registered(&world).version, 3);
+    assert_eq!(registered(&world).version, 4);
     let sources = world.home.path().join("custodian/sources").join(LABEL);
     assert!(!sources.join("arriving.partial").exists());
 }

@@ -93,11 +93,11 @@ fn a_database_is_registered_released_from_and_followed() {
     assert_eq!((his.fault(), his.registered().version), (None, 2));
     assert_eq!(his.registered().value.fingerprint.count, 44);
 
-    // A registered record has changed.
+    // A registered record is gone, and the query has no order.
     his.database().execute("DELETE FROM registry WHERE rowid = 3", []).unwrap();
-    his.query("SELECT * FROM registry ORDER  BY rowid");
-    assert_eq!(his.fault().as_deref(), Some("custodian.source_changed"));
-    assert_eq!(his.registered().version, 2);
+    his.query("SELECT * FROM registry");
+    assert_eq!((his.fault(), his.registered().version), (None, 3));
+    assert_eq!(his.registered().value.fingerprint.count, 43);
 }
 
 #[test]

@@ -72,8 +72,9 @@ fn a_release_of_parquet_is_the_same_bytes_wherever_it_is_made() {
 }
 
 #[test]
-fn rows_after_the_last_of_a_file_of_parquet_make_a_version() {
+fn new_and_corrected_rows_of_parquet_make_versions() {
     let world = World::new(20);
+    world.chain().adopt_newest_rules();
     world.in_parquet();
     let registered = || world.chain().latest::<Dataset>(&world.dataset).unwrap();
     world.keeper().turn().unwrap();
@@ -83,8 +84,8 @@ fn rows_after_the_last_of_a_file_of_parquet_make_a_version() {
     world.keeper().turn().unwrap();
     assert_eq!((registered().version, registered().value.fingerprint.count), (2, 42));
     std::fs::write(&file, parquet(&table(1..=21).replacen(",IV,", ",I,", 1))).unwrap();
-    assert_eq!(world.keeper().turn().unwrap().faulty[0].1, "custodian.source_changed");
-    assert_eq!(registered().version, 2);
+    world.keeper().turn().unwrap();
+    assert_eq!((registered().version, crate::exports::changes(&world)), (3, "changed 1".into()));
 }
 
 const FHIR: &str = r#"

@@ -128,22 +128,21 @@ fn images_and_a_table_of_one_patient_have_one_pseudonym() {
 }
 
 #[test]
-fn images_that_are_added_make_a_version_and_a_changed_one_is_named_by_its_number() {
+fn added_changed_and_removed_images_make_versions() {
     let world = scans(3);
+    world.chain().adopt_newest_rules();
     let count = || world.chain().latest::<Dataset>(&world.dataset).unwrap().value.fingerprint.count;
     world.keeper().turn().unwrap();
     add(&world, [4], 64);
     world.keeper().turn().unwrap();
     assert_eq!(count(), 8);
-    for change in [Some(slice(2, 1, "NO", 66)), None] {
+    for (change, counts) in [(Some(slice(2, 1, "NO", 66)), "changed 1"), (None, "removed 1")] {
         match change {
             Some(bytes) => std::fs::write(place(&world, 2, 1), bytes).unwrap(),
             None => std::fs::remove_file(place(&world, 2, 1)).unwrap(),
         }
-        assert_eq!(world.keeper().turn().unwrap().faulty[0].1, "custodian.source_changed");
-        let fault = world.keeper().store().source(Slug::new(LABEL).unwrap()).unwrap();
-        let fault = fault.unwrap().1.unwrap();
-        assert!(fault.contains("image 3 in the order") && !fault.contains("Brook"), "{fault}");
+        assert_eq!(world.keeper().turn().unwrap().faulty, []);
+        assert_eq!(crate::exports::changes(&world), counts);
     }
 }
 

@@ -16,6 +16,7 @@ mod cheat;
 mod classes;
 mod crashes;
 mod databases;
+mod exports;
 mod figures;
 mod formats;
 mod images;

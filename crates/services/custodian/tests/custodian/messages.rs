@@ -72,8 +72,9 @@ fn messages_of_those_who_consent_leave_their_batch_and_are_audited() {
 }
 
 #[test]
-fn messages_after_the_last_make_a_version_and_a_longer_last_one_does_not() {
+fn messages_after_the_last_are_added_and_a_longer_last_one_is_changed() {
     let world = feed(message(1), "");
+    world.chain().adopt_newest_rules();
     let count = || world.chain().latest::<Dataset>(&world.dataset).unwrap().value.fingerprint.count;
     let (file, two) = (world.home.path().join("data/lab.hl7"), message(1) + &message(2));
     world.keeper().turn().unwrap();
@@ -81,7 +82,8 @@ fn messages_after_the_last_make_a_version_and_a_longer_last_one_does_not() {
     world.keeper().turn().unwrap();
     assert_eq!(count(), 2);
     std::fs::write(&file, two + "OBX|2|NM|1554-5^^LN||9\r").unwrap();
-    assert_eq!(world.keeper().turn().unwrap().faulty[0].1, "custodian.source_changed");
+    world.keeper().turn().unwrap();
+    assert_eq!(crate::exports::changes(&world), "changed 1");
 }
 
 #[test]

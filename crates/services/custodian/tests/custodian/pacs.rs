@@ -55,8 +55,7 @@ fn pacs_is_registered_released_from_audited_and_followed() {
 
     // A study was moved to another patient.
     pacs.archive().studies[3].patient = patient(9);
-    assert_eq!(turn(&world, &pacs, 3).as_deref(), Some("custodian.source_changed"));
-    assert_eq!(registered(&world), Some((2, 47)));
+    assert_eq!((turn(&world, &pacs, 3), registered(&world)), (None, Some((3, 47))));
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn release(world: &World, file: &str) -> RequestId {
 }
 
 #[test]
-fn an_added_partition_keeps_the_noise_of_the_others_and_a_removed_one_is_a_change() {
+fn an_added_partition_keeps_the_noise_of_the_others_and_a_removed_one_makes_a_version() {
     let world = partitioned("csv");
     let request = release(&world, "visits.csv");
     let before = world.released(request, 1);
@@ -56,7 +56,8 @@ fn an_added_partition_keeps_the_noise_of_the_others_and_a_removed_one_is_a_chang
     assert_eq!(registered(&world), (2, 80));
     assert_eq!(world.released(request, 2), before[2..]);
     fs::remove_dir_all(first).unwrap();
-    assert_eq!(world.keeper().turn().unwrap().faulty[0].1, "custodian.source_changed");
+    world.keeper().turn().unwrap();
+    assert_eq!(registered(&world), (3, 78));
 }
 
 #[test]

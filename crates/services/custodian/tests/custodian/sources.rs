@@ -1,4 +1,4 @@
-//! Sources: additions become versions, and changes stop releases.
+//! Sources: their registration, and the copies of their versions.
 
 use medveil_custodian::store::Store;
 use medveil_ledger::action::DatasetRegister;
@@ -55,24 +55,19 @@ fn a_source_is_registered_as_the_command_would_and_additions_become_versions() {
 }
 
 #[test]
-fn a_source_that_was_changed_after_it_was_registered_is_not_released_until_somebody_registers_it() {
+fn a_source_that_is_not_watched_gets_a_version_when_somebody_registers_it() {
     let world = World::new(20).consenting(1..=20);
     world.keeper().turn().unwrap();
     // A stage is edited.
     let edited = table(1..=20).replacen(",IV,", ",I,", 1);
     write(&world, &edited);
-    let request = world.request("research", |_| {});
-    let turn = world.keeper().turn().unwrap();
+    let mut settings = world.settings();
+    settings.datasets[0].watch = false;
+    let (book, safe) = (world.book.clone(), world.safe.clone());
+    let mut keeper = Keeper::open_with(settings, book, safe, Hook::default()).unwrap();
+    let turn = keeper.turn().unwrap();
     assert_eq!(turn.faulty, [(world.dataset, "custodian.source_changed".to_owned())]);
-    assert_eq!(
-        turn.waiting.iter().map(|(.., why)| why.as_str()).collect::<Vec<_>>(),
-        ["custodian.source_changed"]
-    );
-    assert!(world.posted(request).is_none());
     assert_eq!(registered(&world).version, 1);
-    // The reason is on the audit log of the request, but only once.
-    world.keeper().turn().unwrap();
-    assert_eq!(world.applied("audit.notarise"), 1);
     // The steward checks the source, and registers its present state.
     let fingerprint = {
         let other = World::new(20);
@@ -82,7 +77,8 @@ fn a_source_that_was_changed_after_it_was_registered_is_not_released_until_someb
     };
     let action = DatasetRegister { label: Slug::new(LABEL).unwrap(), version: 2, fingerprint };
     world.chain().apply_action(&key(HOSPITAL), action);
-    world.keeper().turn().unwrap();
+    let request = world.request("research", |_| {});
+    keeper.turn().unwrap();
     let posted = world.posted(request).unwrap();
     assert_eq!(posted.value.figures.dataset_version, 2);
 }

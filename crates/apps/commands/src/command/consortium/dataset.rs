@@ -14,7 +14,7 @@ use medveil_table::Job;
 use serde_json::json;
 
 use super::arguments::ListArgs;
-use super::{catalogue, dataset_add, output};
+use super::{catalogue, dataset_accept, dataset_add, output};
 use crate::args::RunArgs;
 use crate::command::{job, read_key, total_size};
 use crate::console::{Console, Lang, interruptible};
@@ -40,6 +40,11 @@ pub enum DatasetCommand {
                             Run it as the node's user. It makes the dataset's key, so back up the \
                             node afterwards.")]
     Add(Box<dataset_add::AddArgs>),
+    /// Show why a node has not registered a source's latest export, and let it do so
+    #[command(after_help = "Example:\n  medveil dataset accept visits --dir hospital-1\n\n\
+                            An export waits if it is cut off or much smaller, or has a new column \
+                            without a data class. Meanwhile, releases use the last good version.")]
+    Accept(dataset_accept::AcceptArgs),
     /// Put the fingerprint of a dataset, or of its next version, on the ledger
     #[command(after_help = "Example:\
                             \n  medveil dataset register extract/ --label visits-2025 --key \
@@ -162,6 +167,7 @@ pub(super) fn parse_level(text: &str) -> Result<Level, String> {
 pub fn run(args: &DatasetArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
         DatasetCommand::Add(args) => dataset_add::run(args, console),
+        DatasetCommand::Accept(args) => dataset_accept::run(args, console),
         DatasetCommand::Register(args) => register(args, console),
         DatasetCommand::Describe(args) => catalogue::describe(args, console),
         DatasetCommand::Search(args) => catalogue::search(args, console),

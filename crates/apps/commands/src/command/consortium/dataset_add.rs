@@ -211,7 +211,7 @@ impl Entry {
 }
 
 /// The node could not read private files of another user, such as root.
-fn require_owner(folder: &Folder, console: &Console) -> Result<(), Failure> {
+pub(super) fn require_owner(folder: &Folder, console: &Console) -> Result<(), Failure> {
     let socket = rustix::fs::stat(folder.control_socket()).map_err(Failure::unusable)?;
     if socket.st_uid == rustix::process::geteuid().as_raw() {
         return Ok(());
@@ -266,4 +266,4 @@ fn print(contents: &Contents, console: &Console) -> Result<(), Failure> {
     output::table(&columns, console, rows)
 }
 
-const TIMEOUT: Duration = Duration::from_secs(600);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(600);

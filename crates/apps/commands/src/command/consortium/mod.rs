@@ -26,6 +26,7 @@ pub mod consent;
 pub mod contract;
 mod custody;
 pub mod dataset;
+mod dataset_accept;
 mod dataset_add;
 pub mod destruction;
 mod documents;
