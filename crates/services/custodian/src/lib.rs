@@ -66,6 +66,7 @@
 //! | `renewal` | posted releases whose consents or term end |
 //! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |
+//! | `trace` | from leaked rows to their release |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
@@ -138,6 +139,8 @@ pub mod source_check;
 mod source_fault;
 pub mod store;
 mod temporary_refusals;
+#[doc(hidden)]
+pub mod trace;
 mod turn;
 mod variables;
 mod vault;

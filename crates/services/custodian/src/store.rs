@@ -213,6 +213,7 @@ impl Store {
         db.execute_batch(crate::recovery::TABLES)?;
         db.execute_batch(crate::register::TABLES)?;
         db.execute_batch(crate::selection::TABLES)?;
+        db.execute_batch(crate::trace::TABLES)?;
         // An earlier run may have erased rows just before it ended.
         let mut store = Store { db, unclean: true };
         store.clean()?;

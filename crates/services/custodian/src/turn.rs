@@ -42,7 +42,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.review_refusals()?;
         self.recover_releases()?;
         self.renew_releases()?;
-        let mut failed = None;
+        // A release that was posted just before a crash may be destroyed in this turn.
+        let mut failed = self.index_releases().err();
         let mut jobs = self.store.open_jobs()?;
         jobs.sort_by_key(|job| !Progress::is_handed_in(job));
         for job in jobs {
@@ -62,6 +63,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(error) => return Err(error),
             }
         }
+        failed = failed.or(self.index_releases().and_then(|()| self.notarise_indexes()).err());
         self.pay_patients()?;
         self.advance_joint_jobs()?;
         self.answer_counts()?;

@@ -451,6 +451,22 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "audit trace",
+        &[
+            ("about", "查明泄露的记录出自哪个项目、哪次交付和哪个接收方"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil audit trace found.xlsx --dir hospital-1 --out trace.json\
+                 \n  medveil verify trace.json --genesis genesis.toml\n\n\
+                 此命令查找本院各次发布的假名，包括已销毁的发布。无法判断时退出码为 1。",
+            ),
+            ("file", "泄露的记录：任意格式的表格、文件夹或任意文本"),
+            ("dir", "医院节点的文件夹"),
+            ("out", "写入证据文件，可用 `medveil verify` 离线核验"),
+        ],
+    ),
+    (
         "audit export",
         &[
             ("about", "导出证据文件，任何人凭创世文件即可核验"),

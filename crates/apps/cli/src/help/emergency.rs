@@ -27,7 +27,10 @@ pub(super) const TEXTS: &[Texts] = &[
                 "发生了什么：stolen-key（密钥被盗）、breached-member（成员遭入侵）、\
                  leaked-release（发布泄露）或 faulty-contract（合同缺陷）",
             ),
-            ("object", "涉及的账户（标识或其密钥文件的副本）、成员、发布或合同"),
+            (
+                "object",
+                "涉及的账户（标识或其密钥文件的副本）、成员、发布（标识，或配合 --dir 的泄露文件）或合同",
+            ),
             (
                 "by",
                 "泄露时：哪一方的副本外泄，owner（数据方）或 recipient（接收方）；\

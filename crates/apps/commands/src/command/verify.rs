@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::json;
 
 #[cfg(feature = "node")]
-use super::consortium::emergency::report;
+use super::consortium::{emergency::report, trace_evidence};
 use super::job;
 use crate::args::VerifyArgs;
 use crate::console::{Console, interruptible};
@@ -31,6 +31,10 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     #[cfg(feature = "node")]
     if let Some(page) = report::report_in(&args.file, console)? {
         return report::verify(&page, args.genesis.as_deref(), args.json, console);
+    }
+    #[cfg(feature = "node")]
+    if let Some(bytes) = trace_evidence::trace_in(&args.file) {
+        return trace_evidence::verify(&bytes, args.genesis.as_deref(), args.json, console);
     }
     #[cfg(not(feature = "node"))]
     if args.genesis.is_some() {

@@ -123,7 +123,8 @@ fn stopped_at_every_point_it_comes_to_the_same_end() {
             ("release.post", 2),
             ("audit.answer", 1),
             ("destruction.attest", 1),
-            ("audit.notarise", 0)
+            // The index of pseudonyms of each version.
+            ("audit.notarise", 2)
         ]
     );
     let points = passed.get();

@@ -40,6 +40,7 @@ mod selections;
 mod sources;
 mod strength;
 mod temporary_refusals;
+mod traces;
 mod world;
 
 #[path = "../../../../chain/ledger/tests/ledger/common.rs"]

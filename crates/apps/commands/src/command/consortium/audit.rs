@@ -82,6 +82,13 @@ pub enum AuditCommand {
                             its owner is liable. Exit code 1 when it does not pass. The report \
                             names rows and columns, never values; its digest is on the ledger.")]
     Check(super::audit_check::CheckArgs),
+    /// Find the project, delivery and recipient that leaked rows come from
+    #[command(after_help = "Example:\
+                            \n  medveil audit trace found.xlsx --dir hospital-1 --out trace.json\
+                            \n  medveil verify trace.json --genesis genesis.toml\n\n\
+                            It looks for the pseudonyms of this hospital's releases, also of \
+                            destroyed ones. Exit code 1 if it cannot tell.")]
+    Trace(super::audit_trace::TraceArgs),
     /// Write an evidence file that can be verified offline against the genesis
     #[command(after_help = "Examples:\
                             \n  medveil audit export \
@@ -277,6 +284,7 @@ pub fn run(args: &AuditArgs, console: &Console) -> Result<(), Failure> {
         AuditCommand::Trail(args) => super::trail::run(args, console),
         AuditCommand::Challenge(args) => super::audit_challenge::run(args, console),
         AuditCommand::Check(args) => super::audit_check::run(args, console),
+        AuditCommand::Trace(args) => super::audit_trace::run(args, console),
         AuditCommand::Export(args) => export(args, console),
     }
 }

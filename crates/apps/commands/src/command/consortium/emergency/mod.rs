@@ -40,7 +40,8 @@ pub struct EmergencyArgs {
     /// The emergency: stolen-key, breached-member, leaked-release or faulty-contract
     #[arg(value_name = "KIND", value_parser = vocabulary(Emergency::ALL, Emergency::name))]
     pub emergency: Emergency,
-    /// The account (its id, or a copy of its key file), the member, the release or the contract
+    /// The account (its id, or a copy of its key file), the member, the release (its id, or with
+    /// --dir a leaked file) or the contract
     #[arg(value_name = "OBJECT")]
     pub object: String,
     /// For a leak: whose copy leaked, `owner` or `recipient`; that party is recorded as liable
@@ -111,7 +112,13 @@ pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
         )));
     }
     let (signer, genesis) = connect(&args.node, args.genesis.as_deref(), console)?;
-    let object = object(args.emergency, &args.object, signer.chain(), console)?;
+    let leak = Path::new(&args.object);
+    let object = match (args.emergency, &args.dir) {
+        (Emergency::LeakedRelease, Some(dir)) if leak.is_file() => {
+            ObjectRef::release(super::audit_trace::release_of(leak, dir, console)?)
+        }
+        _ => object(args.emergency, &args.object, signer.chain(), console)?,
+    };
     let papers = Papers::new(args.out.clone().unwrap_or_else(|| folder(args.emergency, object)));
     let mode = if args.dry_run { Mode::Look } else { Mode::Real };
     let mut responder = Responder::new(signer, mode, &papers, console)?;

@@ -1,0 +1,191 @@
+//! The words of a leaked file that may be pseudonyms.
+//!
+//! A leak has passed through other programs, so its headers, columns and spelling prove nothing.
+//! Every word is tried, in one normal form.
+
+use std::collections::BTreeSet;
+use std::io::Read;
+use std::path::Path;
+
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::job::Job;
+use medveil_run::{DatasetError, Format, Source, columns, discover};
+
+/// The fewest characters of a pseudonym. Shorter words match by chance.
+const MIN_LENGTH: usize = 6;
+
+/// The number of bytes that are split into words at once.
+const CHUNK: u64 = 1 << 20;
+
+/// The words of a leaked file.
+#[derive(Default)]
+pub struct Leak {
+    pub(super) words: BTreeSet<String>,
+}
+
+impl std::fmt::Debug for Leak {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Leak").field("words", &self.words.len()).finish()
+    }
+}
+
+impl Leak {
+    /// Reads a file or folder of any format that Medveil reads, or any text.
+    ///
+    /// # Errors
+    /// It is missing, or a damaged workbook, archive or other binary file.
+    pub fn read(path: &Path, job: &Job<'_>) -> Result<Self, DatasetError> {
+        let mut leak = Leak::default();
+        let inputs = [path.to_owned()];
+        let sources = match discover(&inputs) {
+            Ok(sources) => sources.files,
+            // An excerpt of a table is often no valid table.
+            Err(_) if is_text(path) => return leak.add_file(path).map(|()| leak),
+            Err(error) => return Err(error.into()),
+        };
+        for source in sources.iter().filter(|source| source.format != Format::Parquet) {
+            leak.add_source(source)?;
+        }
+        let is_parquet = |name: &str| {
+            sources.iter().any(|source| source.name == name && source.format == Format::Parquet)
+        };
+        if sources.iter().any(|source| source.format == Format::Parquet) {
+            let wanted = |name: &str, findings: &[ColumnFinding]| -> Vec<String> {
+                let findings = findings.iter().filter(|_| is_parquet(name));
+                findings.map(|finding| finding.name.clone()).collect()
+            };
+            for table in columns(&inputs, &wanted, job)? {
+                let labels = table.columns.iter().flat_map(|(_, column)| &column.labels);
+                labels.for_each(|label| leak.add_text(label));
+            }
+        }
+        Ok(leak)
+    }
+
+    fn add_source(&mut self, source: &Source) -> Result<(), DatasetError> {
+        if source.format.is_folder() {
+            return source.images().iter().try_for_each(|image| self.add_file(&image.path));
+        }
+        let read = source.open().and_then(|file| self.add_stream(file));
+        read.map_err(|error| DatasetError::File { file: source.name.clone(), error })
+    }
+
+    fn add_file(&mut self, path: &Path) -> Result<(), DatasetError> {
+        let read = std::fs::File::open(path).and_then(|file| self.add_stream(file));
+        read.map_err(|error| DatasetError::File { file: path.display().to_string(), error })
+    }
+
+    /// Pseudonyms are ASCII, so they read the same in every encoding but UTF-16, where only zero
+    /// bytes stand between their characters.
+    fn add_stream(&mut self, mut stream: impl Read) -> std::io::Result<()> {
+        let mut bytes = Vec::new();
+        loop {
+            let is_last = stream.by_ref().take(CHUNK).read_to_end(&mut bytes)? == 0;
+            let boundary = bytes.iter().rposition(|byte| b"\r\n\"\t".contains(byte));
+            let boundary = boundary.or_else(|| bytes.iter().rposition(|byte| b", ".contains(byte)));
+            let rest =
+                bytes.split_off(boundary.filter(|_| !is_last).map_or(bytes.len(), |at| at + 1));
+            self.add_text(&String::from_utf8_lossy(&bytes));
+            if bytes.contains(&0) {
+                bytes.retain(|byte| *byte != 0);
+                self.add_text(&String::from_utf8_lossy(&bytes));
+            }
+            if is_last {
+                return Ok(());
+            }
+            bytes = rest;
+        }
+    }
+
+    fn add_text(&mut self, text: &str) {
+        let text: String = text.chars().map(half_width).collect();
+        for word in words(&text) {
+            self.words.extend(normal(word));
+            // A pseudonym may be part of a file name or of a compound key.
+            if word.contains(['-', '_']) {
+                self.words.extend(word.split(['-', '_']).filter_map(normal));
+            }
+        }
+        // A spreadsheet shows numeric pseudonyms with separators of thousands.
+        for cell in text.split(['"', ';', '\t', '|', '\r', '\n']) {
+            self.words.extend(ungrouped(cell.trim()).as_deref().and_then(normal));
+        }
+    }
+}
+
+/// The normal forms of the words in a released value.
+pub(super) fn pseudonyms(value: &str) -> impl Iterator<Item = String> {
+    words(value).filter_map(normal)
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| !letter.is_ascii_alphanumeric() && !matches!(letter, '-' | '_'))
+}
+
+/// A word in upper case, without hyphens and leading zeros. `None` if it is too short, or an
+/// ordinary word such as `REMOVED`.
+fn normal(word: &str) -> Option<String> {
+    let letters = word.chars().filter(char::is_ascii_alphanumeric);
+    let letters = letters.skip_while(|letter| *letter == '0');
+    let word: String = letters.map(|letter| letter.to_ascii_uppercase()).collect();
+    let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
+    (word.len() >= if has_digit { MIN_LENGTH } else { 2 * MIN_LENGTH }).then_some(word)
+}
+
+/// The digits of a whole number that is written in groups of three.
+fn ungrouped(cell: &str) -> Option<String> {
+    let whole = [".00", ",00", ".0", ",0"].iter().find_map(|end| cell.strip_suffix(end));
+    let whole = whole.unwrap_or(cell);
+    let groups = || whole.split([',', '.', ' ', '\'', '’', '\u{a0}', '\u{202f}']);
+    let is_group = |(at, group): (usize, &str)| {
+        (group.len() == 3 || at == 0 && group.len() < 3)
+            && group.bytes().all(|byte| byte.is_ascii_digit())
+    };
+    groups().enumerate().all(is_group).then(|| groups().collect())
+}
+
+fn half_width(letter: char) -> char {
+    match letter {
+        '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0).unwrap_or(letter),
+        _ => letter,
+    }
+}
+
+/// Whether a file begins like text in any encoding.
+fn is_text(path: &Path) -> bool {
+    let mut head = Vec::new();
+    let read = std::fs::File::open(path).and_then(|file| file.take(512).read_to_end(&mut head));
+    let is_utf16 = head.starts_with(b"\xff\xfe") || head.starts_with(b"\xfe\xff");
+    read.is_ok() && (is_utf16 || !head.iter().any(|byte| matches!(byte, 1..=8)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(bytes: &[u8]) -> BTreeSet<String> {
+        let mut leak = Leak::default();
+        leak.add_stream(bytes).unwrap();
+        leak.words
+    }
+
+    #[test]
+    fn a_pseudonym_is_found_however_it_was_written_again() {
+        let utf16: Vec<u8> = "x\t7K3M9QZ2\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert!(found(&utf16).contains("7K3M9QZ2"));
+        for text in
+            ["| 7k3m9qz2 |", "{\"id\":\"Patient/7K3M9QZ2\"}", "７Ｋ３Ｍ９ＱＺ２", "a_7K3M9QZ2.png"]
+        {
+            assert!(found(text.as_bytes()).contains("7K3M9QZ2"), "{text}");
+        }
+        for text in ["a,\"12,345,678\",b", "12345678.0", "0012345678", "x;12.345.678,00;y"] {
+            assert!(found(text.as_bytes()).contains("12345678"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_word_is_not_cut_where_a_chunk_ends() {
+        let text = format!("{}7K3M9QZ2\n", "\n".repeat(CHUNK as usize - 4));
+        assert_eq!(found(text.as_bytes()), ["7K3M9QZ2".to_owned()].into());
+    }
+}
