@@ -37,8 +37,9 @@ enum Credentials {
 }
 
 /// The place of a secret.
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Secret {
+pub enum Secret {
     Variable(String),
     File(PathBuf),
 }
@@ -265,7 +266,8 @@ fn fits(name: &str, value: &str) -> bool {
 }
 
 impl Secret {
-    fn new(name: &'static str, value: &str) -> Result<Secret, AddressError> {
+    /// Reads `env:VARIABLE` or `file:PATH`. `name` is the part of the address.
+    pub fn new(name: &'static str, value: &str) -> Result<Secret, AddressError> {
         match value.split_once(':') {
             Some(("env", variable)) => Ok(Secret::Variable(variable.to_owned())),
             Some(("file", path)) => Ok(Secret::File(path.into())),
@@ -274,8 +276,16 @@ impl Secret {
     }
 
     /// The value of the variable, or the first line of a file that only its owner can read.
-    fn read(&self) -> Result<Zeroizing<String>, SecretError> {
-        /// More than any token has.
+    pub fn read(&self) -> Result<Zeroizing<String>, SecretError> {
+        let text = self.read_whole()?;
+        let Secret::File(_) = self else { return Ok(text) };
+        let line = text.trim_start_matches('\u{feff}').lines().next();
+        Ok(Zeroizing::new(line.unwrap_or_default().to_owned()))
+    }
+
+    /// The same with all lines of a file.
+    pub fn read_whole(&self) -> Result<Zeroizing<String>, SecretError> {
+        /// More than any token or key has.
         const LONGEST: u64 = 16 << 10;
         let path = match self {
             Secret::Variable(variable) => {
@@ -292,7 +302,6 @@ impl Secret {
         }
         let mut text = Zeroizing::new(String::with_capacity(LONGEST as usize));
         file.take(LONGEST).read_to_string(&mut text).map_err(unread)?;
-        let line = text.trim_start_matches('\u{feff}').lines().next();
-        Ok(Zeroizing::new(line.unwrap_or_default().to_owned()))
+        Ok(text)
     }
 }

@@ -80,6 +80,23 @@ const AS_STORED: &str = "multipart/related; type=\"application/dicom\"; transfer
 /// The bytes of a DICOM file up to the end of its mark (PS3.10, 7.1).
 const HEAD: usize = 132;
 
+/// An HTTP client that goes only where it is sent. Without TLS, it loads no certificates.
+#[doc(hidden)]
+pub fn http_agent(with_tls: bool) -> Agent {
+    let config = Agent::config_builder()
+        .http_status_as_error(false)
+        // The address says where the credentials go, and nothing else does.
+        .max_redirects(0)
+        .proxy(None)
+        // Orthanc closes a connection after a second, maybe just when it is used again.
+        .max_idle_connections(0)
+        .timeout_connect(Some(CONNECT))
+        .timeout_per_read(Some(SILENCE))
+        .timeout_global(Some(ANSWER));
+    let config = if with_tls { config.tls_config(medveil_tls::https()) } else { config };
+    config.build().into()
+}
+
 impl<'a> Pacs<'a> {
     /// Reads the credentials. An image may have `max_image` bytes, and the work ends when
     /// `cancelled` becomes true.
@@ -91,19 +108,8 @@ impl<'a> Pacs<'a> {
         max_image: u64,
         cancelled: &'a AtomicBool,
     ) -> Result<Self, PacsError> {
-        let config = Agent::config_builder()
-            .http_status_as_error(false)
-            // The address says where the credentials go, and nothing else does.
-            .max_redirects(0)
-            .proxy(None)
-            // Orthanc closes a connection after a second, maybe just when it is used again.
-            .max_idle_connections(0)
-            .timeout_connect(Some(CONNECT))
-            .timeout_per_read(Some(SILENCE))
-            .timeout_global(Some(ANSWER));
-        let is_plain = address.root().starts_with("http:");
-        let config = if is_plain { config } else { config.tls_config(medveil_tls::https()) };
-        let (agent, authorization) = (config.build().into(), Mutex::new(address.authorization()?));
+        let agent = http_agent(!address.root().starts_with("http:"));
+        let authorization = Mutex::new(address.authorization()?);
         Ok(Pacs { address, agent, authorization, max_image, cancelled })
     }
 

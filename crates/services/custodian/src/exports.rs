@@ -28,7 +28,7 @@ use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::sources_text;
 use crate::reason::Reason;
-use crate::settings::{DatasetSettings, Place};
+use crate::settings::DatasetSettings;
 use crate::source::live;
 use crate::source_fault::SourceFault;
 use crate::store::{Store, StoreError, integer};
@@ -140,7 +140,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Refuses a folder that is still being written. Its tables would not belong together.
     fn check_quiet(&self, source: &Conversion<'_>, listed: &str) -> Result<(), JobError> {
-        if !matches!(source.dataset.path, Place::Folder(_)) {
+        if source.dataset.path.local().is_none() {
             return Ok(());
         }
         let files = live(source.input)?;

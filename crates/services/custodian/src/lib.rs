@@ -38,6 +38,7 @@
 //! | [`store`], `files` | the private database; private folders and files |
 //! | `live_source`, `source` | the present files of a dataset; a registered copy of them |
 //! | `database_source` | the results of queries, as the present files of a dataset |
+//! | `fhir_source` | the resources of a FHIR server, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
 //! | `conversion` | joins tables in parts before they are registered |
 //! | `versions` | registers the present files as a new version |
@@ -97,6 +98,7 @@ mod eligibility;
 mod error;
 mod exports;
 mod failed_grants;
+mod fhir_source;
 mod files;
 pub mod front_desk;
 mod grant;

@@ -1,4 +1,4 @@
-//! The files of a dataset as they are now, in a folder, a bucket, a database or a PACS.
+//! The files of a dataset as they are now, in a folder, a bucket, a database or on a server.
 //!
 //! A listing shows whether anything has changed. Only then are the objects of a bucket copied into
 //! a folder, all as they were listed or none, and read there like any other source. What a database
@@ -17,6 +17,7 @@ use tokio::runtime::Runtime;
 
 use crate::database_source;
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::fhir_source::{self, Download};
 use crate::files::{make_private, remove};
 use crate::pacs_source;
 use crate::reason::Reason;
@@ -35,6 +36,8 @@ pub(crate) enum Listing {
     Database(String),
     /// The search of a PACS, and the period in which it is run once.
     Pacs(String),
+    /// A FHIR server, and the period in which it is read once.
+    Fhir(Box<fhir_source::Address>, String),
 }
 
 impl Listing {
@@ -42,7 +45,9 @@ impl Listing {
     pub(crate) fn is_costly(&self) -> bool {
         match self {
             Listing::Folder(sources, _) => sources.iter().any(|of| of.format.is_folder()),
-            Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_) => true,
+            Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_) | Listing::Fhir(..) => {
+                true
+            }
         }
     }
 
@@ -52,16 +57,17 @@ impl Listing {
         match self {
             Listing::Folder(sources, _) => sources.iter().any(|it| is_part(&it.name)),
             Listing::Bucket(objects) => objects.iter().any(|it| is_part(&it.name)),
-            Listing::Database(_) | Listing::Pacs(_) => false,
+            Listing::Database(_) | Listing::Pacs(_) | Listing::Fhir(..) => false,
         }
     }
 
     /// The listing as a text: names, sizes, and times or tags.
     pub(crate) fn to_text(&self) -> String {
         match self {
-            Listing::Folder(_, text) | Listing::Database(text) | Listing::Pacs(text) => {
-                text.clone()
-            }
+            Listing::Folder(_, text)
+            | Listing::Database(text)
+            | Listing::Pacs(text)
+            | Listing::Fhir(_, text) => text.clone(),
             Listing::Bucket(objects) => {
                 let all: Vec<_> =
                     objects.iter().map(|object| (&object.name, object.size, &object.tag)).collect();
@@ -82,6 +88,7 @@ pub(crate) struct LiveSources {
     /// Stores that did not answer or denied access, and databases that failed: since when, and why.
     down: BTreeMap<Slug, (Instant, Reason)>,
     refused: BTreeMap<Slug, Refused>,
+    downloads: BTreeMap<Slug, Download>,
 }
 
 /// An export that was refused.
@@ -100,6 +107,9 @@ const LISTING_INTERVAL: Duration = Duration::from_secs(10);
 /// The time after which a store that did not answer is asked again: everything else that the
 /// custodian has to do waits for the answer.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The time for which a turn waits for a download that it has started.
+const FIRST_WAIT: Duration = Duration::from_secs(2);
 
 /// Bytes of a part of a name, which becomes the name of a file.
 const MAX_NAME: usize = 255;
@@ -122,6 +132,14 @@ impl LiveSources {
             return Err(reason.clone().into());
         }
         self.down.remove(&settings.label);
+        if let Some(text) = settings.path.fhir_address() {
+            let address: fhir_source::Address =
+                text.parse().map_err(|error: fhir_source::AddressError| Reason::Source {
+                    fault: error.to_string(),
+                })?;
+            let listed = fhir_source::listing(&address);
+            return Ok(Listing::Fhir(Box::new(address), listed));
+        }
         let address = match &settings.path {
             Place::Folder(path) => {
                 let sources = live(path)?;
@@ -189,6 +207,15 @@ impl LiveSources {
                 }
                 Ok(live(folder)?)
             }
+            (Listing::Fhir(address, _), _) => {
+                let download = self.downloads.remove(&settings.label);
+                match download.map_or_else(|| start(&address, folder), Ok)?.finish() {
+                    // Another export would burden the server, and have the same fault.
+                    Err(error @ JobError::Reason(Reason::Source { .. })) => return Err(error),
+                    answer => self.answered(settings.label, answer)?,
+                }
+                Ok(live(folder)?)
+            }
             (Listing::Folder(sources, _), _) => Ok(sources),
             (Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_), _) => {
                 unreachable!("a place is listed in its own way")
@@ -196,7 +223,27 @@ impl LiveSources {
         }
     }
 
-    /// Notes a database or a PACS that failed, so that it is not asked again at once.
+    /// Whether [`Self::files`] can give the files without waiting for a FHIR server. The first
+    /// call starts to read the server.
+    pub(crate) fn is_ready(
+        &mut self,
+        label: Slug,
+        listing: &Listing,
+        folder: &Path,
+    ) -> Result<bool, JobError> {
+        let Listing::Fhir(address, _) = listing else { return Ok(true) };
+        Ok(match self.downloads.entry(label) {
+            Entry::Occupied(download) => download.into_mut().has_ended(Duration::ZERO),
+            Entry::Vacant(place) => place.insert(start(address, folder)?).has_ended(FIRST_WAIT),
+        })
+    }
+
+    /// Whether a FHIR server is being read.
+    pub(crate) fn is_arriving(&self, label: Slug) -> bool {
+        self.downloads.contains_key(&label)
+    }
+
+    /// Notes a database or a server that failed, so that it is not asked again at once.
     fn answered(&mut self, label: Slug, answer: Result<(), JobError>) -> Result<(), JobError> {
         if let Err(JobError::Reason(reason)) = &answer {
             self.down.insert(label, (Instant::now(), reason.clone()));
@@ -302,7 +349,13 @@ impl LiveSources {
     }
 }
 
-/// Whether objects can are in a folder under their names: no part of a name is too long, and no
+fn start(address: &fhir_source::Address, folder: &Path) -> Result<Download, JobError> {
+    remove(folder)?;
+    make_private(folder)?;
+    Ok(Download::start(address.clone(), folder.to_owned()))
+}
+
+/// Whether objects can be in a folder under their names: no part of a name is too long, and no
 /// name is that of another object's folder.
 fn fit_files<'a>(names: impl Iterator<Item = &'a str>) -> bool {
     let names: BTreeSet<&str> = names.collect();

@@ -10,6 +10,8 @@ use medveil_ledger::state::dataset::{HashSuite, Level};
 use medveil_vault::store::{Address, AddressError, Buckets};
 use serde::Deserialize;
 
+use crate::fhir_source;
+
 /// An operator's settings for the custodian. Relative paths start at the member's folder.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
@@ -96,7 +98,7 @@ pub struct GenotypeSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "PlaceText")]
 pub enum Place {
-    /// A folder, or a file.
+    /// A folder, a file, or the address of a FHIR server: `fhir:https://HOST/BASE`.
     Folder(PathBuf),
     /// `s3://BUCKET/PREFIX`.
     Bucket(Address),
@@ -104,6 +106,23 @@ pub enum Place {
     Database(DatabaseSource),
     /// Studies of a PACS.
     Pacs(PacsSource),
+}
+
+impl Place {
+    /// The address of a FHIR server. It is held as a path, since this enum cannot gain a variant.
+    #[doc(hidden)]
+    pub fn fhir_address(&self) -> Option<&str> {
+        let Place::Folder(path) = self else { return None };
+        path.to_str().filter(|text| fhir_source::Address::is_meant(text))
+    }
+
+    /// The folder or file on this machine.
+    pub(crate) fn local(&self) -> Option<&Path> {
+        match self {
+            Place::Folder(path) if self.fhir_address().is_none() => Some(path),
+            _ => None,
+        }
+    }
 }
 
 /// A search of a PACS by DICOMweb, and how often it runs.
@@ -147,10 +166,11 @@ enum PlaceError {
     Bucket(#[from] AddressError),
     Database(#[from] medveil_databases::AddressError),
     Pacs(#[from] medveil_dicomweb::AddressError),
+    Fhir(#[from] fhir_source::AddressError),
 }
 
 /// The hours of a period, unless the settings name them.
-const DAY: NonZeroU32 = NonZeroU32::new(24).expect("24 is not 0");
+pub(crate) const DAY: NonZeroU32 = NonZeroU32::new(24).expect("24 is not 0");
 
 impl TryFrom<PlaceText> for Place {
     type Error = PlaceError;
@@ -166,7 +186,12 @@ impl TryFrom<PlaceText> for Place {
             PlaceText::Pacs { pacs, hours } => {
                 Ok(Place::Pacs(PacsSource { address: pacs.parse()?, hours: hours.unwrap_or(DAY) }))
             }
-            PlaceText::Text(text) => Ok(Place::Folder(text.into())),
+            PlaceText::Text(text) => {
+                if fhir_source::Address::is_meant(&text) {
+                    text.parse::<fhir_source::Address>()?;
+                }
+                Ok(Place::Folder(text.into()))
+            }
             PlaceText::Database { database, queries, hours } => {
                 let hours = hours.unwrap_or(DAY);
                 Ok(Place::Database(DatabaseSource { address: database.parse()?, queries, hours }))
@@ -195,9 +220,11 @@ impl Settings {
             genotypes.samples = genotypes.samples.as_ref().map(|path| home.join(path));
         }
         for dataset in &mut self.datasets {
+            let fhir =
+                dataset.path.fhir_address().map(|text| fhir_source::Address::within(text, home));
             match &mut dataset.path {
                 Place::Folder(path) | Place::Database(DatabaseSource { queries: path, .. }) => {
-                    *path = home.join(&path);
+                    *path = fhir.map_or_else(|| home.join(&path), PathBuf::from);
                 }
                 Place::Pacs(source) => source.address.within(home),
                 Place::Bucket(_) => {}

@@ -1,13 +1,14 @@
 //! Validates a source at registration, so that errors surface before a grant.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_protocol::Variable;
 use medveil_run::fingerprint;
+use medveil_vault::store::Buckets;
 use serde::Serialize;
 
 use crate::classes::columns::classify;
@@ -20,7 +21,7 @@ use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
 use crate::reason::Reason;
-use crate::settings::{DatasetSettings, Place, Settings};
+use crate::settings::{DatasetSettings, Settings};
 use crate::source::{Dataset, live};
 use crate::store::Store;
 use crate::versions::{check_whole_files, reading, unreadable};
@@ -62,10 +63,33 @@ pub struct FileContents {
 /// # Errors
 /// The reason why nothing could be released from it.
 pub fn check(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, Reason> {
-    read(settings, dataset).map_err(|error| match error {
+    read(settings, dataset).map_err(to_reason)
+}
+
+/// Writes what a database or a server has now into a new folder, as a custodian would.
+///
+/// # Errors
+/// The reason why it cannot be read.
+#[doc(hidden)]
+pub fn extract(dataset: &DatasetSettings, folder: &Path) -> Result<(), Reason> {
+    copy_remote(dataset, &Buckets::default(), folder).map_err(to_reason)
+}
+
+fn copy_remote(
+    dataset: &DatasetSettings,
+    buckets: &Buckets,
+    folder: &Path,
+) -> Result<(), JobError> {
+    let mut sources = LiveSources::default();
+    let listing = sources.listing(dataset, buckets)?;
+    sources.files(dataset, listing, buckets, None, folder).map(drop)
+}
+
+fn to_reason(error: JobError) -> Reason {
+    match error {
         JobError::Reason(reason) => reason,
         JobError::Error(error) => Reason::Source { fault: error.to_string() },
-    })
+    }
 }
 
 /// The result of the custodian's attempt to register a source; `None` before the first attempt.
@@ -105,15 +129,10 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
     // If this process is killed, the custodian's next start removes the folder by its prefix.
     let work = tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder);
     let work = work.map_err(file_fault(&settings.folder))?;
-    let input = match &dataset.path {
-        Place::Folder(path) => path.clone(),
-        _ => {
-            let (mut live, copy) = (LiveSources::default(), work.path().join("copy"));
-            let listing = live.listing(dataset, &settings.buckets)?;
-            live.files(dataset, listing, &settings.buckets, None, &copy)?;
-            copy
-        }
-    };
+    let input = dataset.path.local().map_or_else(|| work.path().join("copy"), PathBuf::from);
+    if dataset.path.local().is_none() {
+        copy_remote(dataset, &settings.buckets, &input)?;
+    }
     let (sources, scratch) = (&live(&input)?, work.path());
     let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());

@@ -60,7 +60,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 as_fault(self.reclassify(id, &settings, &corrections).map(|()| None))?;
             }
         }
-        if accepted.is_some() {
+        if accepted.is_some() && !self.live_sources.is_arriving(label) {
             remove(&acceptance_file(&self.settings.folder, label))?;
         }
         Ok(())
@@ -109,6 +109,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if earlier.is_some() && accepted.is_none() {
             return Ok(earlier);
         }
+        let arriving = live_source::copy_folder(&self.settings.folder, label);
+        if !self.live_sources.is_ready(label, &listing, &arriving)? {
+            return Ok(None);
+        }
         let (since, is_costly) = (Instant::now(), listing.is_costly());
         let mut updated = self.update_versions(id, settings, listing, registered, accepted);
         if matches!(updated, Ok(None)) {
@@ -116,7 +120,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             updated =
                 joined.and_then(|()| self.reclassify(id, settings, &corrections)).map(|()| None);
         }
-        remove(&live_source::copy_folder(&self.settings.folder, label))?;
+        remove(&arriving)?;
         let fault = as_fault(updated)?;
         match &fault {
             Some(fault) => self.live_sources.refuse(label, (listed, version), is_costly, fault),
@@ -167,7 +171,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
         let sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
-        let input = if let Place::Folder(path) = &settings.path { path } else { &folder };
+        let input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
         let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
         let Some(registered) = &registered else {
@@ -318,10 +322,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             {
                 return images::link(&known, &to);
             }
-            match settings.path {
-                Place::Folder(_) => std::fs::copy(from, &to).map(drop),
+            match settings.path.local() {
+                Some(_) => std::fs::copy(from, &to).map(drop),
                 // These files were written for this purpose, and nobody changes them.
-                Place::Bucket(_) | Place::Database(_) | Place::Pacs(_) => images::link(from, &to),
+                None => images::link(from, &to),
             }?;
             File::open(&to)?.sync_all()
         };

@@ -12,7 +12,7 @@ pub struct Source {
     pub dataset: DatasetId,
     /// Its label in `node.toml`.
     pub label: Slug,
-    /// `folder`, `bucket`, `database` or `pacs`.
+    /// `folder`, `bucket`, `database`, `pacs` or `fhir`.
     pub place: &'static str,
     /// Whether exports become new versions by themselves.
     pub is_watched: bool,
@@ -28,6 +28,7 @@ pub(crate) fn of(settings: &Settings, chain: ChainId, owner: OrganisationId) -> 
         dataset: DatasetId::derive(chain, owner, dataset.label),
         label: dataset.label,
         place: match dataset.path {
+            _ if dataset.path.fhir_address().is_some() => "fhir",
             Place::Folder(_) => "folder",
             Place::Bucket(_) => "bucket",
             Place::Database(_) => "database",

@@ -93,7 +93,10 @@ pub(super) const TEXTS: &[Texts] = &[
                 "示例：\n  medveil dataset add extract/ --label visits --dir hospital-1\n\n\
                  请以节点的系统用户运行。此命令会生成数据集密钥，之后请备份节点。",
             ),
-            ("source", "文件夹、文件、数据库（odbc:..）或 PACS（dicomweb:..）"),
+            (
+                "source",
+                "文件夹、文件、数据库（odbc:..）、FHIR 服务器（fhir:..）或 PACS（dicomweb:..）",
+            ),
             ("label", "数据集的公开名称：小写字母、数字和连字符"),
             ("dir", "运行中节点的文件夹"),
             ("patient", "知情同意所用患者编号所在的列 [默认：自动推断]"),

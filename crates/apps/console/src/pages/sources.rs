@@ -81,6 +81,7 @@ fn place(look: &Look, source: &Source) -> Markup {
             "bucket" => look.say("bucket", "存储桶"),
             "database" => look.say("database", "数据库"),
             "pacs" => "PACS",
+            "fhir" => look.say("FHIR server", "FHIR 服务器"),
             _ => look.say("files", "文件"),
         })
         @if source.watched {

@@ -88,7 +88,7 @@ fn new_and_corrected_rows_of_parquet_make_versions() {
     assert_eq!((registered().version, crate::exports::changes(&world)), (3, "changed 1".into()));
 }
 
-const FHIR: &str = r#"
+pub const FHIR: &str = r#"
 [plan]
 name = "glucose"
 version = 1

@@ -17,6 +17,7 @@ mod classes;
 mod crashes;
 mod databases;
 mod exports;
+mod fhir_server;
 mod figures;
 mod formats;
 mod images;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
+use medveil_custodian::{DatasetSettings, Place, source_check};
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
@@ -12,6 +13,7 @@ use medveil_protocol::Record;
 use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
 use medveil_table::Job;
 use serde_json::json;
+use tempfile::TempDir;
 
 use super::arguments::ListArgs;
 use super::{catalogue, dataset_accept, dataset_add, output};
@@ -92,9 +94,12 @@ pub enum DatasetCommand {
 /// `medveil dataset register`.
 #[derive(Args, Debug)]
 pub struct RegisterArgs {
-    /// Files or folders
+    /// Files or folders; or a database (odbc:..), a FHIR server (fhir:..) or a PACS (dicomweb:..)
     #[arg(required = true)]
     pub inputs: Vec<PathBuf>,
+    /// For a database: an SQL file, or a folder of them
+    #[arg(long, value_name = "PATH")]
+    pub queries: Option<PathBuf>,
     /// The dataset's public label: a-z, 0-9 and hyphens. It must not identify a patient
     #[arg(long)]
     pub label: Slug,
@@ -249,10 +254,46 @@ fn read(
 ) -> Result<(Fingerprint, String), DatasetError> {
     let converted =
         Converted::new(inputs, label.as_str(), &BTreeSet::new(), &std::env::temp_dir())?;
-    let inputs = converted.as_ref().map_or_else(|| inputs.to_vec(), |it| vec![it.path().into()]);
-    let found = dataset::fingerprint(&inputs, study, job)?;
-    let schema = found.schema_with_models(&inputs, None, job)?;
+    let folder = converted.as_ref().map(|converted| [converted.path().to_owned()]);
+    read_unconverted(folder.as_ref().map_or(inputs, |folder| folder), study, job)
+}
+
+fn read_unconverted(
+    inputs: &[PathBuf],
+    study: &Study,
+    job: &Job<'_>,
+) -> Result<(Fingerprint, String), DatasetError> {
+    let found = dataset::fingerprint(inputs, study, job)?;
+    let schema = found.schema_with_models(inputs, None, job)?;
     Ok((found, schema))
+}
+
+/// Reads a database or a server among the inputs into a temporary folder, as a node would.
+fn extract_remote(args: &RegisterArgs, console: &Console) -> Result<Option<TempDir>, Failure> {
+    let mut places = Vec::new();
+    for input in &args.inputs {
+        places.extend(dataset_add::remote_place(input, args.queries.as_deref(), console)?);
+    }
+    let Some(path) = places.pop() else { return Ok(None) };
+    if args.inputs.len() > 1 || matches!(path, Place::Bucket(_)) {
+        return Err(Failure::unusable(console.text(
+            "give files and folders, or one database, FHIR server or PACS",
+            "请指定文件和文件夹，或者单独指定一个数据库、FHIR 服务器或 PACS",
+        )));
+    }
+    let dataset = DatasetSettings {
+        label: args.label,
+        path,
+        key: args.key.clone(),
+        patient: String::new(),
+        level: None,
+        hashes: HashSuite::International,
+        watch: false,
+    };
+    let folder = tempfile::tempdir().map_err(Failure::unusable)?;
+    source_check::extract(&dataset, folder.path())
+        .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))?;
+    Ok(Some(folder))
 }
 
 fn default_level(found: &Fingerprint) -> Level {
@@ -274,11 +315,15 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     // root.
     let study = Study::new(&key, args.label.as_str(), suite.0, None);
     let cancelled = interruptible();
+    let extract = extract_remote(args, console)?;
     // The kinds and the leaves need one pass each.
     let bar = console.progress(2 * total_size(&args.inputs));
     let progress = |bytes| bar.inc(bytes);
     let job = job(&args.run, &cancelled, &progress);
-    let (found, schema) = read(&args.inputs, args.label, &study, &job)?;
+    let (found, schema) = match &extract {
+        Some(folder) => read_unconverted(&[folder.path().to_owned()], &study, &job)?,
+        None => read(&args.inputs, args.label, &study, &job)?,
+    };
     bar.finish_and_clear();
     if let Err(error) = dataset::note_registration(&args.key, args.label.as_str(), &schema) {
         let problem = console.text(

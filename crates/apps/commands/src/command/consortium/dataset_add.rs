@@ -27,7 +27,7 @@ use crate::node_failure::refused;
 /// `medveil dataset add`.
 #[derive(Args, Debug)]
 pub struct AddArgs {
-    /// A folder or file, a database (odbc:..) or a PACS (dicomweb:..)
+    /// A folder or file, a database (odbc:..), a FHIR server (fhir:..) or a PACS (dicomweb:..)
     source: String,
     /// The dataset's public name: a-z, 0-9 and hyphens
     #[arg(long)]
@@ -178,19 +178,43 @@ fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-impl Entry {
-    fn new(args: &AddArgs, console: &Console) -> Result<Self, Failure> {
-        let absolute = |path: &Path| std::path::absolute(path).map_err(Failure::unusable);
-        let source = args.source.clone();
-        let path = match &args.queries {
-            Some(queries) => Source::Database { database: source, queries: absolute(queries)? },
+fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+    std::path::absolute(path).map_err(Failure::unusable)
+}
+
+/// The place of a source that is no local file; `None` if it is one.
+pub(super) fn remote_place(
+    source: &Path,
+    queries: Option<&Path>,
+    console: &Console,
+) -> Result<Option<Place>, Failure> {
+    let source = Source::new(&source.to_string_lossy(), queries, console)?;
+    if matches!(source, Source::Path(_)) {
+        return Ok(None);
+    }
+    let value = serde_json::to_value(source).map_err(Failure::unusable)?;
+    serde_json::from_value(value).map(Some).map_err(Failure::unusable)
+}
+
+impl Source {
+    fn new(source: &str, queries: Option<&Path>, console: &Console) -> Result<Self, Failure> {
+        Ok(match queries {
+            Some(queries) => {
+                Source::Database { database: source.into(), queries: absolute(queries)? }
+            }
             None if source.starts_with(medveil_databases::Address::SCHEME) => {
                 let text = console.text("a database needs --queries", "数据库需要 --queries");
                 return Err(Failure::unusable(text));
             }
-            None if source.contains("://") => Source::Address(source),
+            None if source.contains("://") => Source::Address(source.into()),
             None => Source::Path(absolute(source.as_ref())?),
-        };
+        })
+    }
+}
+
+impl Entry {
+    fn new(args: &AddArgs, console: &Console) -> Result<Self, Failure> {
+        let path = Source::new(&args.source, args.queries.as_deref(), console)?;
         let key = args.key.as_deref().map(absolute).transpose()?;
         Ok(Self {
             label: args.label,

@@ -1,0 +1,114 @@
+//! Collects the resources of a server into one file for each type, ordered by id.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
+use std::path::Path;
+
+use serde::Deserialize;
+
+use super::address::Address;
+use super::is_failure;
+use crate::error::{JobError, file_fault};
+
+/// The resources so far. They wait in a file without a name, since they may not fit in memory.
+pub(super) struct Files<'a> {
+    address: &'a Address,
+    folder: &'a Path,
+    spool: BufWriter<File>,
+    size: u64,
+    /// The start and the length of each resource in the spool, by type and id.
+    places: BTreeMap<String, BTreeMap<String, (u64, u64)>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Head {
+    resource_type: String,
+    id: Option<String>,
+}
+
+impl<'a> Files<'a> {
+    pub(super) fn new(
+        address: &'a Address,
+        folder: &'a Path,
+        types: &[&str],
+    ) -> Result<Self, JobError> {
+        let spool = BufWriter::new(tempfile::tempfile_in(folder).map_err(file_fault(folder))?);
+        let places = types.iter().map(|name| ((*name).to_owned(), BTreeMap::new())).collect();
+        Ok(Files { address, folder, spool, size: 0, places })
+    }
+
+    /// Adds a resource of a wanted type. One that comes again replaces the earlier one.
+    pub(super) fn add(&mut self, json: &[u8]) -> Result<(), JobError> {
+        let invalid = |fault| JobError::from(self.address.invalid(fault));
+        let head: Head = serde_json::from_slice(json)
+            .map_err(|_| invalid("a resource is damaged or too long"))?;
+        if head.resource_type == "OperationOutcome"
+            && is_failure(&serde_json::from_slice(json).unwrap_or_default())
+        {
+            return Err(invalid("it reports that resources are missing; see its own log"));
+        }
+        let Some(places) = self.places.get_mut(&head.resource_type) else { return Ok(()) };
+        let id = head.id.ok_or_else(|| invalid("a resource has no id"))?;
+        let line = one_line(json);
+        self.spool.write_all(&line).map_err(file_fault(self.folder))?;
+        places.insert(id, (self.size, line.len() as u64));
+        self.size += line.len() as u64;
+        Ok(())
+    }
+
+    /// The number of distinct resources of a type.
+    pub(super) fn count(&self, name: &str) -> u64 {
+        self.places.get(name).map_or(0, |places| places.len() as u64)
+    }
+
+    /// Writes the files of the types that have resources.
+    pub(super) fn finish(self) -> Result<(), JobError> {
+        let Files { address, folder, spool, size, places } = self;
+        if size == 0 {
+            return Err(address.invalid("it has no resources of these types").into());
+        }
+        let write = || -> io::Result<()> {
+            let (mut spool, mut line) = (spool.into_inner()?, Vec::new());
+            for (name, places) in places.iter().filter(|(_, places)| !places.is_empty()) {
+                let mut file = BufWriter::new(File::create(folder.join(format!("{name}.ndjson")))?);
+                for (start, length) in places.values() {
+                    line.resize(*length as usize, 0);
+                    spool.seek(SeekFrom::Start(*start))?;
+                    spool.read_exact(&mut line)?;
+                    file.write_all(&line)?;
+                }
+                file.flush()?;
+            }
+            Ok(())
+        };
+        Ok(write().map_err(file_fault(folder))?)
+    }
+}
+
+/// Valid JSON without the white space between its tokens, and with a line break.
+fn one_line(json: &[u8]) -> Vec<u8> {
+    let (mut line, mut in_text, mut is_escaped) =
+        (Vec::with_capacity(json.len() + 1), false, false);
+    for byte in json {
+        if in_text || !byte.is_ascii_whitespace() {
+            line.push(*byte);
+        }
+        in_text ^= *byte == b'"' && !is_escaped;
+        is_escaped = *byte == b'\\' && !is_escaped;
+    }
+    line.push(b'\n');
+    line
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_and_decimals_keep_their_spelling_on_one_line() {
+        let line = one_line(b"{\n \"a\": \"x \\\" y\\\\\",\r\n \"b\": 1.50 }");
+        assert_eq!(line, b"{\"a\":\"x \\\" y\\\\\",\"b\":1.50}\n");
+    }
+}
