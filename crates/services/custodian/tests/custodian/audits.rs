@@ -114,7 +114,8 @@ fn a_hospital_that_drops_rows_is_caught() {
             known["given"][output.name] = kept.into();
             known["dropped"][output.name] = dropped.into();
         });
-        let found = caught(&world, request, 60, Verdict::DroppedRows, Fault::LeftOut);
+        // So many draws find nearly every row, whatever the height of the challenge.
+        let found = caught(&world, request, 240, Verdict::DroppedRows, Fault::LeftOut);
         assert!(found.findings.len() > 3);
     }
 }

@@ -99,16 +99,16 @@ fn search(file: &Path, dir: &Path, console: &Console) -> Result<(Trace, Genesis)
 }
 
 fn cannot_tell(found: &Trace, console: &Console) -> Failure {
-    let searched = console.count(found.searched, ["delivery", "deliveries", "次交付"]);
+    let searched = found.searched;
     Failure::Refused(match console.lang() {
         Lang::En => format!(
-            "cannot tell: the file has no pseudonym of this hospital's {searched} with pseudonyms. \
-             They were stripped or replaced, or the rows come from elsewhere. This clears no \
-             recipient"
+            "cannot tell: the file has none of this hospital's pseudonyms (deliveries searched: \
+             {searched}). They were stripped or replaced, or the rows come from elsewhere. This \
+             clears no recipient"
         ),
         Lang::Zh => format!(
-            "无法判断：文件中没有本院含假名的 {searched}中的任何假名。假名可能已被删除或替换，\
-             记录也可能来自别处。此结果不能排除任何接收方"
+            "无法判断：文件中没有本院的任何假名（已查找 {searched} 次交付）。假名可能已被删除或\
+             替换，记录也可能来自别处。此结果不能排除任何接收方"
         ),
     })
 }
