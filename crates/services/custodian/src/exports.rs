@@ -24,12 +24,13 @@ use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::remove;
 use crate::interrupt::Interrupt;
-use crate::layout::SchemaFile;
+use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{Ledger, latest};
 use crate::live_source::sources_text;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::settings::DatasetSettings;
-use crate::source::live;
+use crate::source::{Dataset, live};
 use crate::source_fault::SourceFault;
 use crate::store::{Store, StoreError, integer};
 use crate::vault::Vault;
@@ -163,6 +164,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut comparison = changes::count(old, new, &settings.patient)?;
         let fault = SourceFault::of_export((old, new), &comparison.sizes, &settings.patient);
         let fault = fault.and_then(|fault| export.unless_accepted(fault));
+        if fault.is_none() && !columns(&new_files).is_subset(&columns(&old_files)) {
+            // A table whose rows reach no patient would stop all releases.
+            RecordPatients::read(&Dataset::read(&new_folder, &schema)?, &settings.patient)?;
+        }
         // Tables in parts have no order of their own.
         if fault.is_none()
             && (is_converted || self.has_noisy_release(id)?)
@@ -210,6 +215,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             })
         }))
     }
+}
+
+/// The headers of the tables.
+fn columns(files: &[SchemaFile]) -> BTreeSet<Vec<&str>> {
+    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
+    tables.map(|file| file.column_names().collect()).collect()
 }
 
 /// Whether a file was written in the last `time`. A time in the future comes from another clock.

@@ -146,6 +146,18 @@ fn another_program_reads_it_as_fhir_bulk_data(trial: &Trial, release: &str) {
     assert_eq!(std::fs::read_dir(home.path("served")).unwrap().count(), 0);
 }
 
+fn leaked_rows_lead_to_their_recipient_with_evidence(trial: &Trial, release: &str) {
+    let (home, dir) = (&trial.network.home, trial.network.dir(0));
+    let trace = ["audit", "trace", "own/visits.parquet", "--dir", &dir, "--out", "trace.json"];
+    assert_eq!(trial.ok(0, &trace)["findings"][0]["release"], release);
+    let verify = ["verify", "trace.json", "--genesis", &format!("{dir}/genesis.toml"), "--json"];
+    assert_eq!(home.ok(&verify).json()["releases"][0]["recipient"], "hospital-3");
+    let forged = home.text("trace.json").replace("\"linked\": false", "\"linked\": true");
+    home.write("trace.json", forged);
+    assert_eq!(home.run(&verify).code, Some(1));
+    assert_eq!(trial.run(0, &["audit", "trace", "approval.txt", "--dir", &dir]).code, Some(1));
+}
+
 #[test]
 fn parquet_and_bundles_are_released_fetched_challenged_and_caught_when_they_were_edited() {
     let trial = Trial::start(&format!("{}{FHIR}", tumours::PLAN), extract);
@@ -172,6 +184,7 @@ fn parquet_and_bundles_are_released_fetched_challenged_and_caught_when_they_were
     another_program_reads_it_as_fhir_bulk_data(&trial, &release);
     let said = trial.checked(&release, "200");
     assert!(said.code == Some(0) && said.stdout.contains("passed"), "{}", said.all());
+    leaked_rows_lead_to_their_recipient_with_evidence(&trial, &release);
     // An insider writes better stages into the stored release.
     let file = trial.release_file(&release, "visits.parquet");
     let kept = read(&file);

@@ -117,6 +117,12 @@ fn a_bad_export_leaves_the_last_good_version_in_use() {
     ] {
         assert_eq!((export(&world, &text).as_deref(), version(&world)), (Some(name), 1));
     }
+    let without_ids =
+        whole.lines().map(|line| format!("{}\n", line.splitn(3, ',').last().unwrap()));
+    assert_eq!(
+        export(&world, &String::from_iter(without_ids)).as_deref(),
+        Some("custodian.source")
+    );
     std::fs::remove_dir_all(world.home.path().join("data")).unwrap();
     let request = world.request("research", |_| {});
     assert_eq!(fault(&world).as_deref(), Some("custodian.source"));
