@@ -77,11 +77,20 @@ endpoints! {
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
     Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合约";
     Public GET "/api/v1/contracts/{id}/title" "a contract's title" "合同名称";
+    Public GET "/api/v1/contracts/{id}/assumptions"
+        "the knowledge and controls that a contract assumes of its recipients"
+        "合同假定的接收方背景知识与安全控制";
     Member GET "/api/v1/contracts/{id}/plan" "a contract's plan" "合同的去标识化方案";
     Supervisor POST "/api/v1/plans/{id}"
         "stores a plan; for the node's own staff" "保存方案，仅限本院员工";
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";
     Concerned GET "/api/v1/requests/{id}" "a request with its decisions" "单项数据申请及裁决";
+    Member GET "/api/v1/requests/{id}/project"
+        "a project's team, schedule and renewal, once one of them has changed"
+        "项目的成员、定期交付与续期（首次变更后可查）";
+    Member GET "/api/v1/releases/{id}/deliveries"
+        "the changes of a release's latest delivery, and the open deletions"
+        "最近一次交付的变更及待确认的删除";
     Member POST "/api/v1/forecasts"
         "a dry run of a data request" "预测账本对数据申请的裁决";
     Concerned GET "/api/v1/releases" "releases" "数据发布列表";
@@ -115,6 +124,10 @@ endpoints! {
         "the decrypted answer; the applicant only" "解密后的查询结果，仅限申请人";
     Member GET "/api/v1/requests/{id}/counts"
         "feasibility counts; parties only" "可行性计数，仅限当事机构";
+    Member GET "/api/v1/requests/{id}/previews"
+        "previews of its releases; committee and owners only" "发布预览，仅限委员会和数据方";
+    Supervisor POST "/api/v1/previews"
+        "tries a contract's terms; for the node's own staff" "试运行合同条款，仅限本院员工";
     Member GET "/api/v1/challenges" "audit challenges" "审计质询列表";
     Member GET "/api/v1/challenges/{id}" "a challenge with its answers" "单项审计质询及答复";
     Member GET "/api/v1/incidents" "incidents" "安全事件列表";
@@ -237,6 +250,8 @@ endpoints! {
     Signed GET "/api/v1/plans/{id}" "the plan of a contract, by digest" "按摘要读取合约的方案";
     Signed PUT "/api/v1/plans/{id}" "shares a plan with all members" "向全体成员提供方案";
     Signed GET "/internal/v1/plans/{id}" "a stored plan, for members' nodes" "成员节点读取方案";
+    Signed GET "/internal/v1/requests/{id}/previews"
+        "this owner's previews, for members' nodes" "成员节点读取本院的发布预览";
     Signed GET "/api/v1/members/{id}/staff" "staff accounts, with names" "员工账户及姓名";
     Signed PUT "/api/v1/staff/{id}" "records the holder of an account" "登记账户持有人";
     Member GET "/api/v1/catalogue" "searches the descriptions of datasets" "检索数据目录";

@@ -12,6 +12,7 @@ use axum::{
 };
 use medveil_ledger::state::{
     access::Access,
+    assumptions::Assumptions,
     certificate::Certificate,
     challenge::Challenge,
     consent::Consent,
@@ -24,6 +25,7 @@ use medveil_ledger::state::{
     job::{Job, JobQuestion},
     offer::Offer,
     patient::Patient,
+    project::{Deliveries, Project},
     release::Release,
     settlement::Settlement,
 };
@@ -48,7 +50,7 @@ use crate::{
     lookup::by_id,
     metrics,
     monotonic_reads::{self, HEIGHT_HEADER},
-    objects, offers, openapi, pages, patients, payments, plans,
+    objects, offers, openapi, pages, patients, payments, plans, previews,
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
@@ -84,6 +86,9 @@ pub(crate) fn router(app: App) -> Router {
         .route("/contracts/{id}", get(by_id::<Contract>))
         .route("/contracts/{id}/title", get(contracts::title))
         .route("/contracts/{id}/plan", get(contracts::plan))
+        .route("/contracts/{id}/assumptions", get(by_id::<Assumptions>))
+        .route("/requests/{id}/project", get(by_id::<Project>))
+        .route("/releases/{id}/deliveries", get(by_id::<Deliveries>))
         .route("/requests", get(objects::requests))
         .route("/requests/{id}", get(objects::request))
         .route("/requests/{id}/dossier", get(documents::dossier))
@@ -107,6 +112,8 @@ pub(crate) fn router(app: App) -> Router {
         .route("/answer-keys", post(answers::key))
         .route("/jobs/{id}/result", get(answers::result))
         .route("/requests/{id}/counts", get(cohort_counts::list))
+        .route("/requests/{id}/previews", get(previews::of_request))
+        .route("/previews", post(previews::of_terms))
         .route("/challenges", get(objects::challenges))
         .route("/challenges/{id}", get(by_id::<Challenge>))
         .route("/incidents", get(objects::incidents))
@@ -191,6 +198,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/internal/v1/jobs/{id}/{message}", get(custody::job_message))
         .route("/api/v1/plans/{id}", get(plans::get).put(plans::put).post(contracts::store_plan))
         .route("/internal/v1/plans/{id}", get(plans::stored))
+        .route("/internal/v1/requests/{id}/previews", get(previews::for_member))
         .route("/api/v1/documents/{id}", put(documents::put).get(documents::own))
         .route("/api/v1/documents", post(documents::post))
         .route("/internal/v1/documents/{id}", post(documents::sealed))

@@ -100,6 +100,15 @@ macro_rules! extensions {
 extensions! {
     ConsentRecord;
     ContractRequireSignatures;
+    ContractAssume;
+    ProjectSetTeam;
+    ProjectOrder;
+    ProjectSchedule;
+    ProjectRenew;
+    DeliveryDescribe;
+    DeliveryAttest;
+    JobConfirm;
+    DatasetUpdate;
 }
 
 /// The registration of the action that an envelope names.

@@ -38,11 +38,17 @@
 //! | [`store`], `files` | the private database; private folders and files |
 //! | `live_source`, `source` | the present files of a dataset; a registered copy of them |
 //! | `database_source` | the results of queries, as the present files of a dataset |
+//! | `fhir_source` | the resources of a FHIR server, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
 //! | `conversion` | joins tables in parts before they are registered |
 //! | `versions` | registers the present files as a new version |
+//! | `exports`, `source_fault` | a changed source as the next version; why it waits |
+//! | `comparison`, `changes` | whether a source has changed; the counts of its changes |
+//! | `record_order` | keeps records at their positions, and so their noise |
 //! | `variables` | the draft of a dataset's variables, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
+//! | `confirmed_schema` | the steward's schema, which a registration binds |
+//! | `record_patients` | the patient of every record, also through other tables |
 //! | `amendments` | what the check of a whole dataset adds to those models for one release |
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
@@ -53,6 +59,7 @@
 //! | [`classes`] | the columns and records that a grant covers |
 //! | [`delivery`] | why a granted release waits or has failed, for its requester |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
+//! | `knowledge` | whether a plan assumes as much of a recipient as its contract does |
 //! | [`joint`], `joint_memory` | federated queries; their state |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
@@ -60,12 +67,13 @@
 //! | `renewal` | posted releases whose consents or term end |
 //! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |
+//! | `trace` | from leaked rows to their release |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
-//! | [`preview`] | what a request would get, for the steward |
+//! | [`preview`] | what a request would get, for the steward and the committee |
 //! | [`bundle`] | a release as one file, for custody |
 //! | `interrupt` | points at which tests stop a custodian |
 
@@ -74,8 +82,11 @@ pub mod audit;
 pub mod bundle;
 mod case;
 mod challenge_answer;
+mod changes;
 pub mod classes;
 mod cohort;
+mod comparison;
+mod confirmed_schema;
 mod conversion;
 pub mod credential_records;
 mod custodian;
@@ -85,7 +96,9 @@ mod destroy;
 mod durable;
 mod eligibility;
 mod error;
+mod exports;
 mod failed_grants;
+mod fhir_source;
 mod files;
 pub mod front_desk;
 mod grant;
@@ -93,6 +106,8 @@ mod interrupt;
 pub mod joint;
 mod joint_memory;
 mod keys;
+#[doc(hidden)]
+pub mod knowledge;
 mod layout;
 pub mod ledger;
 mod linkage;
@@ -110,6 +125,8 @@ pub mod preview;
 mod progress;
 mod prune;
 mod reason;
+mod record_order;
+mod record_patients;
 mod records;
 mod recovery;
 pub mod register;
@@ -121,8 +138,11 @@ pub mod selection;
 mod settings;
 mod source;
 pub mod source_check;
+mod source_fault;
 pub mod store;
 mod temporary_refusals;
+#[doc(hidden)]
+pub mod trace;
 mod turn;
 mod variables;
 mod vault;

@@ -209,9 +209,11 @@ impl Store {
             });
         }
         db.execute_batch(PAYROLL_TABLES)?;
+        db.execute_batch(crate::exports::TABLES)?;
         db.execute_batch(crate::recovery::TABLES)?;
         db.execute_batch(crate::register::TABLES)?;
         db.execute_batch(crate::selection::TABLES)?;
+        db.execute_batch(crate::trace::TABLES)?;
         // An earlier run may have erased rows just before it ended.
         let mut store = Store { db, unclean: true };
         store.clean()?;

@@ -12,13 +12,13 @@ pub struct Source {
     pub dataset: DatasetId,
     /// Its label in `node.toml`.
     pub label: Slug,
-    /// `folder`, `bucket`, `database` or `pacs`.
+    /// `folder`, `bucket`, `database`, `pacs` or `fhir`.
     pub place: &'static str,
-    /// Whether additions become new versions by themselves.
+    /// Whether exports become new versions by themselves.
     pub is_watched: bool,
     /// The time of the last check, in milliseconds since 1970. `None` before the first.
     pub checked_ms: Option<u64>,
-    /// The name of the reason why nothing can be released from it.
+    /// The name of the reason why its latest export is not in use.
     pub fault: Option<String>,
 }
 
@@ -28,6 +28,7 @@ pub(crate) fn of(settings: &Settings, chain: ChainId, owner: OrganisationId) -> 
         dataset: DatasetId::derive(chain, owner, dataset.label),
         label: dataset.label,
         place: match dataset.path {
+            _ if dataset.path.fhir_address().is_some() => "fhir",
             Place::Folder(_) => "folder",
             Place::Bucket(_) => "bucket",
             Place::Database(_) => "database",

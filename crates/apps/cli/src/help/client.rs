@@ -107,6 +107,21 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "dataset accept",
+        &[
+            ("about", "查看节点为何未登记数据源的最新导出，并允许其登记"),
+            (
+                "after",
+                "示例：\n  medveil dataset accept visits --dir hospital-1\n\n\
+                 导出的数据被截断、大幅减少，或新增的列没有数据类别时，该导出须等待处理。\
+                 在此期间，发布沿用上一个完好的版本。",
+            ),
+            ("label", "数据集标签"),
+            ("dir", "运行中节点的文件夹"),
+            ("dry_run", "只显示等待的原因，不予接受"),
+        ],
+    ),
+    (
         "dataset register",
         &[
             ("about", "把数据集（或其下一版本）的指纹登记到账本"),
@@ -118,7 +133,11 @@ pub(super) const TEXTS: &[Texts] = &[
                  数据只在本地读取，不会外传。账本只得到：带密钥叶子的树根、记录数、\
                  模式摘要和级别。\n日后证明某条记录属于该数据集需要此密钥：请妥善保管。",
             ),
-            ("inputs", "文件或文件夹"),
+            (
+                "inputs",
+                "文件或文件夹；或者数据库（odbc:..）、FHIR 服务器（fhir:..）、PACS（dicomweb:..）",
+            ),
+            ("queries", "用于数据库：SQL 文件或其所在文件夹"),
             ("label", "数据集标签：a-z、0-9 和连字符。标签是公开的：只写数据种类，不写涉及何人"),
             ("key", "密钥文件：记录以它生成叶子，他人无从猜测"),
             ("level", "敏感级别 1 至 5（GB/T 39725-2020）[默认：含直接标识符为 4，否则为 3]"),
@@ -433,6 +452,22 @@ pub(super) const TEXTS: &[Texts] = &[
             ("out", "报告文件 [默认：challenge-标识.json]"),
             ("dry_run", "只比对：不提交结论，并保留私钥"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
+        ],
+    ),
+    (
+        "audit trace",
+        &[
+            ("about", "查明泄露的记录出自哪个项目、哪次交付和哪个接收方"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil audit trace found.xlsx --dir hospital-1 --out trace.json\
+                 \n  medveil verify trace.json --genesis genesis.toml\n\n\
+                 此命令查找本院各次发布的假名，包括已销毁的发布。无法判断时退出码为 1。",
+            ),
+            ("file", "泄露的记录：任意格式的表格、文件夹或任意文本"),
+            ("dir", "医院节点的文件夹"),
+            ("out", "写入证据文件，可用 `medveil verify` 离线核验"),
         ],
     ),
     (

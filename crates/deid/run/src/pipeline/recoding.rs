@@ -13,7 +13,7 @@ use medveil_table::{LocalRecoding, Observations, Tightening};
 use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
 use crate::error::DatasetError;
-use crate::recoding::{PatientTable, Recoded};
+use crate::recoding::{PatientTable, Recoded, replay};
 
 /// After so many rehearsals the run gives up, and is refused.
 const MOST_REHEARSALS: usize = 24;
@@ -44,6 +44,10 @@ impl<'a> Recoding<'a> {
             Recoding { bound, local: None, of_formats: BTreeMap::new(), is_unrehearsed: false };
         if recodes {
             recoding.local = Some(recoding.solve(rehearse)?);
+        } else {
+            for (name, format) in recoding.bound.formats.recodable() {
+                replay(name, format, &recoding.bound.schema.extract);
+            }
         }
         Ok(recoding)
     }
@@ -54,7 +58,9 @@ impl<'a> Recoding<'a> {
         let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
         let mut others = Vec::new();
         let formats = self.bound.formats.recodable();
-        for (name, format) in formats.into_iter().filter(|_| !request.is_partial()) {
+        // An auditor can repeat single records only with the labels of a journal.
+        let has_journal = schema.extract.index().identifiers().journal().is_some();
+        for (name, format) in formats.into_iter().filter(|_| has_journal || !request.is_partial()) {
             let own = sources.iter().filter(|source| source.format.facts().name == name);
             let patients = PatientTable::collect(format, request, own, job)?;
             tables.extend(patients.observations(&title(name)));
@@ -65,7 +71,8 @@ impl<'a> Recoding<'a> {
         let formats = self.bound.formats.recodable();
         for ((name, patients), (_, format)) in others.into_iter().zip(formats) {
             if has_tables && local.refusals().is_empty() {
-                let recoded = patients.apply(local.take(&title(name)).as_ref(), format);
+                let found = local.take(&title(name));
+                let recoded = patients.apply(found.as_ref(), name, format, &schema.extract);
                 self.of_formats.insert(name, recoded);
             }
         }

@@ -16,6 +16,8 @@ mod cheat;
 mod classes;
 mod crashes;
 mod databases;
+mod exports;
+mod fhir_server;
 mod figures;
 mod formats;
 mod images;
@@ -25,9 +27,11 @@ mod linkage;
 mod messages;
 mod models;
 mod notes;
+mod one_engine;
 mod pacs;
 mod partitions;
 mod payrolls;
+mod previews;
 mod recoding;
 mod refusals;
 mod register;
@@ -37,6 +41,7 @@ mod selections;
 mod sources;
 mod strength;
 mod temporary_refusals;
+mod traces;
 mod world;
 
 #[path = "../../../../chain/ledger/tests/ledger/common.rs"]

@@ -27,7 +27,7 @@ use crate::node_failure::refused;
 /// `medveil dataset add`.
 #[derive(Args, Debug)]
 pub struct AddArgs {
-    /// A folder or file, a database (odbc:..) or a PACS (dicomweb:..)
+    /// A folder or file, a database (odbc:..), a FHIR server (fhir:..) or a PACS (dicomweb:..)
     source: String,
     /// The dataset's public name: a-z, 0-9 and hyphens
     #[arg(long)]
@@ -41,6 +41,9 @@ pub struct AddArgs {
     /// Data classes of columns; the file replaces plans/classes/LABEL.toml
     #[arg(long, value_name = "FILE")]
     classes: Option<PathBuf>,
+    /// The confirmed schema, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
+    #[arg(long, value_name = "FILE")]
+    schema: Option<PathBuf>,
     /// For a database: an SQL file, or a folder of them
     #[arg(long, value_name = "PATH")]
     queries: Option<PathBuf>,
@@ -121,7 +124,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             key::write(&dataset.key, false)?;
         }
         read_key(&dataset.key)?;
-        copy_classes(args, &settings.plans)?;
+        copy_corrections(args, &settings.plans)?;
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;
@@ -149,42 +152,69 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     console.print(format!("{owner}/{label} {}: {patients}", console.text(outcome.0, outcome.1)))
 }
 
-/// Checks the only dataset in `settings`. `--classes` is tried in a temporary folder.
+/// Checks the only dataset in `settings`. Corrections are tried in a temporary folder.
 fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure> {
     let mut settings = settings.clone();
-    let trial = args.classes.is_some().then(tempfile::tempdir);
+    let trial = (args.classes.is_some() || args.schema.is_some()).then(tempfile::tempdir);
     let trial = trial.transpose().map_err(Failure::unusable)?;
     if let Some(trial) = &trial {
         settings.plans = trial.path().into();
-        copy_classes(args, &settings.plans)?;
+        copy_corrections(args, &settings.plans)?;
     }
     check(&settings, &settings.datasets[0])
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
 }
 
-/// Puts `--classes` where the custodian reads it for every version.
-fn copy_classes(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
-    let Some(path) = &args.classes else { return Ok(()) };
-    let text = read_text(path, MAX_TEXT_BYTES)
-        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
-    let folder = plans.join("classes");
-    std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
-    write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)
+/// Puts `--classes` and `--schema` where the custodian reads them for every version.
+fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
+    for (path, folder) in [(&args.classes, "classes"), (&args.schema, "schemas")] {
+        let Some(path) = path else { continue };
+        let text = read_text(path, MAX_TEXT_BYTES)
+            .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
+        let folder = plans.join(folder);
+        std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
+        write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)?;
+    }
+    Ok(())
 }
 
-impl Entry {
-    fn new(args: &AddArgs, console: &Console) -> Result<Self, Failure> {
-        let absolute = |path: &Path| std::path::absolute(path).map_err(Failure::unusable);
-        let source = args.source.clone();
-        let path = match &args.queries {
-            Some(queries) => Source::Database { database: source, queries: absolute(queries)? },
+fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+    std::path::absolute(path).map_err(Failure::unusable)
+}
+
+/// The place of a source that is no local file; `None` if it is one.
+pub(super) fn remote_place(
+    source: &Path,
+    queries: Option<&Path>,
+    console: &Console,
+) -> Result<Option<Place>, Failure> {
+    let source = Source::new(&source.to_string_lossy(), queries, console)?;
+    if matches!(source, Source::Path(_)) {
+        return Ok(None);
+    }
+    let value = serde_json::to_value(source).map_err(Failure::unusable)?;
+    serde_json::from_value(value).map(Some).map_err(Failure::unusable)
+}
+
+impl Source {
+    fn new(source: &str, queries: Option<&Path>, console: &Console) -> Result<Self, Failure> {
+        Ok(match queries {
+            Some(queries) => {
+                Source::Database { database: source.into(), queries: absolute(queries)? }
+            }
             None if source.starts_with(medveil_databases::Address::SCHEME) => {
                 let text = console.text("a database needs --queries", "数据库需要 --queries");
                 return Err(Failure::unusable(text));
             }
-            None if source.contains("://") => Source::Address(source),
+            None if source.contains("://") => Source::Address(source.into()),
             None => Source::Path(absolute(source.as_ref())?),
-        };
+        })
+    }
+}
+
+impl Entry {
+    fn new(args: &AddArgs, console: &Console) -> Result<Self, Failure> {
+        let path = Source::new(&args.source, args.queries.as_deref(), console)?;
         let key = args.key.as_deref().map(absolute).transpose()?;
         Ok(Self {
             label: args.label,
@@ -205,7 +235,7 @@ impl Entry {
 }
 
 /// The node could not read private files of another user, such as root.
-fn require_owner(folder: &Folder, console: &Console) -> Result<(), Failure> {
+pub(super) fn require_owner(folder: &Folder, console: &Console) -> Result<(), Failure> {
     let socket = rustix::fs::stat(folder.control_socket()).map_err(Failure::unusable)?;
     if socket.st_uid == rustix::process::geteuid().as_raw() {
         return Ok(());
@@ -260,4 +290,4 @@ fn print(contents: &Contents, console: &Console) -> Result<(), Failure> {
     output::table(&columns, console, rows)
 }
 
-const TIMEOUT: Duration = Duration::from_secs(600);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(600);

@@ -7,6 +7,7 @@
 //! | `arguments`, `references`, `request_lookup`, `measure` | parsing arguments |
 //! | `output`, `evidence` | printing objects; reading evidence files |
 //! | `documents`, `catalogue`, `application` | what the ledger binds by salted digests |
+//! | `previews` | what a release would be, before signing or voting |
 //! | `custody`, `release_files` | objects in custody; taking a release out of it |
 //! | `study_client`, `seat_claim`, `secret_file` | a study's key; claims to seats; secret files |
 
@@ -17,6 +18,7 @@ pub mod arguments;
 pub mod audit;
 pub mod audit_challenge;
 pub mod audit_check;
+pub mod audit_trace;
 pub mod authority;
 pub mod budget;
 mod catalogue;
@@ -25,6 +27,7 @@ pub mod consent;
 pub mod contract;
 mod custody;
 pub mod dataset;
+mod dataset_accept;
 mod dataset_add;
 pub mod destruction;
 mod documents;
@@ -43,6 +46,7 @@ mod node_card;
 mod node_join;
 pub mod output;
 pub mod patient;
+mod previews;
 pub mod proof;
 pub mod references;
 pub mod register;
@@ -60,6 +64,7 @@ mod staff;
 pub mod study;
 mod study_client;
 pub mod tariff;
+pub mod trace_evidence;
 pub mod trail;
 pub mod vault;
 mod vault_reseal;

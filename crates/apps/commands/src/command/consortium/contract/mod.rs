@@ -1,10 +1,12 @@
 //! `medveil contract`: publishes, shows and signs contracts.
 //!
 //! - `terms.rs` reads the terms of a contract from a template, a file and options.
+//! - `assumptions.rs` reads what it assumes about its recipients.
 //! - `plan.rs` shares and prints its plan.
 //! - `policy.rs` reads and checks its policies.
 //! - `preview.rs` shows what a request would get.
 
+mod assumptions;
 mod plan;
 mod policy;
 mod preview;
@@ -13,8 +15,8 @@ mod terms;
 use clap::{Args, Subcommand};
 use medveil_client::Client;
 use medveil_ledger::action::{
-    Action, ContractClassify, ContractCountersign, ContractPublish, ContractPublishWithPolicy,
-    ContractRequireSignatures, ContractSetStanding,
+    Action, ContractAssume, ContractClassify, ContractCountersign, ContractPublish,
+    ContractPublishWithPolicy, ContractRequireSignatures, ContractSetStanding,
 };
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::{Contract, Standing};
@@ -29,6 +31,7 @@ use self::terms::TermsArgs;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::documents;
 use super::output::{self, decode, get};
+use super::previews;
 use super::references::IdOrLabel;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -111,6 +114,9 @@ pub enum ContractCommand {
         /// The revision to agree to [default: the latest]
         #[arg(long, value_name = "N")]
         revision: Option<u64>,
+        /// Do not sign if the preview on your own data shows that a release would fail
+        #[arg(long)]
+        strict: bool,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
@@ -178,12 +184,18 @@ pub struct PublishArgs {
     /// The content.
     #[command(flatten)]
     pub terms: TermsArgs,
+    /// The recipients' knowledge and controls.
+    #[command(flatten)]
+    pub assumptions: assumptions::AssumptionArgs,
     /// Accept only consents that patients signed with their wallets; for a new contract
     #[arg(long)]
     pub signed_consent: bool,
     /// Validate the terms and print them as TOML, without publishing
     #[arg(long)]
     pub dry_run: bool,
+    /// Do not publish if the preview on your own data shows that a release would fail
+    #[arg(long, conflicts_with = "dry_run")]
+    pub strict: bool,
     /// The account that signs.
     #[command(flatten)]
     pub common: TransactionArgs,
@@ -215,29 +227,14 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
         ContractCommand::Show { contract, node, json } => {
             let client = node.client()?;
             let id = id(&client, *contract, console)?;
-            let found = get(&client, &format!("/api/v1/contracts/{id}"), console)?;
+            let mut found: Value = get(&client, &format!("/api/v1/contracts/{id}"), console)?;
+            if let Some(assumptions) = assumptions::read(&client, id, console)? {
+                found["assumptions"] = json!(assumptions);
+            }
             if *json { console.json(&found) } else { show(&found, console) }
         }
-        ContractCommand::Countersign { contract, revision, common } => {
-            let signer = Signer::new(&common.sign, console)?;
-            let contract = contract.contract(signer.chain());
-            let revision = match revision {
-                Some(revision) => *revision,
-                None => Terms::of(signer.client(), contract, console)?.revision,
-            };
-            plan::prefetch(contract, &common.sign, console);
-            let answer = signer.act(ContractCountersign { contract, revision }, console)?;
-            let said = match console.lang() {
-                Lang::En => format!("agreed to contract/{contract}, revision {revision}"),
-                Lang::Zh => format!("已会签 contract/{contract} 第 {revision} 版条款"),
-            };
-            done(
-                &answer,
-                json!({ "contract": contract, "revision": revision }),
-                &said,
-                common.json,
-                console,
-            )
+        ContractCommand::Countersign { contract, revision, strict, common } => {
+            countersign(*contract, *revision, *strict, common, console)
         }
         ContractCommand::Freeze { contract, common } => {
             stand(*contract, Standing::Frozen, common, console)
@@ -291,6 +288,9 @@ fn show(found: &Value, console: &Console) -> Result<(), Failure> {
     let policy = contract.policy.take();
     let mut shown: Record<Value> = decode(found, console)?;
     shown.value = json!(contract);
+    if let Some(assumptions) = found.get("assumptions") {
+        shown.value["assumptions"] = assumptions.clone();
+    }
     if let Some(plan) = AnswerPlan::parse(contract.terms.plan) {
         shown.value["answers"] = json!(plan.rules());
         shown.value["answers"]["preset"] = json!(plan.preset());
@@ -336,6 +336,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
             "--signed-consent 须与 --consent required 同用",
         )));
     }
+    let contract = ContractId::derive(signer.chain(), publisher, args.label);
+    let plan = args.terms.plan_name().map(|name| args.terms.derived_plan(name)).transpose()?;
+    let assumptions = args.assumptions.resolve(contract, &terms, plan, &signer, console)?;
     if args.dry_run {
         let written = policy::Written { policy: policy.as_deref(), terms: &terms };
         if args.common.json {
@@ -360,7 +363,6 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         // The ledger would also refuse the policy, but without showing the faulty line.
         policy::check(policy, console)?;
     }
-    let contract = ContractId::derive(signer.chain(), publisher, args.label);
     let revision = match signer
         .client()
         .get_as::<Record<Contract>>(&format!("/api/v1/contracts/{contract}"))
@@ -369,14 +371,22 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         Err(error) if error.is_not_found() => 1,
         Err(error) => return Err(error.failure(console)),
     };
-    if let Some(name) = &args.terms.plan {
+    if let Some(name) = args.terms.plan_name() {
         plan::share(&args.terms.derived_plan(name)?, &args.common.sign, console);
     }
+    // The ledger explains terms that contradict each other.
+    let preview = terms.check(now_ms).is_ok().then(|| {
+        previews::before_signing(signer.client(), (contract, &terms), args.strict, console)
+    });
+    let previews = preview.transpose()?.unwrap_or_default().datasets;
     let title = args.title.clone().map(|title| store_title(&signer, title, console)).transpose()?;
     let template = terms.template;
     let label = args.label;
     if args.signed_consent {
         signer.act(ContractRequireSignatures { label }, console)?;
+    }
+    if let Some(assumptions) = assumptions {
+        signer.act(ContractAssume { label, revision, assumptions }, console)?;
     }
     let action: Action = match policy {
         Some(policy) => ContractPublishWithPolicy { label, revision, terms, policy }.into(),
@@ -415,9 +425,38 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     };
     let extra = json!({
         "contract": contract, "organisation": publisher, "label": args.label, "revision": revision,
-        "template": template, "awaiting": awaiting,
+        "template": template, "awaiting": awaiting, "assumptions": assumptions,
+        "previews": previews,
     });
     done(&answer, extra, &said, args.common.json, console)
+}
+
+fn countersign(
+    contract: IdOrLabel,
+    revision: Option<u64>,
+    is_strict: bool,
+    common: &TransactionArgs,
+    console: &Console,
+) -> Result<(), Failure> {
+    let signer = Signer::new(&common.sign, console)?;
+    let contract = contract.contract(signer.chain());
+    // With a revision, the ledger explains an unknown contract.
+    let (revision, latest) = match (revision, Terms::of(signer.client(), contract, console)) {
+        (Some(revision), Err(_)) => (revision, None),
+        (named, latest) => latest.map(|latest| (named.unwrap_or(latest.revision), Some(latest)))?,
+    };
+    plan::prefetch(contract, &common.sign, console);
+    let preview = latest.filter(|latest| latest.revision == revision).map(|latest| {
+        previews::before_signing(signer.client(), (contract, &latest.terms), is_strict, console)
+    });
+    let previews = preview.transpose()?.unwrap_or_default().datasets;
+    let answer = signer.act(ContractCountersign { contract, revision }, console)?;
+    let said = match console.lang() {
+        Lang::En => format!("agreed to contract/{contract}, revision {revision}"),
+        Lang::Zh => format!("已会签 contract/{contract} 第 {revision} 版条款"),
+    };
+    let extra = json!({ "contract": contract, "revision": revision, "previews": previews });
+    done(&answer, extra, &said, common.json, console)
 }
 
 fn templates(as_json: bool, console: &Console) -> Result<(), Failure> {
