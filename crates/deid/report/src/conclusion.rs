@@ -105,7 +105,7 @@ impl Conclusion {
         self.grades.iter().find(|grade| grade.knows == knows)
     }
 
-    /// The conclusion for the release. Shares are rounded up, and results on the input are left out.
+    /// The conclusion that leaves with the release: shares rounded up, and no results on the input.
     #[must_use]
     pub fn leaving(mut self) -> Conclusion {
         let up = |share: f64| f64::from(of_hundred(share)) / 100.0;
@@ -208,7 +208,8 @@ impl NextStep {
             NextStep::JudgePublication => Text {
                 en: "The release is not shown to be anonymous, even if it follows a legal rule. \
                      Before you publish it, consider who may know these facts.",
-                zh: "即使符合法规条款，此发布包也未被证明是匿名的。公开前请评估谁可能掌握上述信息。",
+                zh: "即使符合法规条款，此发布包也未被证明是匿名的。\
+                     公开前请评估谁可能掌握上述信息。",
             },
             NextStep::UseNoisyTables => Text {
                 en: "Records keep little detail when anybody may read them. For counts and \

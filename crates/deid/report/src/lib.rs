@@ -7,9 +7,10 @@
 //! names of columns and files, counts, shares and distances. This module has no clock, so the
 //! caller gives the time of the run.
 //!
-//! `conclusion` sums a release up. `search` reports on a search without a plan. `generalised` explains why a generalisation was
-//! chosen. `warning` has the warnings, `leaving` makes the report for the release, and `html`
-//! writes the pages. `grading` finds the level under GB/T 42460, and `lost` the lost columns.
+//! `conclusion` sums a release up. `search` reports on a search without a plan. `generalised`
+//! explains why a generalisation was chosen. `warning` has the warnings, `leaving` makes the report
+//! for the release, and `html` writes the pages. `grading` finds the level under GB/T 42460, and
+//! `lost` the lost columns.
 //! `recoding` describes local recoding.
 
 use medveil_deid_core::action::Change;

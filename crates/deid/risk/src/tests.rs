@@ -1,1 +1,177 @@
+use medveil_anonymity::fingerprint::spread;
+use medveil_deid_core::assess::{Analysis, Knowledge, Measurement};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_schema::ValueType;
 
+use crate::{Column, Grain, Layout, Linker, Record, Role, Topic};
+
+/// A visit: its patient, and its cells before and after the release.
+type Row = (u64, Vec<[String; 2]>);
+
+fn column(kind: Option<Kind>, role: Role) -> Column {
+    Column {
+        kind,
+        role,
+        topic: (kind == Some(Kind::DiagnosisCode)).then_some(Topic::Diagnosis),
+        is_named: false,
+        is_shifted: role == Role::Start,
+        value_type: ValueType::Mixed,
+        date_order: None,
+    }
+}
+
+fn place() -> Column {
+    column(Some(Kind::Geography), Role::Demographic)
+}
+
+fn diagnosis() -> Column {
+    column(Some(Kind::DiagnosisCode), Role::Visit)
+}
+
+fn admission() -> Column {
+    column(Some(Kind::EventDate), Role::Start)
+}
+
+fn kept(value: impl ToString) -> [String; 2] {
+    [value.to_string(), value.to_string()]
+}
+
+fn hidden(value: impl ToString) -> [String; 2] {
+    [value.to_string(), "*".to_owned()]
+}
+
+fn shifted(patient: u64, day: u64) -> [String; 2] {
+    let shift = (spread(patient) % 731) as i32 - 365;
+    [0, shift].map(|shift| Date::from_day_number(19_000 + day as i32 + shift).unwrap().to_iso())
+}
+
+fn measure_blocks<'a>(
+    columns: &[Column],
+    blocks: impl Iterator<Item = (usize, &'a [Row])>,
+) -> Measurement {
+    let plan = Plan::from_toml(builtin::text("gbt-37964-controlled").unwrap()).unwrap();
+    let study = Study::new(&MasterKey::from_bytes([1; 32]), "test", plan.head.suite, None);
+    let layout = Layout { columns: columns.to_vec(), grain: Grain::Visit, is_linked: true };
+    let mut linker = Linker::new(&plan, &study);
+    for (first, rows) in blocks {
+        linker.add_block(&layout, &mut |reader| {
+            for (number, (patient, cells)) in (first as u64..).zip(rows) {
+                let cell = &|at: usize| cells[at].each_ref().map(String::as_str);
+                let patient = Some(spread(*patient + 1));
+                reader.add(Record { patient, visit: None, number, is_released: true, cell });
+            }
+        });
+    }
+    linker.end_table("visits.csv");
+    linker.measure()
+}
+
+fn measure(columns: &[Column], rows: impl Iterator<Item = Row>) -> Measurement {
+    let rows: Vec<Row> = rows.collect();
+    measure_blocks(columns, [(0, &rows[..])].into_iter())
+}
+
+fn guess(measurement: &Measurement, knows: Knowledge) -> f64 {
+    measurement.grade(knows).unwrap().guess
+}
+
+#[test]
+fn classes_of_k_give_one_in_k() {
+    let found = measure(&[place()], (0..100).map(|patient| (patient, vec![kept(patient / 5)])));
+    let grade = found.grade(Knowledge::Demographics).unwrap();
+    assert!((grade.guess - 0.2).abs() < 1e-9 && grade.certain == 0.0 && grade.complete);
+    assert_eq!((grade.interval, grade.sought), ([grade.guess; 2], 100));
+    assert!(found.excess().is_none());
+}
+
+#[test]
+fn a_patient_who_mostly_comes_for_one_diagnosis_is_the_best_guess() {
+    // Every diagnosis has all ten patients, but half of its visits are of one of them.
+    let visits = (0..10).flat_map(|patient| (0..18).map(move |visit| (patient, visit)));
+    let code = |patient: u64, visit: u64| {
+        kept(if visit < 9 { patient } else { (patient + visit - 8) % 10 })
+    };
+    let found = measure(
+        &[diagnosis()],
+        visits.map(|(patient, visit)| (patient, vec![code(patient, visit)])),
+    );
+    assert!((guess(&found, Knowledge::OneVisit) - 0.5).abs() < 1e-9);
+}
+
+#[test]
+fn the_days_between_two_shifted_dates_find_patients() {
+    let visits =
+        (0..200).flat_map(|patient| [0, 1 + patient].map(|gap| (patient, patient % 50 + gap)));
+    let found = measure(
+        &[admission()],
+        visits.map(|(patient, day)| (patient, vec![shifted(patient, day)])),
+    );
+    assert!(guess(&found, Knowledge::OneVisit) < 0.1);
+    assert_eq!(guess(&found, Knowledge::TwoDates), 1.0);
+}
+
+#[test]
+fn a_visit_far_from_all_others_is_found_for_certain() {
+    let day = |patient: u64| if patient == 0 { 3000 } else { patient };
+    let found = measure(
+        &[admission()],
+        (0..100).map(|patient| (patient, vec![shifted(patient, day(patient))])),
+    );
+    let grade = found.grade(Knowledge::OneVisit).unwrap();
+    assert!(grade.highest == 1.0 && grade.certain >= 0.01 && grade.guess < 0.1);
+}
+
+#[test]
+fn drugs_notes_and_groups_give_hidden_diagnoses_away() {
+    let with = |other: Column, code: fn(u64) -> u64, echo: &dyn Fn(u64) -> String| {
+        let row = |patient| (patient, vec![hidden(code(patient)), kept(echo(code(patient)))]);
+        guess(&measure(&[diagnosis(), other], (0..100).map(row)), Knowledge::OneVisit)
+    };
+    let (content, note) = (column(None, Role::Content), column(None, Role::FreeText));
+    let common: fn(u64) -> u64 = |patient| patient / 4;
+    let rare: fn(u64) -> u64 = |patient| patient.saturating_sub(60);
+    assert!(with(content.clone(), common, &|_| "saline".into()) < 0.02);
+    assert!(with(content.clone(), common, &|code| format!("drug {code}")) > 0.24);
+    assert!(with(content, rare, &|code| format!("group {code}")) > 0.39);
+    assert!(with(note, rare, &|_| "any words".into()) > 0.39);
+}
+
+#[test]
+fn without_known_columns_nothing_is_claimed() {
+    let found = measure(
+        &[column(None, Role::Content)],
+        (0..50).map(|patient| (patient, vec![kept(patient)])),
+    );
+    assert_eq!((found.assumed_risk(), guess(&found, Knowledge::Everything)), (None, 1.0));
+}
+
+#[test]
+fn hidden_diagnoses_change_the_cohorts_but_not_the_returns() {
+    let row = |visit: u64| {
+        let code = if visit.is_multiple_of(3) { kept("E11.9") } else { hidden("I10") };
+        (visit / 2, vec![code, shifted(visit / 2, visit % 2 * 20)])
+    };
+    let found = measure(&[diagnosis(), admission()], (0..60).map(row));
+    let figure = |wanted| found.usefulness.iter().find(|figure| figure.analysis == wanted).unwrap();
+    let [cohorts, returns] = [Analysis::Cohorts, Analysis::Returns].map(figure);
+    assert_eq!((cohorts.before, cohorts.after, cohorts.changed), (Some(50.0), Some(20.0), true));
+    assert_eq!((returns.before, returns.after, returns.changed), (Some(30.0), Some(30.0), false));
+}
+
+#[test]
+fn a_sample_keeps_classes_whole_in_any_order_of_blocks() {
+    let row = |visit: u64| (visit % 15_000, vec![kept(visit % 1500), hidden(visit % 7)]);
+    let (rows, columns) = (Vec::from_iter((0..30_000).map(row)), [place(), diagnosis()]);
+    let blocks =
+        |size: usize| rows.chunks(size).enumerate().map(move |(at, rows)| (at * size, rows));
+    let found = measure_blocks(&columns, blocks(1000));
+    assert_eq!(measure_blocks(&columns, blocks(7777).rev()), found);
+    let grade = found.grade(Knowledge::Demographics).unwrap();
+    assert!(!grade.complete && grade.sought < 10_000, "{grade:?}");
+    assert!(
+        (grade.guess - 0.1).abs() < 0.002 && grade.interval[0] < 0.1 && 0.1 < grade.interval[1]
+    );
+}

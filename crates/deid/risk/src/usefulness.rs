@@ -160,11 +160,13 @@ impl Side {
         for history in &population.histories {
             let stay = |event: &Event| {
                 let start = self.day(event.start).filter(|_| population.is_visit(event))?;
-                Some((start, self.day(event.end).unwrap_or(start)))
+                // No wait can be counted from a discharge that the release hides.
+                let has_end = Side::Input.day(event.end).is_some();
+                Some((start, if has_end { self.day(event.end) } else { Some(start) }))
             };
-            let mut stays: Vec<(i32, i32)> = history.events.iter().filter_map(stay).collect();
+            let mut stays: Vec<_> = history.events.iter().filter_map(stay).collect();
             stays.sort_unstable();
-            let waits = stays.windows(2).map(|pair| pair[1].0 - pair[0].1);
+            let waits = stays.windows(2).filter_map(|pair| Some(pair[1].0 - pair[0].1?));
             returns += waits.filter(|wait| (0..=RETURN_DAYS).contains(wait)).count();
             is_dated |= !stays.is_empty();
         }

@@ -130,6 +130,8 @@ pub struct Alike {
     plain: BTreeSet<String>,
     /// The records that were released so far, for the measure of risk.
     linker: Option<Linker>,
+    /// The number of tasks of a cluster that recode locally, if there are several.
+    pub(super) shards: usize,
 }
 
 /// The facts about the people of a run, on their way between the machines of a cluster.
@@ -175,6 +177,12 @@ impl Alike {
     #[doc(hidden)]
     pub fn replace_linker(&mut self, linker: Option<Linker>) -> Option<Linker> {
         std::mem::replace(&mut self.linker, linker)
+    }
+
+    /// Lets the partitions of a cluster send their observations to so many tasks.
+    #[doc(hidden)]
+    pub fn set_shards(&mut self, shards: usize) {
+        self.shards = shards;
     }
 
     pub(super) fn linker(&self) -> Option<&Linker> {

@@ -223,7 +223,7 @@ pub trait TableFormat: Debug + Sync {
         Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
     }
 
-    /// Feeds the run's measure of risk as [`deidentify`](Self::deidentify) would, and writes nothing.
+    /// Feeds the measure of risk as [`deidentify`](Self::deidentify) would, but writes nothing.
     #[doc(hidden)]
     fn rehearse(
         &self,

@@ -13,7 +13,7 @@ use crate::alike::{self, Terms};
 use crate::bind::{Binding, BoundColumn};
 use crate::local::{Labels, names, stay};
 
-/// Whether a column tells the type of a visit, such as inpatient or emergency, which a visitor sees.
+/// Whether a column tells the type of a visit, such as inpatient, which a visitor sees.
 pub(crate) fn is_type_of_visit(name: &str, kind: Option<Kind>, lists_visits: bool) -> bool {
     const VISIT: &[&str] = &["visit", "encounter", "admission", "就诊"];
     const TYPE: &[&str] = &["type", "class", "concept", "类型", "类别"];

@@ -137,7 +137,8 @@ fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> 
     let notes: BTreeMap<_, _> = released.notes.iter().cloned().collect();
     let described = json!({
         "files": figures.files, "risk": figures.risk, "utility": figures.utility,
-        "linked": released.receipt.linked, "lost_columns": document.lost_columns, "conclusion": document.conclusion,
+        "linked": released.receipt.linked, "lost_columns": document.lost_columns,
+        "conclusion": document.conclusion,
         "notes": notes, "review": review, "skipped": released.skipped,
     });
     serde_json::from_value(described).map_err(Failed::new)

@@ -213,8 +213,8 @@ class Release:
     The report is for the steward alone. `save` writes another, which may leave with the data.
 
     Attributes:
-        figures: `files`, `risk`, `utility`, `grading`, `lost_columns`, `workload`, `verdict` and
-            `open_questions`, as in `medveil deid --json`.
+        figures: `conclusion`, `files`, `risk`, `utility`, `grading`, `lost_columns`, `workload`,
+            `verdict` and `open_questions`, as in `medveil deid --json`.
         warnings: What the steward must know before the release leaves.
         notes: How the tables were read.
         skipped: The files among the inputs that are no data.

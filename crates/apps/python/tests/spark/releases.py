@@ -20,7 +20,7 @@ def assert_same(release, single):
             assert ours.get(field) == theirs.get(field), field
     for field in ("input_root", "linked", "earlier", "known_commitment", "risk", "utility"):
         assert release.receipt.get(field) == single.receipt.get(field), field
-    for field in ("risk", "utility", "grading"):
+    for field in ("risk", "utility", "grading", "conclusion"):
         assert release.figures[field] == single.figures[field], field
     assert (release.notes, release.warnings) == (single.notes, single.warnings)
     ours, theirs = report(release), report(single)

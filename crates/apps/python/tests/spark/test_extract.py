@@ -86,6 +86,23 @@ def test_the_public_omop_extract_is_released_like_on_one_machine(frames, key, tm
     assert_same(release, plan.apply(tables, key=key))
 
 
+def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tmp_path):
+    # One record more than a shard holds.
+    patients = [at // 64 for at in range(2**19 + 1)]
+    table = pyarrow.table(
+        {
+            "patient_id": [f"P{patient:06}" for patient in patients],
+            "sex": ["FM"[patient % 2] for patient in patients],
+            "age": [20 + patient * patient % 59 + patient // 8000 * 9 for patient in patients],
+        }
+    )
+    plan, tables = medveil.Plan("research-cohort"), {"visits": table}
+    release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
+    single = plan.apply(tables, key=key)
+    assert_same(release, single)
+    assert 0 < single.figures["conclusion"]["guess"] <= 0.2
+
+
 def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled, key, tmp_path):
     patients, plan = [f"P{at:06}" for at in range(400)], medveil.Plan.from_text(K5)
     ages = pyarrow.table({"patient_id": patients, "age": [30 + at // 8 for at in range(400)]})

@@ -47,11 +47,11 @@ fn grades(conclusion: &Conclusion) -> Markup {
         p .note { (say(
             "The run looked for its own patients in the joined tables. A visit means its dates, \
              type, department, diagnoses, procedures and bill. The simulated recipient knows that \
-             the patient is in the data and how each fact was released, so real ones find fewer. \
-             A range is the 95 % interval of a sample.",
+             the patient is in the data and how each fact was released, which is more than a real \
+             one knows. A range is the 95 % interval of a sample.",
             "本次运行在关联后的各表中查找了输入中的患者。一次就诊指其日期、类型、科室、诊断、\
              手术操作和费用。模拟的接收方知道患者在数据中，也知道每项信息发布后的形式，\
-             因此真实的接收方找出的人数会更少。范围为抽样的 95% 置信区间。",
+             这比真实的接收方掌握得更多。范围为抽样的 95% 置信区间。",
         )) }
     }
 }
@@ -89,7 +89,10 @@ fn usefulness(figures: &[LinkedFigure], exact: bool) -> Markup {
                 td .n { (number(figure, figure.before)) }
                 td .n { (number(figure, figure.after)) }
             }
-            td { @if figure.changed { b { (say("changed", "已改变")) } } @else { (say("kept", "基本一致")) } }
+            td {
+                @if figure.changed { b { (say("changed", "已改变")) } }
+                @else { (say("kept", "基本一致")) }
+            }
         } } }
     } } }
 }

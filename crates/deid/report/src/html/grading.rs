@@ -56,7 +56,8 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
         }
         @if !grading.not_measured.is_empty() {
             p { (say("Not measured, so their risk is not shown to be acceptable: ",
-                "以下文件未经度量，其风险尚未证明可接受：")) (name(&grading.not_measured.join(", "))) }
+                "以下文件未经度量，其风险尚未证明可接受："))
+                (name(&grading.not_measured.join(", "))) }
         }
         h3 { (say("5. Records", "五、评估记录")) }
         p { (say(

@@ -1,7 +1,7 @@
 //! Writes `report.html`, a single page that loads nothing from elsewhere.
 //!
-//! `section` has most sections of the page. `case`, `conclusion`, `generalisation`, `idle`, `joined`,
-//! `grading`, `risk`, `utility`, `warnings`, `workload` and `linkage` have one each.
+//! `section` has most sections of the page. `case`, `conclusion`, `generalisation`, `idle`,
+//! `joined`, `grading`, `risk`, `utility`, `warnings`, `workload` and `linkage` have one each.
 //! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
 
 mod case;

@@ -41,7 +41,9 @@ pub(super) fn head(Document { report, grading, conclusion, .. }: &Document) -> M
         }
         (verdict(report, conclusion))
         (cards(report, grading, conclusion))
-        @if let Some(conclusion) = conclusion { (super::conclusion::section(conclusion, report.exact)) }
+        @if let Some(conclusion) = conclusion {
+            (super::conclusion::section(conclusion, report.exact))
+        }
         (super::warnings::section(report))
     }
 }

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::Knows;
 use medveil_risk::{Breakdown, Linker};
+use medveil_schema::Table;
 use medveil_table::{LocalRecoding, Observations, Tightening};
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
@@ -53,6 +55,10 @@ impl<'a> Recoding<'a> {
     }
 
     fn solve(&mut self, rehearse: Rehearse) -> Result<LocalRecoding, DatasetError> {
+        if cluster::of(&self.bound.schema.sources.files).is_some() {
+            let shards = self.first_try(&[]).shards();
+            self.bound.tables.alike.set_shards(shards);
+        }
         let mut tables = self.observe_tables()?;
         let schema = self.bound.schema;
         let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
@@ -90,15 +96,8 @@ impl<'a> Recoding<'a> {
         let limit = limit.filter(|_| request.rules().limits_measured_risk);
         let must_rehearse =
             rehearse == Rehearse::Always || cluster::of(&schema.sources.files).is_some();
-        let assumed = Knowledge::assumed_by(request.plan);
-        let knows_visit = assumed == Knowledge::OneVisit;
-        let mut tightening = match assumed {
-            Knowledge::Demographics if limit.is_some() => {
-                let tables = schema.extract.schema().tables().iter();
-                Tightening::for_demographics(tables.filter(|table| table.link().is_some()).count())
-            }
-            _ => Tightening::default(),
-        };
+        let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
+        let mut tightening = self.first_try(&tables);
         let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
             self.is_unrehearsed = limit.is_some();
             return self.recode(tables, &tightening);
@@ -117,6 +116,30 @@ impl<'a> Recoding<'a> {
             local = self.recode(tables.clone(), &tightening)?;
         }
         Ok(local)
+    }
+
+    /// What the first recoding does beyond the plan's models.
+    fn first_try(&self, observed: &[Observations]) -> Tightening {
+        let schema = self.bound.schema;
+        let request = &schema.request();
+        let privacy = request.plan.privacy.as_ref().filter(|_| {
+            request.rules().limits_measured_risk
+                && Knowledge::assumed_by(request.plan) == Knowledge::Demographics
+        });
+        let Some(privacy) = privacy else { return Tightening::default() };
+        let tables = schema.extract.schema().tables();
+        let has_demographics = |table: &&Table| {
+            let mut kinds = table.columns.iter().filter_map(|column| column.kind);
+            !table.reference && kinds.any(|kind| Knows::Demographics.of(kind))
+        };
+        let records = |table: &Table| {
+            let source = schema.sources.files.iter().find(|source| source.name == table.file)?;
+            let own = || observed.iter().find_map(|all| all.records(&table.file));
+            source.spread().map(|spread| spread.0.records()).or_else(own)
+        };
+        let linked = tables.iter().filter(|table| table.link().is_some()).count();
+        let records = tables.iter().filter(has_demographics).filter_map(records).sum();
+        Tightening::for_demographics(privacy, linked, records)
     }
 
     /// On a cluster, `tables` are empty, because the observations stay there.

@@ -21,6 +21,7 @@ mod old_releases;
 mod one_patient;
 mod order;
 mod pinned;
+mod risk;
 mod statistical;
 mod structure;
 mod study_record;

@@ -2,8 +2,8 @@
 //!
 //! A shifted date still shows roughly when a visit took place, so only part of a class fits a known
 //! date. Under rules 3 and earlier, classes grow until an estimate for each table stays within the
-//! plan's `max-risk`. Where even a single class would not, the table's dates are removed. Later rules
-//! use [`tightening`](super::tightening) instead.
+//! plan's `max-risk`. Where even a single class would not, the table's dates are removed. Later
+//! rules use [`tightening`](super::tightening) instead.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::spread;

@@ -55,6 +55,11 @@ impl fmt::Debug for Labels {
 }
 
 impl Labels {
+    /// No labels yet, for a partition that starts at this record.
+    pub(crate) fn starting_at(first: u64) -> Labels {
+        Labels { first, ..Labels::default() }
+    }
+
     /// Tells the binding which columns change, and which form the classes.
     pub(crate) fn mark(&self, binding: &mut Binding) {
         for column in &self.columns {

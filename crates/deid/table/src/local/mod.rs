@@ -24,6 +24,7 @@
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
 //! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
 //! | `group`, `public` | recode some tables together; cut the links of a public release |
+//! | `shards` | recode the demographics of a large cohort in parts |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
@@ -48,6 +49,7 @@ mod omissions;
 mod public;
 mod scale;
 mod sensitive;
+mod shards;
 mod solve;
 pub(crate) mod stay;
 mod tightening;
@@ -175,7 +177,10 @@ impl LocalRecoding {
             knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
             ..Settings::new(privacy, folder, study, tightening)
         };
-        LocalRecoding::solve(tables, &settings, job)
+        match tightening.shards {
+            0 | 1 => LocalRecoding::solve(tables, &settings, job),
+            _ => shards::solve(tables, &settings, job),
+        }
     }
 
     fn solve(

@@ -179,12 +179,7 @@ impl Observations {
     /// Appends the next records of the same table.
     pub(crate) fn absorb(&mut self, part: Observations) {
         if self.headers.is_empty() {
-            let cleared = |column: &Observed| Observed {
-                filler: column.filler.clone(),
-                is_day_first: column.is_day_first,
-                ..Observed::new(column.at, &column.name, column.kind(), column.role)
-            };
-            self.columns = part.columns.iter().map(cleared).collect();
+            self.columns = part.columns.iter().map(Observed::cleared).collect();
             (self.headers, self.is_dated) = (part.headers, part.is_dated);
             self.may_omit = part.may_omit;
         }
@@ -201,6 +196,33 @@ impl Observations {
         self.dates.admissions.extend(part.dates.admissions);
         self.echoes.absorb(&part.echoes);
         self.left_out.extend(part.left_out);
+    }
+
+    /// The number of records that were read.
+    #[doc(hidden)]
+    pub fn records(&self, file: &str) -> Option<u64> {
+        (self.file == file).then_some(self.released.len() as u64)
+    }
+
+    /// Some of the records of a table in which only demographics are known.
+    pub(super) fn select(&self, rows: &[u32]) -> Observations {
+        fn pick<T: Copy>(all: &[T], rows: &[u32]) -> Vec<T> {
+            rows.iter().filter_map(|row| all.get(*row as usize).copied()).collect()
+        }
+        let column = |all: &Observed| {
+            let mut column = all.cleared();
+            rows.iter().for_each(|row| column.push(all.text(*row as usize)));
+            column
+        };
+        Observations {
+            headers: self.headers.clone(),
+            columns: self.columns.iter().map(column).collect(),
+            released: pick(&self.released, rows),
+            patients: pick(&self.patients, rows),
+            is_dated: self.is_dated,
+            dates: Dates { firsts: pick(&self.dates.firsts, rows), ..Dates::default() },
+            ..Observations::empty(&self.file)
+        }
     }
 
     pub(super) fn has_quasi_identifiers(&self) -> bool {
@@ -245,6 +267,15 @@ impl Observed {
             values: Vec::new(),
             codes: Vec::new(),
             index: HashMap::default(),
+        }
+    }
+
+    /// The same column without records.
+    fn cleared(&self) -> Observed {
+        Observed {
+            filler: self.filler.clone(),
+            is_day_first: self.is_day_first,
+            ..Observed::new(self.at, &self.name, self.kind(), self.role)
         }
     }
 

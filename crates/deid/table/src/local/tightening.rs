@@ -5,7 +5,7 @@
 //! 1. Free text and charges go if they alone use up half of the limit. Larger classes would only
 //!    hide more of what they tell. The same holds for the other columns that tell the most, unless
 //!    only demographics are known: then the chart is what the release is for.
-//! 2. Classes grow. Diagnoses then gain weight, or classes by age and sex would leave no room for any.
+//! 2. Classes grow. Diagnoses then gain weight, or age and sex would leave no room for them.
 //! 3. When they can grow no more, the columns of step 1 go in any case.
 //! 4. Dates go, and all starts again.
 
@@ -13,9 +13,11 @@ use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::assess::Knowledge;
+use medveil_deid_core::plan::Privacy;
 use medveil_risk::{Breakdown, Place};
 
-use super::LocalRecoding;
+use super::{LocalRecoding, shards};
+use crate::generalise::asked;
 
 /// Before dates go, classes grow to at most this multiple of the plan's k.
 const MOST_GROWTH: usize = 24;
@@ -30,15 +32,33 @@ pub struct Tightening {
     pub(super) class_size: usize,
     /// Whether classes have twice the size of the models.
     pub(super) has_margin: bool,
+    /// The number of shards of patients that are recoded apart, if there are several.
+    pub(super) shards: usize,
     pub(super) left_out: BTreeSet<Place>,
     pub(super) removes_dates: bool,
 }
 
 impl Tightening {
-    /// The first try if demographics are known. Other tables hint at those that are hidden, which
-    /// about doubles the risk. A margin then saves writing the release twice.
-    pub fn for_demographics(tables: usize) -> Self {
-        Tightening { has_margin: tables > 1, ..Tightening::default() }
+    /// The first try if demographics are known, for so many `tables` with patients and `records`
+    /// with demographics. Other tables hint at hidden demographics, which about doubles the risk. A
+    /// margin then saves writing the release twice.
+    pub fn for_demographics(privacy: &Privacy, tables: usize, records: u64) -> Self {
+        // Models for sensitive columns compare a class with the whole table.
+        let is_whole =
+            asked(privacy).is_none_or(|all| all.iter().any(|(_, model)| model.is_sensitive()));
+        Tightening {
+            has_margin: tables > 1 && privacy.max_risk.is_some(),
+            shards: if is_whole { 1 } else { records.div_ceil(shards::RECORDS) as usize },
+            ..Tightening::default()
+        }
+    }
+
+    pub(crate) fn of_one_shard(&self) -> Self {
+        Tightening { shards: 1, ..self.clone() }
+    }
+
+    pub fn shards(&self) -> usize {
+        self.shards.max(1)
     }
 
     pub(super) fn class_size(&self, least: usize) -> usize {
@@ -73,8 +93,12 @@ impl Tightening {
         if size < most && guess > limit {
             next.class_size = grown.min(most);
         } else if !has_left_out && recoding.has_dates && !self.removes_dates {
-            next =
-                Tightening { removes_dates: true, has_margin: self.has_margin, ..Self::default() };
+            next = Tightening {
+                removes_dates: true,
+                class_size: 0,
+                left_out: BTreeSet::new(),
+                ..next
+            };
         } else if !has_left_out && size < patients {
             next.class_size = grown.min(patients);
         }

@@ -83,7 +83,10 @@ impl Hospital {
 
     /// Releases `files` together under a plan.
     pub(super) fn deidentify(&self, name: &str, files: &[&str]) -> Result<Outcome, Failure> {
-        let plan = &load_plan(name)?;
+        let mut plan = load_plan(name)?;
+        // Only their order tells the origin of records without pseudonyms. The search ignores it.
+        plan.head.order = None;
+        let plan = &plan;
         let scratch = tempfile::tempdir_in(&self.folder).map_err(Failure::unusable)?;
         let out = scratch.path().join("release");
         let key = MasterKey::from_bytes([1; 32]);
@@ -199,6 +202,10 @@ impl Hospital {
 }
 
 fn origins(visits: &Table, rows: &HashMap<String, usize>) -> Result<Vec<usize>, Failure> {
+    let is_complete = rows.values().max().is_some_and(|last| last + 1 == visits.rows());
+    if is_complete && visits.column("visit_id").all(str::is_empty) {
+        return Ok((0..visits.rows()).collect());
+    }
     let origins: Option<_> = visits.column("visit_id").map(|id| rows.get(id).copied()).collect();
     origins.ok_or_else(|| Failure::unusable("the plan must keep or pseudonymise `visit_id`"))
 }

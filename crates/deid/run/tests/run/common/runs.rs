@@ -11,7 +11,7 @@ use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::{Released, Request, Rerun, deidentify, verify};
 use medveil_table::{Hints, Job};
 
-const KEY: [u8; 32] = [7; 32];
+pub const KEY: [u8; 32] = [7; 32];
 
 /// One thread, and little memory.
 pub fn job(cancelled: &AtomicBool) -> Job<'_> {

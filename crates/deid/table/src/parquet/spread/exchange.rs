@@ -119,6 +119,9 @@ pub(super) enum Topic<'a> {
     Observed(&'a str),
     /// From that task to partitions: levels or labels.
     Chosen(&'a str),
+    /// The same two, between partitions and the shards of local recoding.
+    ShardObserved(&'a str),
+    ShardLabels(&'a str),
     /// From partitions to one task: their shares of the receipt.
     Shares(&'a str),
     /// From partitions to one task: the released quasi-identifiers of each patient.
@@ -139,6 +142,8 @@ impl Topic<'_> {
             Topic::Owners(table) => format!("owners {table}"),
             Topic::Observed(table) => format!("observed {table}"),
             Topic::Chosen(table) => format!("chosen {table}"),
+            Topic::ShardObserved(table) => format!("shard observed {table}"),
+            Topic::ShardLabels(table) => format!("shard labels {table}"),
             Topic::Shares(table) => format!("shares {table}"),
             Topic::Patients(table) => format!("patients {table}"),
         }

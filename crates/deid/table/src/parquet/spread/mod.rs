@@ -11,6 +11,7 @@
 //! | `schema` | profiles, join counts, common dates | the driver; they are bounded |
 //! | `schema` | identifiers; the patient of each visit | a task for each shard |
 //! | `plan` | facts about patients, global search, local recoding | one task |
+//! | `shards` | local recoding of demographics alone, in a large cohort | a task for each shard |
 //! | `release` | the released records; their risk and utility | one task |
 //! | `released` | roots of written files; patients across tables | the driver; one task |
 //! | `format` | the search without a plan | the driver |
@@ -24,6 +25,7 @@ mod plan;
 mod release;
 mod released;
 mod schema;
+mod shards;
 
 use std::fmt::Debug;
 use std::sync::Arc;

@@ -50,6 +50,7 @@ pub(super) enum Errand {
     Plan(PlanErrand),
     ShareFacts,
     RecodeLocally(Vec<(String, Vec<u64>)>, Tightening),
+    RecodeShard(Vec<String>, Tightening),
     Released(ReleasedErrand),
     ComparePatients {
         question: Vec<u8>,
@@ -132,6 +133,9 @@ impl Partition<'_> {
             Errand::ShareFacts => plan::share_facts(task),
             Errand::RecodeLocally(tables, tightening) => {
                 plan::recode_locally(&tables, &tightening, task)
+            }
+            Errand::RecodeShard(files, tightening) => {
+                super::shards::recode(&files, &tightening, task)
             }
             Errand::Released(errand) => errand.serve(task),
             Errand::ComparePatients { question, tables } => {

@@ -18,7 +18,7 @@ use medveil_schema::parts::SharedIndex;
 use super::exchange::{ONE, READ, Step, Tasks, Topic};
 use super::partition::{Errand, Output, Task};
 use super::release::Release;
-use super::{Parts, Spread, decode, encode, incomplete, schema};
+use super::{Parts, Spread, decode, encode, incomplete, schema, shards};
 use crate::alike::{Alike, Beside, Facts, Grain, Terms, Wanted};
 use crate::generalise::{Chosen, Generalisation};
 use crate::local::{LocalRecoding, Observations, Tightening};
@@ -38,6 +38,7 @@ pub(super) struct PlanErrand {
     facts: Facts,
     /// Only for a pass that feeds the measure of risk.
     guide: Option<Guide>,
+    shards: usize,
     grain: Grain,
     counted: bool,
     pass: Pass,
@@ -80,6 +81,7 @@ impl Pass {
             index: extract.index().to_shared(),
             facts: terms.beside.alike.map(Alike::facts).unwrap_or_default(),
             guide: linker.filter(|_| is_measured).map(|linker| linker.guide().clone()),
+            shards: terms.beside.alike.map_or(0, |alike| alike.shards),
             grain: terms.beside.grain,
             counted: terms.beside.counted,
             pass: self,
@@ -109,6 +111,10 @@ impl Spread {
         tables: &[(&str, &Spread)],
         tightening: &Tightening,
     ) -> Result<LocalRecoding, TableError> {
+        if tightening.shards() > 1 {
+            let files = tables.iter().map(|(file, _)| (*file).to_owned());
+            return self.recode_shards(files.collect(), tightening);
+        }
         let sizes = tables.iter().map(|(file, table)| ((*file).to_owned(), table.partitions()));
         let step = Step::new(ONE, &Errand::RecodeLocally(sizes.collect(), tightening.clone()))?;
         self.one(&step.reading(tables.iter().map(|(file, _)| Topic::Observed(file))))
@@ -144,6 +150,7 @@ impl PlanErrand {
             index = Index::from_shared(self.index, schema::identifiers(task)?);
             task.each(Topic::Owners(file), |owners| index.add_owners(owners))?;
             alike.learn(self.facts);
+            alike.shards = self.shards;
             task.each(Topic::Facts, |facts| alike.learn(facts))?;
             task.each(Topic::LeftOut, |gone| alike.leave_out(gone))?;
             alike.replace_linker(self.guide.map(|guide| Linker::new(plan, study).guided_by(guide)));
@@ -181,6 +188,10 @@ fn serve(
         Pass::Observe => {
             let mut observed = local::observe::<ParquetReader>(input, terms, job)?;
             task.leave_out(&observed.take_left_out())?;
+            if alike.shards > 1 {
+                shards::distribute(task, file, &observed, alike.shards)?;
+                observed = Observations::empty(file);
+            }
             encode(&observed)
         }
         Pass::Survey => {

@@ -19,7 +19,7 @@ use super::exchange::{ONE, READ, Tasks, Topic};
 use super::partition::{Output, Task};
 use super::plan::Pass;
 use super::released::{Stretches, cutter};
-use super::{Parts, Round, Spread, decode, encode, incomplete, unsupported};
+use super::{Parts, Round, Spread, decode, encode, incomplete, shards, unsupported};
 use crate::alike::{Alike, Terms};
 use crate::bind::{Binding, BoundColumn, Fate};
 use crate::contributions::Contributions;
@@ -92,7 +92,7 @@ impl Spread {
         let Some(linker) = terms.beside.alike.and_then(Alike::linker) else { return Ok(()) };
         let pass = Pass::Rehearse(Release { chosen, ties: None });
         let step = pass.step(READ, &Source::open(head)?, terms, job)?;
-        let step = step.reading([Topic::Chosen(terms.keys.noise.file())]);
+        let step = step.reading(labels(terms.keys.noise.file()));
         self.each(&step, |part| linker.add_table(part))
     }
 
@@ -119,7 +119,7 @@ impl Spread {
         let round = Round::Write { schema: &schema, shuffled: terms.plan.shuffles() };
         let step =
             Pass::Release(release.clone()).step(Tasks::Partitions(round), &head, terms, job)?;
-        let step = step.reading([Topic::Chosen(file)]).answering(Topic::Shares(file));
+        let step = step.reading(labels(file)).answering(Topic::Shares(file));
         let Total { input, assessment, most_records, sums, noted } = if self.0.exchange().is_some()
         {
             self.send(&step)?;
@@ -153,9 +153,10 @@ impl Spread {
 }
 
 impl Release {
-    /// With an exchange, replaces the outline by the partition's own labels: the last that were sent.
+    /// With an exchange, replaces the outline by the last labels sent to the partition.
     pub(super) fn receive_labels(&mut self, task: &Task<'_>, file: &str) -> Result<(), TableError> {
         if task.executor.is_some() && self.chosen.take().is_some() {
+            self.chosen = shards::collect(task, file)?;
             task.each(Topic::Chosen(file), |own| self.chosen = Some(own))?;
             self.chosen.as_ref().ok_or_else(incomplete)?;
         }
@@ -311,6 +312,11 @@ impl Noted {
             extract.notice(terms.keys.noise.file(), &column, notice, row - 1);
         }
     }
+}
+
+/// The topics in which a partition gets its levels or labels.
+fn labels(file: &str) -> [Topic<'_>; 2] {
+    [Topic::Chosen(file), Topic::ShardLabels(file)]
 }
 
 fn given(column: &BoundColumn) -> Option<&Merged> {

@@ -1,0 +1,159 @@
+//! The risk that a run states is measured on the joined release, and the plans keep their limits.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::fs;
+use std::sync::atomic::AtomicBool;
+
+use medveil_deid_core::assess::{Analysis, Knowledge, Level};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::MasterKey;
+use medveil_report::{Conclusion, Document, NextStep, Verdict};
+use medveil_run::{Rerun, verify_and_measure};
+
+use crate::common::runs;
+
+const PATIENTS: i32 = 120;
+
+struct Release {
+    home: tempfile::TempDir,
+    verdict: Verdict,
+    level: Option<Level>,
+    conclusion: Conclusion,
+}
+
+/// Each patient has two stays of lengths of their own, with a result on each last day.
+fn extract() -> [(&'static str, String); 3] {
+    let mut patients = "patient_id,sex,birth_date\n".to_owned();
+    let mut visits = "visit_id,patient_id,admit_date,discharge_date,diagnosis_code\n".to_owned();
+    let mut results = "visit_id,patient_id,collected_date,test_name,result_value\n".to_owned();
+    let date = |day: i32| Date::from_day_number(19_400 + day).unwrap().to_iso();
+    for n in 0..PATIENTS {
+        let (id, code) = (format!("P{:05}", 70_001 + n), ["I10", "E11.9"][(n / 2 % 2) as usize]);
+        let (sex, year) = (["F", "M"][(n % 2) as usize], 1950 + n % 13);
+        writeln!(patients, "{id},{sex},{year}-0{}-1{}", 1 + n % 9, n % 7).unwrap();
+        let mut day = n * 37 % 101;
+        for stay in 0..2 {
+            let (visit, end) =
+                (format!("V{:06}", 500_001 + 2 * n + stay), day + 1 + (n * 7 + stay * 5) % 23);
+            writeln!(visits, "{visit},{id},{},{},{code}", date(day), date(end)).unwrap();
+            writeln!(
+                results,
+                "{visit},{id},{},potassium,{}.{}",
+                date(end),
+                3 + n % 3,
+                (n + stay) % 10
+            )
+            .unwrap();
+            day = end + 1 + n % 45;
+        }
+    }
+    [("patients.csv", patients), ("visits.csv", visits), ("labs.csv", results)]
+}
+
+impl Release {
+    fn new(plan: &str) -> Release {
+        let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
+        let home = tempfile::tempdir().unwrap();
+        let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));
+        fs::create_dir(&inputs[0]).unwrap();
+        for (name, text) in extract() {
+            fs::write(inputs[0].join(name), text).unwrap();
+        }
+        let (study, cancelled) = (runs::study(&plan, "risk"), AtomicBool::new(false));
+        let released =
+            runs::release_for(&plan, &study, [1; 32], &inputs, &out, &runs::job(&cancelled));
+        let document = Document::new(&released.report, &study);
+        let (level, conclusion) = (document.grading.level, document.conclusion.unwrap());
+        Release { home, verdict: released.report.verdict, level, conclusion }
+    }
+
+    fn text(&self, path: &str) -> String {
+        fs::read_to_string(self.home.path().join(path)).unwrap()
+    }
+
+    fn rows(&self, path: &str) -> Vec<Vec<String>> {
+        self.text(path)
+            .lines()
+            .skip(1)
+            .map(|row| row.split(',').map(String::from).collect())
+            .collect()
+    }
+
+    fn guess(&self, knows: Knowledge) -> f64 {
+        self.conclusion.grade(knows).unwrap().guess
+    }
+
+    fn changed(&self) -> Vec<Analysis> {
+        let figures = self.conclusion.usefulness.iter().filter(|figure| figure.changed);
+        figures.map(|figure| figure.analysis).collect()
+    }
+
+    /// The days from each patient's first discharge to the second admission, sorted.
+    fn waits(&self, path: &str) -> Vec<i32> {
+        let day = |text: &str| Date::parse(text).unwrap().date.day_number();
+        let mut stays: BTreeMap<String, BTreeSet<(i32, i32)>> = BTreeMap::new();
+        for row in self.rows(path) {
+            stays.entry(row[1].clone()).or_default().insert((day(&row[2]), day(&row[3])));
+        }
+        let wait = |own: BTreeSet<(i32, i32)>| own.last().unwrap().0 - own.first().unwrap().1;
+        let mut waits: Vec<i32> = stays.into_values().map(wait).collect();
+        waits.sort_unstable();
+        waits
+    }
+}
+
+#[test]
+fn a_research_cohort_keeps_histories_and_says_that_a_visit_finds_patients() {
+    let release = Release::new("research-cohort");
+    assert_eq!((release.verdict, release.changed()), (Verdict::Met, vec![]));
+    assert_eq!(release.waits("out/visits.csv"), release.waits("raw/visits.csv"));
+    assert!(
+        release.guess(Knowledge::Demographics) <= 0.2 && release.guess(Knowledge::OneVisit) > 0.8
+    );
+    assert_eq!(release.level, Some(Level::WithoutDirectIdentifiers));
+    assert_eq!(release.conclusion.next_steps, [NextStep::RequireControls]);
+    let page = release.text("out/report.html");
+    assert!(
+        page.contains("Someone who knows demographics and one visit")
+            && page.contains("still personal data")
+    );
+}
+
+#[test]
+fn a_controlled_release_meets_its_limit_with_possible_histories() {
+    let release = Release::new("gbt-37964-controlled");
+    assert!(release.verdict == Verdict::Met && release.guess(Knowledge::OneVisit) <= 0.2);
+    assert_eq!(release.waits("out/visits.csv"), release.waits("raw/visits.csv"));
+    let visits = release.rows("out/visits.csv");
+    let discharges: BTreeMap<_, _> = visits.iter().map(|row| (&row[0], &row[3])).collect();
+    assert!(release.rows("out/labs.csv").iter().all(|result| *discharges[&result[0]] == result[2]));
+}
+
+#[test]
+fn a_public_release_links_no_records_and_says_what_that_costs() {
+    let release = Release::new("gbt-37964-public");
+    assert_eq!(release.conclusion.knows, Knowledge::Everything);
+    assert!(release.verdict == Verdict::Met && release.guess(Knowledge::Everything) <= 0.05);
+    let visits = release.rows("out/visits.csv");
+    assert!(visits.iter().all(|row| row[0].is_empty() && row[1].is_empty() && !row[4].is_empty()));
+    assert!(release.conclusion.next_steps.contains(&NextStep::UseNoisyTables));
+    assert!(release.changed().contains(&Analysis::Returns));
+    assert!(release.text("out/data-dictionary.md").contains("returns within 30 days"));
+}
+
+#[test]
+fn an_earlier_plan_still_releases_and_is_measured_again() {
+    let release = Release::new("gbt-37964-controlled@3");
+    // Its results keep the true day of discharge.
+    assert!(release.verdict == Verdict::Breached && release.guess(Knowledge::OneVisit) > 0.5);
+    let (key, inputs) = (MasterKey::from_bytes(runs::KEY), [release.home.path().join("raw")]);
+    let rerun = Rerun { inputs: &inputs, key: &key, seed: None, folder: None, earlier: &[] };
+    let (receipt, cancelled) =
+        (release.home.path().join("out/receipt.json"), AtomicBool::new(false));
+    let (verification, again) =
+        verify_and_measure(&receipt, Some(&rerun), &runs::job(&cancelled)).unwrap();
+    assert!(verification.holds());
+    assert_eq!(again, Some(release.conclusion));
+}
