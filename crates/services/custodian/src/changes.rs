@@ -27,8 +27,11 @@ pub(crate) struct Snapshot<'a> {
 #[derive(Default)]
 pub(crate) struct Comparison {
     pub(crate) changes: Changes,
-    /// The number of records of each table of the old version.
+    /// The tables that have lost records.
     pub(crate) sizes: Vec<TableSize>,
+    /// Whether unchanged records have other columns, another format or another file's name. Their
+    /// noise follows from all of these.
+    pub(crate) rewrites_records: bool,
 }
 
 /// The numbers of records of a table in both versions.
@@ -90,7 +93,7 @@ impl Table<'_> {
         &self,
         (old, new): (Snapshot<'_>, Snapshot<'_>),
         patient: &str,
-        Comparison { changes, sizes }: &mut Comparison,
+        Comparison { changes, sizes, rewrites_records }: &mut Comparison,
     ) -> Result<(), Reason> {
         let columns = self.compare_columns(changes);
         let is_same = |file: &&&SchemaFile| {
@@ -112,6 +115,9 @@ impl Table<'_> {
         let mut is_kept = vec![false; before.len()];
         origins.iter().flatten().for_each(|origin| is_kept[*origin as usize] = true);
         let kept = origins.iter().flatten().count();
+        let is_renamed = |file: &&SchemaFile| file_at(new.schema, &file.path).is_none();
+        *rewrites_records |= kept > 0
+            && (columns.is_some() || old_files.iter().any(is_renamed) && self.is_sequence());
         let (gone, come) = ((before.len() - kept) as u64, (after.len() - kept) as u64);
         let mut changed = 0;
         if gone > 0 && come > 0 {
@@ -132,6 +138,11 @@ impl Table<'_> {
             sizes.push(TableSize { name: display_name(first), before, after });
         }
         Ok(())
+    }
+
+    fn is_sequence(&self) -> bool {
+        let layout = self.old.first().and_then(|file| file.layout());
+        layout.is_some_and(|layout| layout.format().facts().extent == Extent::Sequence)
     }
 
     /// Counts new and lost columns. Returns those by which rows must be compared, or `None` if

@@ -162,17 +162,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut new_files = SchemaFile::parse(&schema).unwrap_or_default();
         let new = Snapshot { folder: &new_folder, schema: &new_files };
         let mut comparison = changes::count(old, new, &settings.patient)?;
-        let fault = SourceFault::of_export((old, new), &comparison.sizes, &settings.patient);
+        let is_noisy = self.has_noisy_release(id)?;
+        let (sizes, redraws_noise) = (&comparison.sizes, is_noisy && comparison.rewrites_records);
+        let fault = SourceFault::of_export((old, new), sizes, &settings.patient, redraws_noise);
         let fault = fault.and_then(|fault| export.unless_accepted(fault));
         if fault.is_none() && !columns(&new_files).is_subset(&columns(&old_files)) {
             // A table whose rows reach no patient would stop all releases.
             RecordPatients::read(&Dataset::read(&new_folder, &schema)?, &settings.patient)?;
         }
         // Tables in parts have no order of their own.
-        if fault.is_none()
-            && (is_converted || self.has_noisy_release(id)?)
-            && record_order::restore(old, new)?
-        {
+        if fault.is_none() && (is_converted || is_noisy) && record_order::restore(old, new)? {
             (fingerprint, schema) = self.inspect(id, settings, version)?;
             new_files = SchemaFile::parse(&schema).unwrap_or_default();
             comparison.changes.reordered = false;

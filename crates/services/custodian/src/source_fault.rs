@@ -30,6 +30,7 @@ impl From<Reason> for SourceFault {
 
 const INCOMPLETE: &str = "custodian.source_incomplete";
 const UNCLASSIFIED: &str = "custodian.source_unclassified";
+const NOISE: &str = "custodian.source_noise";
 
 /// The fewest lost records that make a table much smaller, if they are over a quarter of it.
 const MANY: u64 = 5;
@@ -42,7 +43,7 @@ impl SourceFault {
 
     /// Whether the export is readable, and only a new one or the steward ends the fault.
     pub(crate) fn waits_for_steward(&self) -> bool {
-        [INCOMPLETE, UNCLASSIFIED].contains(&self.name)
+        [INCOMPLETE, UNCLASSIFIED, NOISE].contains(&self.name)
     }
 
     /// The reasons for which a readable export waits for the steward, if there are any.
@@ -50,6 +51,7 @@ impl SourceFault {
         (old, new): (Snapshot<'_>, Snapshot<'_>),
         sizes: &[TableSize],
         patient: &str,
+        redraws_noise: bool,
     ) -> Option<Self> {
         let shrunk = sizes.iter().filter(|size| {
             let lost = size.before.saturating_sub(size.after);
@@ -67,10 +69,19 @@ impl SourceFault {
         if !columns.is_empty() {
             findings.push(format!("new columns without a data class: {}", columns.len()));
         }
+        if redraws_noise {
+            let finding = "other columns or file names would give a release fresh noise, which its \
+                           recipient could average with the earlier one";
+            findings.push(finding.to_owned());
+        }
         if findings.is_empty() {
             return None;
         }
-        let name = if is_incomplete { INCOMPLETE } else { UNCLASSIFIED };
+        let name = match (is_incomplete, columns.is_empty()) {
+            (true, _) => INCOMPLETE,
+            (false, false) => UNCLASSIFIED,
+            (false, true) => NOISE,
+        };
         let message = format!("the export waits for the steward: {}", findings.join("; "));
         let details = match columns.is_empty() {
             true => message.clone(),

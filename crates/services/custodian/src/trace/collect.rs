@@ -8,7 +8,7 @@ use std::path::Path;
 
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::receipt::{FileReceipt, Receipt, RuleReceipt};
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
@@ -121,7 +121,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 /// Gathers the pseudonyms of a release's files.
 struct Collector {
     salt: Digest,
-    /// The hospital's own ids of the patients. One that a plan keeps must not outlast the release.
+    /// The hospital's own ids of the patients. One that a plan keeps or masks must not outlast
+    /// the release.
     members: BTreeSet<String>,
     tags: Vec<Tag>,
     prefix: usize,
@@ -139,20 +140,24 @@ impl Collector {
         if file.output.records == 0 {
             return Ok(());
         }
+        let is_pseudonym = |rule: &&RuleReceipt| {
+            // The basic profile of DICOM gives the patient a pseudonym.
+            matches!(rule.action.as_str(), "pseudonymize" | "hash" | "profile")
+        };
+        let mut rules = file.rules.iter().filter(is_pseudonym).peekable();
+        if rules.peek().is_none() {
+            return Ok(());
+        }
         if !layout.is_table() {
             let patients = Records::read(&path, &file.path, layout)?.patients("")?;
             self.add_values(BTreeSet::from_iter(patients.into_iter().flatten()));
             return Ok(());
         }
-        let rules = file.rules.iter().filter(|rule| rule.action == "pseudonymize");
         let names = rules.filter_map(|rule| {
             let column = rule.matched.split_once(" -> ").map_or(&*rule.matched, |(_, rest)| rest);
             column.strip_prefix("column ").map(str::to_owned)
         });
         let names: BTreeSet<String> = names.collect();
-        if names.is_empty() {
-            return Ok(());
-        }
         let (mut job, limit) =
             (reading(&path, settings)?, MAX_DISTINCT.max(2 * self.members.len()));
         job.hints = layout.released().hints();
@@ -165,7 +170,7 @@ impl Collector {
     fn add_values(&mut self, values: impl IntoIterator<Item = String>) {
         let (mut first, mut shared) = (None::<String>, None::<usize>);
         for value in values {
-            if self.members.contains(&*identity(&value)) {
+            if value.contains('*') || self.members.contains(&*identity(&value)) {
                 continue;
             }
             for pseudonym in pseudonyms(&value) {

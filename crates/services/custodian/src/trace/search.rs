@@ -191,9 +191,8 @@ impl Commitment {
         let rate = |word: &&str| {
             let random = word.get(self.prefix as usize..).unwrap_or_default();
             // Hexadecimal is the smallest alphabet with letters.
-            let is_number = random.bytes().all(|byte| byte.is_ascii_digit());
-            let forms = if is_number { 10_f64 } else { 16_f64 }.powi(random.len().min(32) as i32);
-            self.count as f64 / forms
+            let choices = |byte: u8| if byte.is_ascii_digit() { 10.0 } else { 16.0 };
+            self.count as f64 / random.bytes().take(32).map(choices).product::<f64>()
         };
         let mut rates: Vec<f64> = matched.iter().map(rate).collect();
         rates.sort_by(f64::total_cmp);

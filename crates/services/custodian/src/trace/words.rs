@@ -14,6 +14,9 @@ use medveil_run::{DatasetError, Format, Source, columns, discover};
 /// The fewest characters of a pseudonym. Shorter words match by chance.
 const MIN_LENGTH: usize = 6;
 
+/// The length of a pseudonym, unless its plan names another.
+const USUAL_LENGTH: usize = 16;
+
 /// The number of bytes that are split into words at once.
 const CHUNK: u64 = 1 << 20;
 
@@ -80,7 +83,7 @@ impl Leak {
     fn add_stream(&mut self, mut stream: impl Read) -> std::io::Result<()> {
         let mut bytes = Vec::new();
         loop {
-            let is_last = stream.by_ref().take(CHUNK).read_to_end(&mut bytes)? == 0;
+            let is_last = stream.by_ref().take(CHUNK).read_to_end(&mut bytes)? < CHUNK as usize;
             let boundary = bytes.iter().rposition(|byte| b"\r\n\"\t".contains(byte));
             let boundary = boundary.or_else(|| bytes.iter().rposition(|byte| b", ".contains(byte)));
             let rest =
@@ -101,6 +104,11 @@ impl Leak {
         let text: String = text.chars().map(half_width).collect();
         for word in words(&text) {
             self.words.extend(normal(word));
+            // Other text may have stuck to it, such as a prefix or a terminal's colour code.
+            if let extra @ 1..=USUAL_LENGTH = word.len().saturating_sub(USUAL_LENGTH) {
+                let ends = [&word[..USUAL_LENGTH], &word[extra..]];
+                self.words.extend(ends.into_iter().filter_map(normal));
+            }
             // A pseudonym may be part of a file name or of a compound key.
             if word.contains(['-', '_']) {
                 self.words.extend(word.split(['-', '_']).filter_map(normal));
@@ -178,6 +186,7 @@ mod tests {
         {
             assert!(found(text.as_bytes()).contains("7K3M9QZ2"), "{text}");
         }
+        assert!(found(b"\x1b[31m7K3M9QZ27K3M9QZ2\x1b[0m").contains("7K3M9QZ27K3M9QZ2"));
         for text in ["a,\"12,345,678\",b", "12345678.0", "0012345678", "x;12.345.678,00;y"] {
             assert!(found(text.as_bytes()).contains("12345678"), "{text}");
         }

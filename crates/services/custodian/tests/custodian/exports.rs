@@ -174,6 +174,10 @@ fn a_sorted_export_keeps_the_noise_of_a_release_and_its_audit() {
     assert_eq!(world.posted(request).unwrap().value.figures.dataset_version, 2);
     assert_eq!(world.released(request, 2).len(), 36);
     assert_eq!(glucose(2).difference(&before).count(), 0);
+    let wider = with_column(&table(2..=21), "bmi");
+    assert_eq!(export(&world, &wider).as_deref(), Some("custodian.source_noise"));
+    accept(&world);
+    assert_eq!((fault(&world), version(&world)), (None, 3));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_custodian::{DatasetSettings, Place, source_check};
@@ -9,7 +10,7 @@ use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
-use medveil_protocol::Record;
+use medveil_protocol::{Event, List, Record};
 use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
 use medveil_table::Job;
 use serde_json::json;
@@ -23,7 +24,7 @@ use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
-use crate::signer::{SignArgs, Signer, done};
+use crate::signer::{Receipt, SignArgs, Signer, done};
 
 /// `medveil dataset`.
 #[derive(Args, Debug)]
@@ -352,15 +353,20 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
         };
     };
     let id = DatasetId::derive(signer.chain(), owner.organisation, args.label);
-    let version = match signer.client().get_as::<Record<Dataset>>(&format!("/api/v1/datasets/{id}"))
-    {
-        Ok(dataset) => dataset.versions + 1,
-        Err(error) if error.is_not_found() => 1,
-        Err(error) => return Err(error.failure(console)),
-    };
+    let path = format!("/api/v1/datasets/{id}");
+    let latest = output::find::<Record<Dataset>>(signer.client(), &path, console)?;
+    let count = latest.as_ref().map_or(0, |latest| latest.versions);
+    let is_known =
+        count > 1 && latest.is_some_and(|latest| latest.value.fingerprint == fingerprint);
+    let earlier = is_known.then(|| registration_by_another(&signer, id, console));
     let text = describe(&fingerprint, console);
-    let action = DatasetRegister { label: args.label, version, fingerprint: fingerprint.clone() };
-    let answer = signer.act(action, console)?;
+    let (version, answer) = match earlier.flatten() {
+        Some(answer) => (count, answer),
+        None => {
+            let (label, version, fingerprint) = (args.label, count + 1, fingerprint.clone());
+            (version, signer.act(DatasetRegister { label, version, fingerprint }, console)?)
+        }
+    };
     let extra = json!({
         "dataset": id, "organisation": owner.organisation, "label": args.label, "version": version,
         "fingerprint": fingerprint, "files": files,
@@ -370,6 +376,16 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
         Lang::Zh => format!("dataset/{id}，`{}` 第 {version} 版：{text}", args.label),
     };
     done(&answer, extra, &said, args.json, console)
+}
+
+/// The transaction that registered a dataset's latest version, if another account signed it. A node
+/// registers exports by itself, and a script that does the same must not fail for coming second.
+fn registration_by_another(signer: &Signer, id: DatasetId, console: &Console) -> Option<Receipt> {
+    let path = format!("/api/v1/events?kind=dataset.registered&object=dataset/{id}&limit=1");
+    let event = signer.client().get_as::<List<Event>>(&path).ok()?.items.pop()?;
+    let transaction = event.transaction.filter(|_| event.actor != Some(signer.account()))?;
+    let answer = signer.client().transaction(&transaction.to_string(), Duration::ZERO).ok()?;
+    Receipt::new(answer, console).ok()
 }
 
 fn on_ledger(found: &Fingerprint, schema: &str, level: Level, suite: HashSuite) -> OnLedger {
