@@ -22,7 +22,7 @@ use medveil_ledger::{
         contract::Contract,
         custody::{KeyRequest, OneTimeKeys},
         release::Release,
-        request::Request,
+        request::{Request, Subject},
     },
 };
 use medveil_node::{
@@ -54,7 +54,20 @@ pub(crate) async fn keys(
     Params::read(&uri, &[])?;
     let found = app.node().latest::<Release>(&hex_id(&id)?).await.map_err(DocumentError::from)?;
     let found = found.ok_or_else(|| Problem::of("object.not_found"))?;
-    let account = require::<Request>(&app, &found.value.request).await?.requester;
+    let request = require::<Request>(&app, &found.value.request).await?;
+    // A dry run of the access tells whether a colleague is in the project's team.
+    let colleague = reader.as_ref().map(|Extension(Reader(session))| session).filter(|session| {
+        session.organisation == request.organisation && request.ask.subject == Subject::Cohort
+    });
+    let mut account = request.requester;
+    if let Some(session) = colleague.filter(|session| session.account != account) {
+        let (release, version) = (hex_id(&id)?, found.version);
+        let access = AccessRequest { release, version, keys: OneTimeKeys::default() };
+        let rehearsal = Rehearsal::with_live_consents();
+        if rehearsal.act(&app, session.account, access.into()).await?.0 == Outcome::Applied {
+            account = session.account;
+        }
+    }
     let custody = authorise(&app, reader, account, &[found.value.organisation])?;
     let object = found.value.figures.custody.ok_or_else(|| Problem::of("custody.absent"))?;
     let _turn = app.limits().transfer(false).await?;

@@ -115,9 +115,11 @@ endpoints! {
     Member GET "/api/v1/accesses" "requests for access to a record" "访问申请列表";
     Member GET "/api/v1/accesses/{id}" "a request for access" "单项访问申请";
     Member POST "/api/v1/releases/{id}/download-keys"
-        "one-time keys for a download; the applicant only" "生成下载用的一次性密钥，仅限申请人";
+        "one-time keys for a download; the applicant or the project's team only"
+        "生成下载用的一次性密钥，仅限申请人或项目组";
     Member GET "/api/v1/accesses/{id}/zip"
-        "the decrypted release; the applicant only" "下载解密后的发布包，仅限申请人";
+        "the decrypted release; only for the account of the access"
+        "下载解密后的发布包，仅限获得该访问的账户";
     Member POST "/api/v1/answer-keys"
         "a key with which this node can decrypt your job's answer" "获取本节点代管的查询结果公钥";
     Member GET "/api/v1/jobs/{id}/result"

@@ -31,6 +31,8 @@ mod patient;
 #[cfg(feature = "node")]
 mod payments;
 #[cfg(feature = "node")]
+mod project;
+#[cfg(feature = "node")]
 mod proof;
 #[cfg(feature = "node")]
 mod study;
@@ -75,6 +77,7 @@ const OF_THE_LEDGER: &[&[Texts]] = &[
     pacs::TEXTS,
     patient::TEXTS,
     payments::TEXTS,
+    project::TEXTS,
     proof::TEXTS,
     membership::TEXTS,
     node::TEXTS,

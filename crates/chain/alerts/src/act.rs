@@ -47,7 +47,8 @@ acts! {
     MissingPartial = "missing-partial";
     /// A release of a member failed a challenge.
     FailedRelease = "failed-release";
-    /// A member attested late that it has destroyed something.
+    /// A member attested late that it has destroyed something, or has not attested the deletion of
+    /// withdrawn patients in time. Only the latter has a number of patients.
     LateDestruction = "late-destruction";
     /// A hospital asked for another key for a patient, with which one could sign consents.
     PatientKey = "patient-key";

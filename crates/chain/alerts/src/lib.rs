@@ -40,12 +40,14 @@
 //! | `act` | what an event says that somebody did |
 //! | `memory` | earlier events that later ones refer to |
 //! | `exports` | unusual versions of datasets |
+//! | `deletions` | deletions that recipients still have to attest |
 //! | `habit` | what is usual for somebody |
 //! | `group` | the acts that a rule counts together |
 //! | `watch`, `alert` | the rules applied to blocks; what they find |
 
 mod act;
 mod alert;
+mod deletions;
 mod exports;
 mod group;
 mod habit;

@@ -316,7 +316,7 @@ pub fn lost_shard(object: CustodyId) -> AuditNotarise {
 }
 
 impl Act {
-    fn new(kind: ActKind, at: Place, time_ms: u64) -> Self {
+    pub(crate) fn new(kind: ActKind, at: Place, time_ms: u64) -> Self {
         let (account, organisation, patient, patients) = (None, None, None, None);
         let asked = Asked::default();
         Self { kind, at, time_ms, account, organisation, patient, asked, patients }

@@ -8,6 +8,7 @@ use medveil_ledger::{Action, Digest, Event, ObjectRef};
 use crate::{
     act::{Act, ActKind, short},
     alert::{self, Alert, Place},
+    deletions::Deletions,
     exports,
     group::Group,
     habit::Hours,
@@ -39,6 +40,7 @@ pub struct Watch {
     /// The digest of each rule.
     digests: Vec<Digest>,
     state: State,
+    deletions: Deletions,
 }
 
 /// All that a watch knows of past blocks.
@@ -65,7 +67,7 @@ impl Watch {
     /// A watch that has seen nothing yet.
     pub fn new(rules: Rules) -> Self {
         let digests = rules.iter().map(Rule::digest).collect();
-        Self { rules, digests, state: State::default() }
+        Self { rules, digests, state: State::default(), deletions: Deletions::default() }
     }
 
     /// A watch that continues after the last block of another. A rule that has changed since begins
@@ -74,17 +76,25 @@ impl Watch {
     /// # Errors
     /// [`SavedFault`] if another version wrote the bytes, or nobody did.
     pub fn load(rules: Rules, saved: &[u8]) -> Result<Self, SavedFault> {
-        let Some((&FORMAT, bytes)) = saved.split_first() else { return Err(SavedFault) };
-        let mut state: State = borsh::from_slice(bytes).map_err(|_| SavedFault)?;
+        let Some((&FORMAT, mut bytes)) = saved.split_first() else { return Err(SavedFault) };
+        let mut state = State::deserialize(&mut bytes).map_err(|_| SavedFault)?;
+        let mut deletions = Deletions::default();
+        if !bytes.is_empty() {
+            deletions = borsh::from_slice(bytes).map_err(|_| SavedFault)?;
+        }
         let watch = Self::new(rules);
         state.groups.retain(|rule, _| watch.digests.contains(rule));
-        Ok(Self { state, ..watch })
+        Ok(Self { state, deletions, ..watch })
     }
 
     /// Serialises the state learnt from past blocks, for [`Watch::load`].
     pub fn save(&self) -> Vec<u8> {
         let mut bytes = vec![FORMAT];
         borsh::to_writer(&mut bytes, &self.state).expect("writing into memory does not fail");
+        // Without deletions, the bytes are those that earlier versions read and write.
+        if !self.deletions.is_empty() {
+            self.deletions.serialize(&mut bytes).expect("writing into memory does not fail");
+        }
         bytes
     }
 
@@ -100,10 +110,11 @@ impl Watch {
         entries: impl IntoIterator<Item = Entry<'a>>,
     ) -> Vec<Alert> {
         let mut found: BTreeMap<Digest, Alert> = BTreeMap::new();
-        for act in self.state.memory.overdue(time_ms) {
+        for act in [self.state.memory.overdue(time_ms), self.deletions.overdue(time_ms)].concat() {
             self.count(&act, &mut found);
         }
         for entry in entries {
+            self.deletions.note(&entry);
             for act in self.state.memory.acts(&entry, time_ms) {
                 self.count(&act, &mut found);
             }

@@ -27,7 +27,8 @@ use crate::classes::scope::Scope;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::interrupt::{Interrupt, Point};
-use crate::keys::{ReleaseKeys, suite};
+use crate::keys::ReleaseKeys;
+use crate::keys::suite;
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::linkage::identities::{self, Identity};
@@ -167,7 +168,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             fs::read_to_string(folder.join("receipt.json")).map_err(|_| Reason::Destroyed)?;
         let receipt =
             Receipt::parse(&receipt).map_err(|error| CustodianError::Job(error.to_string()))?;
-        let keys = ReleaseKeys::derive(&study, posted.value.request, dataset_id);
+        let keys = self.release_keys(posted.value.request, dataset_id)?;
         let output_key = keys.output_leaf_key(release, receipt.suite, posted.version);
 
         let plan = receipt.plan().map_err(|error| CustodianError::Job(error.to_string()))?;

@@ -8,7 +8,7 @@ use medveil_deid_core::cell::identity;
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::request::Subject;
-use medveil_ledger::{DatasetId, ReleaseId};
+use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 
 use crate::custodian::Custodian;
 use crate::eligibility::{Eligibility, Forms, prefetch};
@@ -17,7 +17,9 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::keys::suite;
 use crate::ledger::{Ledger, Tip, latest};
+use crate::preview::NO_REQUEST;
 use crate::progress::{Cohort, Progress};
+use crate::project::continuation::{continued_release, predecessor};
 use crate::reason::Reason;
 use crate::selection::Selection;
 use crate::selection::members::Draft;
@@ -118,15 +120,32 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.check_comparable(progress.dataset, grant.request.organisation)?;
         let since = Instant::now();
         let Progress { request, dataset, .. } = *progress;
-        let (dataset_version, mut source) = self.current(dataset)?;
+        let repeated =
+            self.repeated_delivery((id, version), progress, grant, self.ledger.tip()?)?;
+        let number = repeated.as_ref().map(|before| before.dataset_version);
+        let (dataset_version, mut source) = match number.map(|n| (n, self.open_version(dataset, n)))
+        {
+            Some((number, Ok(source))) => (number, source),
+            // A restore may have lost the copy.
+            _ => self.current(dataset)?,
+        };
         self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
         self.record_step("read the source", since);
         let since = Instant::now();
         let tip = self.ledger.tip()?;
+        // An order has come meanwhile, and counts as served by a cohort of this height.
+        if self.repeated_delivery((id, version), progress, grant, tip)? != repeated {
+            return self.select_cohort(id, version, progress, grant, selection);
+        }
         let draft = Draft { request, dataset, version, source: &source, grant, selection, tip };
         // The review follows the choice of the height, so it has seen every refusal up to there.
         self.review_for_selection()?;
         let mut members = self.checked_members(&draft)?;
+        if let Some(before) = repeated {
+            members = &members & &self.store.members(id, version - 1)?;
+            let is_same_source = before.dataset_version == dataset_version;
+            progress.risk_before_ppm = is_same_source.then_some(before.risk_ppm);
+        }
         self.check_holds(grant, tip, &members)?;
         let is_cohort = grant.request.ask.subject == Subject::Cohort;
         if !is_cohort && members.is_empty() {
@@ -135,7 +154,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let least = u64::from(grant.obligations.min_cohort);
         let (added, removed) = match is_cohort {
             false => (0, 0),
-            true => self.differences(id, version, progress.dataset, grant, &mut members)?,
+            true => self.differences(request, version, dataset, grant, &mut members)?,
         };
         let found = members.len() as u64;
         if found < least {
@@ -152,10 +171,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The smallest numbers of patients that this release adds to, and removes from, an earlier
     /// release of the dataset to the recipient. Refuses differences that are so small that they
     /// would reveal the patients. A later version only takes new patients if there are as many as
-    /// the smallest cohort (REL-5). Until then it only has patients of the earlier version.
+    /// the smallest cohort (REL-5). Until then it only has patients of the earlier version. The
+    /// same holds for a repeated request.
     pub(crate) fn differences(
         &self,
-        id: ReleaseId,
+        request: RequestId,
         version: u64,
         dataset: DatasetId,
         grant: &Grant,
@@ -167,10 +187,22 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (0, found) => found,
             (before, found) => before.min(found),
         };
+        let id = ReleaseId::derive(request, dataset);
         let others = self.store.given(dataset.0, grant.request.organisation, id)?;
         let mut before = Vec::new();
         for version in 1..version {
             before.push(self.store.members(id, version)?);
+        }
+        let continued = match (version, request) {
+            (1, NO_REQUEST) => {
+                continued_release(&self.ledger, &grant.request, &grant.obligations, dataset)?
+            }
+            (1, _) => predecessor(&self.ledger, request, dataset)?,
+            _ => None,
+        };
+        if let Some((continued, _)) = continued {
+            let versions = others.iter().filter(|given| given.release == continued);
+            before.extend(versions.map(|given| given.patients.clone()));
         }
         let more = |members: &BTreeSet<String>| {
             if before.iter().any(|before| members.is_subset(before)) {
@@ -181,7 +213,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let Some(last) = before.last() else {
             let added = more(members);
-            let removed = others.iter().fold(0, |so_far, earlier| {
+            // The recipient has seen who left between two versions, so the latest one counts.
+            let releases = others.chunk_by(|one, other| one.release == other.release);
+            let removed = releases.filter_map(<[Given]>::last).fold(0, |so_far, earlier| {
                 note(so_far, earlier.patients.difference(members).count())
             });
             return match [added, removed]
@@ -215,7 +249,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let mut members = self.store.members(id, version)?;
         let count = members.len();
-        match self.differences(id, version, progress.dataset, grant, &mut members) {
+        match self.differences(progress.request, version, progress.dataset, grant, &mut members) {
             Ok(found) => Ok(found == (cohort.added, cohort.removed) && members.len() == count),
             Err(JobError::Reason(_)) => Ok(false),
             Err(stop) => Err(stop),

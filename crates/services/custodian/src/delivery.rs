@@ -21,6 +21,11 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
+    /// Whether a release waits for the reason with this code, and does not end.
+    pub(crate) fn may_pass(code: &str) -> bool {
+        WAITING.iter().any(|(name, ..)| *name == code)
+    }
+
     /// Decodes the details of an audit log entry; `None` if they are not about this version.
     pub fn decode(details: Digest, release: ReleaseId, version: u64) -> Option<Obstacle> {
         [(WAITING, false), (FAILED, true), (refusal::FINAL, true)].into_iter().find_map(

@@ -19,6 +19,8 @@ pub(crate) struct Running {
     /// The time since which this custodian has seen the job free to go on. After a freeze or a
     /// restart, the others get their whole time again.
     pub(crate) free_since_ms: Option<u64>,
+    /// The time since which the combiner has waited for a hospital to confirm its patients.
+    pub(crate) awaiting_since_ms: Option<u64>,
     /// Nothing is tried before this time.
     pub(crate) not_before_ms: u64,
     /// The selected records, with their attempt.

@@ -12,7 +12,8 @@
 //!
 //! Each request has its own secrets. So an auditor who learns those of one release learns nothing
 //! about another release, nor about the leaves of the dataset. All versions of a release share
-//! them, so a record that is released again has the same noise.
+//! them, so a patient keeps pseudonym and date shift, and a record its noise. So does a request
+//! that repeats an earlier one.
 
 use std::sync::Arc;
 
@@ -25,6 +26,8 @@ use medveil_ledger::{DatasetId, Digest, ReleaseId, RequestId, Slug};
 use medveil_table::Order;
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
+use crate::project::continuation;
+
 /// The two secrets of a release.
 #[derive(Clone, Zeroize, ZeroizeOnDrop)]
 pub(crate) struct ReleaseKeys {
@@ -33,6 +36,9 @@ pub(crate) struct ReleaseKeys {
     /// The key with the list of known people, if there is a list.
     #[zeroize(skip)]
     knowing: Option<MasterKey>,
+    /// The first release with these keys, if this one continues it.
+    #[zeroize(skip)]
+    first: Option<ReleaseId>,
 }
 
 impl std::fmt::Debug for ReleaseKeys {
@@ -43,7 +49,7 @@ impl std::fmt::Debug for ReleaseKeys {
 
 impl ReleaseKeys {
     pub(crate) fn new(key: [u8; 32], seed: [u8; 32]) -> Self {
-        ReleaseKeys { key, seed, knowing: None }
+        ReleaseKeys { key, seed, knowing: None, first: None }
     }
 
     /// Derives the secrets for a request and a dataset from the dataset's key.
@@ -59,6 +65,17 @@ impl ReleaseKeys {
         self
     }
 
+    /// Takes the study of an earlier release.
+    pub(crate) fn continuing(mut self, first: Option<ReleaseId>) -> Self {
+        self.first = first;
+        self
+    }
+
+    /// The name of the engine on the ledger, which shows whether the release continues another.
+    pub(crate) fn engine(&self, engine: Slug) -> Slug {
+        if self.first.is_some() { continuation::mark(engine) } else { engine }
+    }
+
     pub(crate) fn master(&self) -> MasterKey {
         self.knowing.clone().unwrap_or_else(|| MasterKey::from_bytes(self.key))
     }
@@ -70,7 +87,7 @@ impl ReleaseKeys {
 
     /// The same study, if `key` is [`ReleaseKeys::master`] with codes.
     pub(crate) fn study_under(&self, key: &MasterKey, release: ReleaseId, suite: Suite) -> Study {
-        Study::new(key, &release.to_string(), suite, Some(self.seed))
+        Study::new(key, &self.first.unwrap_or(release).to_string(), suite, Some(self.seed))
     }
 
     /// The ledger's commitment to both secrets, and to the list. So an owner cannot explain a

@@ -53,6 +53,7 @@
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
+//! | `project` | when a delivery is due, what it has changed, and repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
 //! | [`front_desk`] | one patient's forms, invitation and releases |
@@ -123,6 +124,8 @@ mod plan_store;
 mod plans;
 pub mod preview;
 mod progress;
+#[doc(hidden)]
+pub mod project;
 mod prune;
 mod reason;
 mod record_order;

@@ -27,6 +27,13 @@ pub(crate) struct Progress {
     /// The last refusal of the ledger that may be temporary.
     #[serde(default, rename = "refused")]
     pub(crate) refusal: Option<LedgerRefusal>,
+    /// The code of the reason why a delivery goes out without the new data that were ordered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) held_back: Option<String>,
+    /// The risk of the delivery before, if this one only removes patients from it. The recipient
+    /// had them, so their departure does not raise the risk.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) risk_before_ppm: Option<u32>,
 }
 
 impl Progress {
@@ -39,6 +46,8 @@ impl Progress {
             custody: None,
             handed_in: false,
             refusal: None,
+            held_back: None,
+            risk_before_ppm: None,
         }
     }
 

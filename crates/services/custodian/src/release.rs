@@ -18,6 +18,7 @@ use std::time::Instant;
 
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::{Case, Plan};
+use medveil_deid_core::study::day_of_run;
 use medveil_ledger::action::ReleasePost;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
@@ -35,7 +36,6 @@ use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::{make_private, remove};
 use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
-use crate::keys::ReleaseKeys;
 use crate::ledger::{Ledger, latest};
 use crate::models::Models;
 use crate::plans;
@@ -92,6 +92,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let Some(mut figures) = progress.figures.clone() else {
                 let since = Instant::now();
+                remove(&self.release_folder(id, job.version))?;
                 let made = self.make(id, job.version, &progress, cohort, &grant);
                 // The ledger has refused to evaluate patients for linkage.
                 if let Err(JobError::Reason(Reason::Held { name })) = &made {
@@ -100,7 +101,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     job.data = progress.to_text();
                     self.store.save(job)?;
                 }
-                progress.figures = Some(made?);
+                let mut made = made?;
+                self.check_with_earlier((id, job.version), &progress, &grant, &mut made)?;
+                progress.figures = Some(made);
                 self.save_progress(job, &progress, Point::Measured)?;
                 self.record_step("run the plan", since);
                 continue;
@@ -145,11 +148,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 continue;
             }
             match refusal.name.as_ref() {
+                "release.stale" => self.select_again(job, progress, &grant, selection.as_ref())?,
                 // The consents or the source have changed, so the release begins again.
-                "release.stale"
-                | "release.cohort_height"
-                | "release.dataset_version"
-                | "release.cohort_large" => {
+                "release.cohort_height" | "release.dataset_version" | "release.cohort_large" => {
                     self.restart(job, &mut progress)?;
                 }
                 name if is_temporary(name) => {
@@ -165,8 +166,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
+    /// Selects the patients again after a change of consents. If they are the same, the change was
+    /// somebody else's, and the files in custody stay valid.
+    fn select_again(
+        &mut self,
+        job: &mut Job,
+        made: Progress,
+        grant: &Grant,
+        selection: Option<&Selection>,
+    ) -> Result<(), JobError> {
+        let (id, version) = (ReleaseId(job.id), job.version);
+        let members = self.store.members(id, version)?;
+        // INVARIANT: a crash from here on begins again, with a new version in custody.
+        let [_, custody, _] = self.leftovers(id, version);
+        remove(&custody)?;
+        let mut progress = Progress::new(made.request, made.dataset);
+        progress.held_back = made.held_back;
+        job.data = progress.to_text();
+        self.store.save(job)?;
+        self.select_cohort(id, version, &mut progress, grant, selection)?;
+        // Ages refer to the day of the selection.
+        let day = |height| self.ledger.time_ms(height).map(|ms| day_of_run(ms / 1_000));
+        if let Some((before, now)) = made.cohort.zip(progress.cohort)
+            && before == (Cohort { at: before.at, ..now })
+            && day(before.at)? == day(now.at)?
+            && members == self.store.members(id, version)?
+        {
+            progress.figures = made.figures.map(|figures| Figures { cohort_at: now.at, ..figures });
+            progress.custody = made.custody;
+        }
+        Ok(self.save_progress(job, &progress, Point::Picked)?)
+    }
+
     /// Removes the files of a version that was not posted, and begins again with the first step.
-    fn restart(&self, job: &mut Job, progress: &mut Progress) -> Result<(), JobError> {
+    pub(crate) fn restart(&self, job: &mut Job, progress: &mut Progress) -> Result<(), JobError> {
         let id = ReleaseId(job.id);
         let [folder, custody, _] = self.leftovers(id, job.version);
         remove(&folder)?;
@@ -230,14 +263,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let source = (progress.dataset, cohort.dataset_version);
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
-        let (settings, study) = self.dataset(progress.dataset)?;
+        let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
         let Checked { amendments, open_questions, identifiers } =
             self.amend(source, &mut dataset, &plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
-        let keys = ReleaseKeys::derive(&study, progress.request, progress.dataset).knowing(list);
+        let keys = self.release_keys(progress.request, progress.dataset)?.knowing(list);
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
         let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
@@ -283,8 +316,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Err(Reason::CohortSmall { patients: made.patients, least }.into());
         }
         let for_case = plan.case().map_or(u32::MAX, Case::risk_ppm);
-        let (risk_ppm, max_risk_ppm) =
-            (made.risk_ppm, grant.obligations.max_risk_ppm.min(for_case));
+        let risk_ppm = made.risk_ppm.min(progress.risk_before_ppm.unwrap_or(u32::MAX));
+        let max_risk_ppm = grant.obligations.max_risk_ppm.min(for_case);
         if risk_ppm > max_risk_ppm {
             return Err(Reason::Risk { risk_ppm, max_risk_ppm }.into());
         }
@@ -301,7 +334,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             suppressed: made.suppressed,
             seed: keys.commitment(id, plan.head.suite),
             plan: grant.obligations.plan,
-            engine: engine(),
+            engine: keys.engine(engine()),
             risk_ppm,
             utility_ppm: made.utility_ppm,
             epsilon: spent,

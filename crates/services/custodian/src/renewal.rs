@@ -11,7 +11,7 @@ use medveil_ledger::state::key;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
-use medveil_ledger::{ObjectRef, Outcome, ReleaseId, Versioned};
+use medveil_ledger::{ObjectRef, OrganisationId, Outcome, ReleaseId, Versioned};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
@@ -26,8 +26,8 @@ use crate::vault::Vault;
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Makes the next version of a release if its consents have changed, or orders its destruction,
     /// depending on the contract. A release whose term has ended is destroyed. One whose data key
-    /// is retired gets its next version, which has a new key. One that an unresolved refusal may
-    /// concern is suspended.
+    /// is retired gets its next version, which has a new key, and so does a project that is renewed
+    /// or has ordered a delivery. One that an unresolved refusal may concern is suspended.
     pub(crate) fn renew_releases(&mut self) -> Result<(), CustodianError> {
         for (id, version) in self.store.posted()? {
             let Some(release) = latest::<Release>(&self.ledger, &id)? else { continue };
@@ -62,7 +62,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.suspend(&grant)?;
             } else if is_held && destroys {
                 // The steward's decision shows whether it must be destroyed.
-            } else if is_stale || is_overruled || self.is_retired(&release.value, version)? {
+            } else if is_stale && self.keeps_leavers(&release, changed_at, &grant)? {
+                tracing::warn!(release = %id, "no delivery can remove the patients who withdrew");
+                self.order(object, DestructionCause::Owner)?;
+            } else if is_stale
+                || is_overruled
+                || self.is_retired(&release.value, version)?
+                || self.is_renewed(request, cohort_at)?
+                || version == release.version && self.is_ordered(&release, self.ledger.tip()?)?
+            {
                 let progress = Progress::new(request, dataset);
                 self.store.add(JobKind::Release, id.0, version + 1, progress.to_text())?;
             }
@@ -86,15 +94,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if !self.store.has_suspended_since(figures.cohort_at)? {
             return Ok(false);
         }
+        Ok(!self.has_leavers(key, changed_at, grant)?)
+    }
+
+    /// Whether a project's recipient has patients who withdrew, and no delivery can name them.
+    fn keeps_leavers(
+        &mut self,
+        release: &Versioned<Release>,
+        changed_at: u64,
+        grant: &Grant,
+    ) -> Result<bool, CustodianError> {
+        let id = ReleaseId::derive(release.value.request, release.value.dataset);
+        let version = release.version;
+        Ok(self.is_project(grant)?
+            && self.is_stuck(release)?
+            && self.review.intact_at.get(&(id, version)) != Some(&changed_at)
+            && self.has_leavers((id, version), changed_at, grant)?)
+    }
+
+    /// Whether a patient of a version is known to consent no longer.
+    fn has_leavers(
+        &mut self,
+        key: (ReleaseId, u64),
+        changed_at: u64,
+        grant: &Grant,
+    ) -> Result<bool, CustodianError> {
         let rows = [Vec::from_iter(self.store.members(key.0, key.1)?.into_iter().map(Some))];
         match self.consenting(&rows, grant, self.ledger.tip()?) {
-            Ok(admitted) if admitted.len() < rows[0].len() => return Ok(false),
+            Ok(admitted) if admitted.len() < rows[0].len() => return Ok(true),
             Ok(_) => _ = self.review.intact_at.insert(key, changed_at),
             // It is stale meanwhile, and the next turn tries again.
             Err(JobError::Reason(_)) => {}
             Err(JobError::Error(error)) => return Err(error),
         }
-        Ok(true)
+        Ok(false)
     }
 
     /// Whether a release has a patient whose forms have overruled their signed consent. The ledger
@@ -134,10 +167,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// The height at which a relevant consent last ended. A release whose patients were selected
     /// before it is stale (REL-4).
-    fn last_change(&self, grant: &Grant) -> Result<u64, CustodianError> {
+    pub(crate) fn last_change(&self, grant: &Grant) -> Result<u64, CustodianError> {
+        self.changed_at(grant, self.ledger.organisation(), Withdrawals::OfPosted)
+    }
+
+    /// The same for any hospital. `withdrawals` count if the contract requires consent.
+    pub(crate) fn changed_at(
+        &self,
+        grant: &Grant,
+        owner: OrganisationId,
+        withdrawals: Withdrawals,
+    ) -> Result<u64, CustodianError> {
         let counted = match grant.terms.consent {
             ConsentMode::Waiver { .. } => return Ok(0),
-            ConsentMode::Required => Withdrawals::OfPosted,
+            ConsentMode::Required => withdrawals,
             ConsentMode::OptOut => Withdrawals::None,
         };
         if grant.request.ask.subject != Subject::Cohort
@@ -145,7 +188,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         {
             return Ok(0);
         }
-        let owner = self.ledger.organisation();
         let changed_at = last_change(grant.request.ask.purposes.iter(), counted, |purpose| {
             let Some(bytes) = self.ledger.get(&key::coverage(&owner, purpose))? else {
                 return Ok(Coverage::default());

@@ -161,7 +161,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Advances a job as far as possible.
     fn advance(&mut self, mut job: Job) -> Result<(), CustodianError> {
         let done = match job.kind {
-            JobKind::Release => self.release(&mut job),
+            JobKind::Release => self.deliver(&mut job),
             JobKind::Answer => self.answer_challenge(ChallengeId(job.id)),
             JobKind::Destroy => self.destroy(ReleaseId(job.id)),
         };

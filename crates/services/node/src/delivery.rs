@@ -1,6 +1,7 @@
 //! The progress of a granted request's releases, read from the ledger.
 
 use medveil_custodian::delivery::{Backlog, Obstacle};
+use medveil_ledger::state::project::Project;
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::state::{dataset::Dataset, job::Job, release::Release, trail::TrailEntry};
 use medveil_ledger::{ObjectRef, ReleaseId, RequestId, Text};
@@ -42,10 +43,16 @@ impl Node {
         for number in (1..=count).rev().take(MAX_ENTRIES) {
             trail.extend(self.version::<TrailEntry>(&object, number).await?);
         }
+        // After an order or a renewal, the next delivery is being prepared.
+        let project = self.latest::<Project>(&id).await?;
+        let changed_at =
+            project.map_or(0, |found| found.value.ordered_at.max(found.value.renewed_at));
         let mut datasets = Vec::new();
         for &dataset in request.value.ask.datasets.iter() {
             let release = ReleaseId::derive(id, dataset);
-            let posted = self.latest::<Release>(&release).await?.map_or(0, |found| found.version);
+            let found = self.latest::<Release>(&release).await?;
+            let posted = found.as_ref().map_or(0, |found| found.version);
+            let is_current = found.is_some_and(|found| found.value.figures.cohort_at >= changed_at);
             let owner =
                 self.latest::<Dataset>(&dataset).await?.map(|found| found.value.organisation);
             // Any member can write to an audit log, so only the owner's entries count.
@@ -58,7 +65,7 @@ impl Node {
                 status: match obstacle {
                     Some(obstacle) if obstacle.is_final => Status::Failed,
                     Some(_) => Status::Waiting,
-                    None if posted > 0 => Status::Released,
+                    None if is_current => Status::Released,
                     None => Status::Preparing,
                 },
                 reason: obstacle.map(|obstacle| obstacle.name.to_owned()),

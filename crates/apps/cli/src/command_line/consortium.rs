@@ -3,8 +3,8 @@
 use clap::Subcommand;
 use medveil_commands::command::consortium::{
     account, alert, audit, budget, consent, contract, dataset, destruction, emergency, export,
-    genomics, governance, incident, linkage, network, node, patient, proof, release, request,
-    sandbox, settlement, study, tariff, vault, vitals,
+    genomics, governance, incident, linkage, network, node, patient, project, proof, release,
+    request, sandbox, settlement, study, tariff, vault, vitals,
 };
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
@@ -39,6 +39,8 @@ pub enum Command {
     Contract(Box<contract::ContractArgs>),
     /// Apply for data, and review applications
     Request(request::RequestArgs),
+    /// Manage a granted study's team, term and deliveries
+    Project(project::ProjectArgs),
     /// List, inspect and download releases
     Release(release::ReleaseArgs),
     /// Stream live vital signs to a doctor, with the patient's consent
@@ -109,6 +111,7 @@ impl Command {
             Command::Vault(args) => vault::run(args, console),
             Command::Contract(args) => contract::run(args, console),
             Command::Request(args) => request::run(args, console),
+            Command::Project(args) => project::run(args, console),
             Command::Release(args) => release::run(args, console),
             Command::Vitals(args) => vitals::run(args, console),
             Command::Budget(args) => budget::run(args, console),

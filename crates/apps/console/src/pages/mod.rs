@@ -34,6 +34,7 @@ mod new_key;
 mod patients;
 mod previews;
 mod progress;
+mod projects;
 mod proposals;
 mod provenance;
 mod publication;
@@ -83,6 +84,7 @@ pub(crate) fn routes() -> Router<Console> {
         members::routes(),
         patients::routes(),
         publication::routes(),
+        projects::routes(),
         proposals::routes(),
         releases::routes(),
         requests::routes(),

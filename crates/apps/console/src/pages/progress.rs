@@ -95,7 +95,7 @@ pub(super) async fn panel(
             (apply_again(look, request))
         } });
     }
-    let is_applicant = visit.session().await?.is_none_or(|it| it.account == Some(value.requester));
+    let is_applicant = super::projects::may_use(visit, id, value).await?;
     let is_waiting = value.released.len() < value.ask.datasets.len();
     let remedies = remedies(look, request);
     let stage =

@@ -14,7 +14,8 @@ use medveil_ledger::{
 use medveil_protocol::{Event, List, Record};
 
 use super::{
-    citation::Citation, downloads, freezes, ledger::evidence, requests::purposes, trail::entries,
+    citation::Citation, downloads, freezes, ledger::evidence, projects, requests::purposes,
+    trail::entries,
 };
 use crate::{
     Console,
@@ -76,7 +77,7 @@ impl Context {
     }
 }
 
-fn percent(ppm: u32) -> String {
+pub(super) fn percent(ppm: u32) -> String {
     format!("{:.1} %", f64::from(ppm) / 10_000.0)
 }
 
@@ -136,8 +137,11 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         freezes::actions(&visit, object),
         citation(&visit, &names, &found),
     )?;
-    let applicant = context.request.as_ref().map(|request| request.requester);
-    let is_applicant = visit.session().await?.is_none_or(|session| session.account == applicant);
+    let is_applicant = match &context.request {
+        Some(request) => projects::may_use(&visit, &value.request.to_string(), request).await?,
+        None => visit.session().await?.is_none(),
+    };
+    let changes = projects::changes(&visit, id, is_applicant).await?;
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     let title = look.say("Release", "发布包");
     Ok(visit.page(title).script("research.js").body(html! {
@@ -155,6 +159,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             fact("Dataset", "数据集", parts::link("dataset", &value.dataset)),
             fact("Application", "申请", parts::link("request", &value.request)),
         ]))
+        (changes)
         @if let Some(challenge) = &value.failed {
             p { (look.say("Audit result: ", "审计结论：")) (parts::link("challenge", challenge)) }
         }

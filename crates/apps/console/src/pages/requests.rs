@@ -132,6 +132,10 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     } else {
         html! {}
     };
+    let project = match is_staff {
+        true => super::projects::section(&visit, id, value, &contract.value.terms).await?,
+        false => html! {},
+    };
     let dossier = dossier::section(&visit, &names, id).await;
     let outlook = super::application::before_approval(&visit, id, value).await;
     let previews = super::previews::before_voting(&visit, &names, id, value).await;
@@ -153,6 +157,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             None => p { (status(look, &found)) },
         }
         (progress)
+        (project)
         @if is_staff { (dossier) (outlook) (previews) (question) }
         h2 { (look.say("Requested data", "申请内容")) }
         (datasets)
@@ -221,6 +226,8 @@ async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let look = &*visit;
     let value = &found.value;
     let is_released = !value.released.is_empty();
+    let colleague = visit.session().await?.and_then(|session| session.account);
+    let may_use = super::projects::may_use(&visit, &found.id, value).await?;
     let asked = Asked {
         title: look.say("Withdraw the application", "撤回申请"),
         words: html! {
@@ -239,8 +246,8 @@ async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
                 )) }
             }
         },
-        // Only the applicant can withdraw it.
-        signers: vec![value.requester],
+        // Only the applicant or the project's team can withdraw it.
+        signers: vec![colleague.filter(|_| may_use).unwrap_or(value.requester)],
         back: format!("/requests/{}", part(&id)),
         at_once: false,
     };

@@ -339,3 +339,25 @@ proptest! {
         prop_assert_eq!(whole.save(), second.save());
     }
 }
+
+#[test]
+fn a_deletion_that_is_not_attested_in_time_raises_an_alert_also_after_a_restart() {
+    let release = ObjectRef::release(ReleaseId([4; 32]));
+    let facts = vec![
+        fact("version", 2_u64),
+        fact("member", organisation(2)),
+        fact("patients", 1_u64),
+        fact("due_ms", 7 * DAY),
+    ];
+    let ordered = (0, event("deletion.ordered", 1, release, facts), None);
+    let attested = |version: u64| {
+        (DAY, event("deletion.attested", 2, release, vec![fact("version", version)]), None)
+    };
+    for (version, expected) in [(1, &["overdue-deletion"][..]), (2, &[])] {
+        let mut first = Watch::new(Rules::built_in());
+        assert!(watch(&mut first, 1, &[ordered.clone(), attested(version)]).is_empty());
+        let alerts = Watch::load(Rules::built_in(), &first.save()).unwrap().block(8 * DAY, []);
+        assert_eq!(rules(&alerts), expected);
+        assert!(alerts.iter().all(|alert| alert.about == ObjectRef::organisation(organisation(2))));
+    }
+}

@@ -17,7 +17,7 @@ use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
-use medveil_ledger::{AccountId, ChallengeId, Digest, Versioned};
+use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
 use medveil_schema::Identifiers;
 use medveil_table::Order;
@@ -43,6 +43,7 @@ use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Ope
 use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
+use crate::project::continuation;
 use crate::run::Purpose;
 use crate::selection::Selection;
 use crate::source::{place, root};
@@ -117,7 +118,7 @@ pub fn judge(
     }
     // A correction may explain a difference, so only the rules that made a release can fail it.
     let engine = case.posted.value.figures.engine;
-    if !audit.findings.is_empty() && !repeats(engine.as_str()) {
+    if !audit.findings.is_empty() && !repeats(continuation::unmarked(&engine)) {
         return Err(AuditError::OtherRules { engine });
     }
     Ok(audit.conclude(id, unproven))
@@ -130,6 +131,8 @@ struct Case {
     request: Request,
     contract: Contract,
     source: Registered,
+    /// The release whose key this one continues.
+    first: Option<ReleaseId>,
 }
 
 impl Case {
@@ -177,7 +180,9 @@ impl Case {
             at::<Contract>(ledger, &request.ask.contract, then)?.ok_or_else(unknown)?.value;
         let source = version::<Registered>(ledger, &of.dataset, of.figures.dataset_version)?;
         let source = source.ok_or_else(unknown)?.value;
-        Ok(Case { challenge, posted, request, contract, source })
+        let first = continuation::first_request(ledger, of.request, of.dataset)?;
+        let first = first.map(|first| ReleaseId::derive(first, of.dataset));
+        Ok(Case { challenge, posted, request, contract, source, first })
     }
 }
 
@@ -288,6 +293,7 @@ impl Audit<'_> {
             wrong.push((Verdict::OtherPlan, Fault::Plan));
         }
         let keys = ReleaseKeys::new(openings.key, openings.seed)
+            .continuing(self.case.first)
             .knowing(openings.known.as_deref().map(KnownList::of_text));
         let print = &self.case.source.fingerprint;
         let source_suite = suite(print.suite);
@@ -590,11 +596,27 @@ impl Audit<'_> {
         let scope = self.case.scope(context);
         may.retain(|at| scope.covers_record(&context.schema[at.0], &rows[at].opened.raw.record));
         let mut must = may.clone();
-        for number in 1..posted.version {
-            let earlier = version::<Release>(self.ledger, &self.case.challenge.release, number)?;
-            let Some(earlier) = earlier else { continue };
-            let then = self.admitted_at(context, rows, earlier.value.figures.cohort_at)?;
+        let (figures, earlier) =
+            (&posted.value.figures, continuation::earlier_figures(self.ledger, posted)?);
+        for earlier in &earlier {
+            let then = self.admitted_at(context, rows, earlier.cohort_at)?;
             must.retain(|at| then.contains(at));
+        }
+        // Patients may also be new in the source, with consents that are older. Few of them wait.
+        if figures.added == 0
+            && earlier.iter().any(|earlier| earlier.dataset_version != figures.dataset_version)
+        {
+            let patients = |is_outside: bool| -> BTreeSet<_> {
+                let rows = must.iter().map(|at| &rows[at]);
+                let rows = rows.filter(|row| (row.opened.fate == Fate::Outside) == is_outside);
+                rows.filter_map(|row| context.patient(row)).collect()
+            };
+            let waiting = &patients(true) - &patients(false);
+            if (waiting.len() as u64) < u64::from(self.case.contract.terms.min_cohort) {
+                must.retain(|at| {
+                    context.patient(&rows[at]).is_none_or(|id| !waiting.contains(&id))
+                });
+            }
         }
         Ok((may, must))
     }

@@ -28,6 +28,7 @@
 mod answer_files;
 mod association;
 mod case;
+mod confirmation;
 mod folder;
 mod genotypes;
 mod history;
@@ -189,6 +190,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let patience_ms = u64::from(job.rules.patience_s) * 1000;
         let free_since_ms = *running.free_since_ms.get_or_insert(now_ms);
         let mut due_ms = job.due_ms.unwrap_or(u64::MAX).max(free_since_ms + patience_ms);
+        if let Some(confirmation) = self.confirm(part)? {
+            return Ok(Some(confirmation.into()));
+        }
+        if job.combiner == Some(own) && job.has_all_shares() && self.awaits_confirmation(part)? {
+            if now_ms < *running.awaiting_since_ms.get_or_insert(now_ms) + patience_ms / 2 {
+                return Ok(None);
+            }
+        } else {
+            running.awaiting_since_ms = None;
+        }
         let step = match awaited.first() {
             None => return Ok(None),
             // People have no deadline, so nobody is dropped meanwhile.

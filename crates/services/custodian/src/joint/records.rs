@@ -60,6 +60,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let folder = part.file(TABLES);
         make_private(&folder)?;
+        part.note_patients(&members)?;
         let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
         if let Place::Folder(source) = &settings.path
             && source.is_dir()

@@ -134,7 +134,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
                 // Under criteria, the comparison with earlier releases could single out a patient.
                 let (added, removed) = match has_criteria {
                     true => (0, 0),
-                    false => self.differences(release, 1, dataset, grant, &mut members)?,
+                    false => self.differences(request, 1, dataset, grant, &mut members)?,
                 };
                 let cohort = Cohort { at: tip.height, dataset_version, patients, added, removed };
                 self.trial(dataset, grant, selection, cohort, members)

@@ -42,7 +42,7 @@ use crate::settings::Settings;
 use crate::vault::{Vault, VaultError};
 
 /// No request has this id, so no release shares the keys of a preview.
-const NO_REQUEST: RequestId = RequestId([0; 32]);
+pub(crate) const NO_REQUEST: RequestId = RequestId([0; 32]);
 
 /// What a request would get from one dataset.
 #[derive(Clone, Debug)]
@@ -262,13 +262,12 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         selection: Option<&Selection>,
         tip: Tip,
     ) -> Result<Estimate, JobError> {
-        let release = ReleaseId::derive(NO_REQUEST, id);
         let (dataset_version, mut dataset) = self.current(id)?;
         self.amend_for_selection((id, dataset_version), &mut dataset, grant, selection)?;
         let (request, source) = (NO_REQUEST, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;
-        let (added, removed) = self.differences(release, 1, id, grant, &mut members)?;
+        let (added, removed) = self.differences(request, 1, id, grant, &mut members)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));
         if patients < least {
             return Err(Reason::CohortSmall { patients, least }.into());

@@ -17,6 +17,7 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::progress::{Cohort, Progress};
+use crate::project::continuation::predecessor;
 use crate::reason::Reason;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
@@ -151,6 +152,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(());
         }
         let progress = Progress::new(*request, *dataset);
+        let again = Progress { risk_before_ppm: Some(figures.risk_ppm), ..progress.clone() };
         let cohort = Cohort {
             at: figures.cohort_at,
             dataset_version: figures.dataset_version,
@@ -158,8 +160,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             added: figures.added,
             removed: figures.removed,
         };
-        let error = match self.make(id, number, &progress, cohort, grant) {
-            Ok(made) if (made.root, made.seed) == (figures.root, figures.seed) => return Ok(()),
+        let error = match self.make(id, number, &again, cohort, grant) {
+            Ok(made) if (made.root, made.seed) == (figures.root, figures.seed) => {
+                self.write_note((id, number), &progress, grant, figures)?;
+                return self.describe(id, number);
+            }
             Ok(_) => Reason::PlanFailed { fault: "the result is not the posted one".into() }.into(),
             Err(error) => error,
         };
@@ -199,8 +204,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             tip: Tip { height, time_ms },
         };
         let mut patients = self.members(&draft)?.selected;
-        if posted.version > 1 && grant.request.ask.subject == Subject::Cohort {
-            self.differences(id, posted.version, *dataset, grant, &mut patients)?;
+        let request = posted.value.request;
+        let follows = posted.version > 1 || predecessor(&self.ledger, request, *dataset)?.is_some();
+        if follows && grant.request.ask.subject == Subject::Cohort {
+            self.differences(request, posted.version, *dataset, grant, &mut patients)?;
+        }
+        // A delivery that nobody ordered takes no newcomers, however many they are.
+        if posted.version > 1 && patients.len() as u64 > figures.patients {
+            patients = &patients & &self.store.members(id, posted.version - 1)?;
         }
         if patients.len() as u64 != figures.patients {
             let fault = format!("version {} or links to it are missing", figures.dataset_version);

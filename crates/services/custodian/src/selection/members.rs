@@ -16,7 +16,6 @@ use crate::error::{JobError, file_fault};
 use crate::files::make_private;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::keys::ReleaseKeys;
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, latest};
 use crate::models::Models;
@@ -96,8 +95,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (plan, scope) = (self.agreed_plan(grant)?, self.scope(draft)?);
         guard::check(selection, &plan, scope)?;
         scope.check_filters(&plan)?;
-        let keys =
-            ReleaseKeys::derive(&self.dataset(draft.dataset)?.1, draft.request, draft.dataset);
+        let keys = self.release_keys(draft.request, draft.dataset)?;
         let purpose = Purpose {
             release,
             version,

@@ -170,6 +170,7 @@ fn a_sorted_export_keeps_the_noise_of_a_release_and_its_audit() {
     assert_eq!((export(&world, &reversed(&table(2..=21))), version(&world)), (None, 2));
     assert_eq!(audited(&world, request, 40).verdict, Verdict::Passed);
     world.withdraw(5);
+    crate::projects::order(&world, request);
     world.keeper().turn().unwrap();
     assert_eq!(world.posted(request).unwrap().value.figures.dataset_version, 2);
     assert_eq!(world.released(request, 2).len(), 36);

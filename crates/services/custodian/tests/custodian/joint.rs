@@ -157,8 +157,13 @@ impl Study {
             hashes: state::dataset::HashSuite::International,
             watch: true,
         };
-        let settings =
-            Settings { folder: "custodian".into(), datasets: vec![dataset], ..Settings::default() };
+        let other = self.folder(member).join("other").exists().then(|| DatasetSettings {
+            label: Slug::new("other").unwrap(),
+            path: Place::Folder("other".into()),
+            ..dataset.clone()
+        });
+        let datasets = std::iter::once(dataset).chain(other).collect();
+        let settings = Settings { folder: "custodian".into(), datasets, ..Settings::default() };
         let (chain, acts, silent) = (self.post.chain.clone(), Rc::default(), Rc::default());
         let book = Book { chain, member, acts, lie: None, forge: None, silent };
         let (settings, post) = (settings.within(&self.folder(member)), self.post.clone());
@@ -298,6 +303,20 @@ fn a_job_outlasts_the_upgrade_of_its_hospitals() {
     study.post.old.borrow_mut().clear();
     assert_eq!(study.answer()["patients"], 120);
     assert!(study.job().dropped.is_empty());
+}
+
+#[test]
+fn a_refusal_by_a_patient_of_another_dataset_does_not_restart_a_job() {
+    let mut study = Study::new(3, RULES);
+    let other = study.folder(2).join("other");
+    std::fs::create_dir(&other).unwrap();
+    std::fs::write(other.join("visits.csv"), tumours::table([(900, "P0200".to_owned())])).unwrap();
+    study.start(2);
+    study.submit(BY_SEX);
+    study.until(|job| job.round == 2);
+    study.object(2, 200);
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+    assert_eq!(study.job().attempt, 1);
 }
 
 #[test]

@@ -32,6 +32,7 @@ mod pacs;
 mod partitions;
 mod payrolls;
 mod previews;
+mod projects;
 mod recoding;
 mod refusals;
 mod register;

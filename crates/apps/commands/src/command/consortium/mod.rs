@@ -47,6 +47,7 @@ mod node_join;
 pub mod output;
 pub mod patient;
 mod previews;
+pub mod project;
 pub mod proof;
 pub mod references;
 pub mod register;

@@ -3,12 +3,16 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use medveil_ledger::ReleaseId;
+use medveil_custodian::project::{Note, Updated, WITHDRAWN, delivery_in};
+use medveil_errors::Coded as _;
 use medveil_ledger::action::AccessRequest;
 use medveil_ledger::state::access::Access;
+use medveil_ledger::state::dataset::Dataset;
+use medveil_ledger::state::project::PatientChanges;
 use medveil_ledger::state::release::Release;
+use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_protocol::Record;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs};
 use super::custody::custody_client;
@@ -16,9 +20,10 @@ use super::evidence;
 use super::output::{self, get};
 use super::release_files::{Taken, take};
 use super::release_serve::{self, ServeArgs};
-use super::request_lookup::IdOrContract;
+use super::request_lookup::{IdOrContract, Releases, await_release};
 use crate::command::extract_summary::lost_columns_line;
 use crate::console::{Console, Lang};
+use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
@@ -73,12 +78,13 @@ pub enum ReleaseCommand {
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --out release --account researcher.key\n\n\
                             Each access is checked and logged. Repeat the command to resume \
-                            after an interruption.")]
+                            after an interruption. If your request under the contract has \
+                            several datasets, each goes into DIR/OWNER/LABEL.")]
     Fetch {
         /// The release's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
         release: IdOrContract<ReleaseId>,
-        /// The folder, which must not exist
+        /// A new folder, or one with an earlier delivery, whose files are replaced
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
         /// The account that signs.
@@ -158,20 +164,85 @@ fn fetch(
     console: &Console,
 ) -> Result<(), Failure> {
     let client = custody_client(&common.sign, console)?;
-    let release = release.released(client.signer(), console)?;
-    let Taken { version, object, fetched } = take(&client, release, out, console)?;
+    let answer = match release.releases(client.signer(), console)? {
+        Releases::One(release) => fetch_one(&client, release, out, common.json, console)?,
+        Releases::Several(request, datasets) => {
+            fetch_all(&client, request, &datasets, out, common.json, console)?
+        }
+    };
+    if common.json { console.json(&answer) } else { Ok(()) }
+}
+
+/// Fetches each dataset of a request into `OWNER/LABEL`. One that fails does not stop the others.
+fn fetch_all(
+    client: &HttpCustodyClient<'_>,
+    request: RequestId,
+    datasets: &[DatasetId],
+    out: &Path,
+    is_json: bool,
+    console: &Console,
+) -> Result<Value, Failure> {
+    let (node, mut fetched, mut faults) = (client.signer().client(), Vec::new(), Vec::new());
+    for &id in datasets {
+        let dataset = get::<Record<Dataset>>(node, &format!("/api/v1/datasets/{id}"), console)?;
+        let owner = out.join(dataset.value.organisation.to_string());
+        let folder = owner.join(dataset.value.label.to_string());
+        let result = await_release(request, id, client.signer(), console).and_then(|release| {
+            let path = format!("/api/v1/releases/{release}");
+            let latest = get::<Record<Release>>(node, &path, console)?.version;
+            if delivery_in(&folder).is_some_and(|present| present >= latest) {
+                let text = console.text("no later delivery", "没有更新的交付");
+                console.note(format_args!("{}: {text}", folder.display()));
+                return Ok(None);
+            }
+            std::fs::create_dir_all(&owner)
+                .map_err(|error| Failure::unusable(format!("{}: {error}", owner.display())))?;
+            fetch_one(client, release, &folder, is_json, console).map(Some)
+        });
+        match result {
+            Ok(answer) => fetched.extend(answer),
+            Err(fault) => {
+                let fault = fault.to_message().in_language(console.language()).to_string();
+                faults.push(format!("{}: {fault}", folder.display()));
+            }
+        }
+    }
+    if faults.is_empty() {
+        return Ok(json!({ "request": request, "out": out, "releases": fetched }));
+    }
+    Err(Failure::Refused(faults.join("\n")))
+}
+
+/// Fetches a release, and returns the answer for `--json`. Without that flag it prints the result.
+fn fetch_one(
+    client: &HttpCustodyClient<'_>,
+    release: ReleaseId,
+    out: &Path,
+    is_json: bool,
+    console: &Console,
+) -> Result<Value, Failure> {
+    let Taken { version, object, fetched, updated } = take(client, release, out, console)?;
+    let note = Note::read(out);
+    let open =
+        super::project::deliveries(client.signer().client(), release, console).ok().flatten();
+    let delete_by_ms =
+        open.and_then(|open| open.deletions.range(..=version).map(|due| *due.1).min());
     // A release that was posted by another program may have no report.
     let lost = medveil_custodian::bundle::lost_columns(out).ok();
     let omitted = medveil_custodian::bundle::omitted_tables(out).unwrap_or_default();
     let omitted: Vec<_> = omitted.iter().map(|line| line.in_language(console.language())).collect();
-    if common.json {
-        return console.json(&json!({
+    if is_json {
+        return Ok(json!({
             "release": release, "version": version, "object": object, "access": fetched.request,
             "out": out, "lost_columns": lost, "omissions": omitted,
+            "delivery": note, "updated": updated, "delete_by_ms": delete_by_ms,
             "bytes": fetched.length, "asked_ms": fetched.asked.as_millis() as u64,
             "key_ms": fetched.key_after.as_millis() as u64,
             "first_bytes_ms": fetched.first_bytes.as_millis() as u64,
         }));
+    }
+    if let Some(note) = &note {
+        tell_changes(note, updated, delete_by_ms, console);
     }
     for line in omitted {
         console.note(line);
@@ -194,7 +265,52 @@ fn fetch(
                 fetched.request
             )
         }
-    })
+    })?;
+    Ok(Value::Null)
+}
+
+/// Says what a delivery has changed, and what its recipient still has to do.
+fn tell_changes(note: &Note, updated: Option<Updated>, due_ms: Option<u64>, console: &Console) {
+    let say =
+        |en: String, zh: String| console.note(if console.lang() == Lang::Zh { zh } else { en });
+    let Note { release, number, .. } = *note;
+    let PatientChanges { added, changed, withdrawn, .. } = note.patients;
+    say(
+        format!(
+            "patients in delivery {number}: {added} added, {changed} changed, {withdrawn} withdrawn"
+        ),
+        format!("第 {number} 次交付：新增 {added} 人，变更 {changed} 人，撤回 {withdrawn} 人"),
+    );
+    if let Some(code) = &note.held_back {
+        // Another member wrote the text, and it goes to a terminal.
+        let code = code.escape_debug();
+        say(
+            format!("warning: the owner had to hold back the new data ({code})"),
+            format!("提醒：数据方未能交付新数据（{code}）"),
+        );
+    }
+    if let Some(Updated { deleted, other_files, .. }) = updated {
+        say(
+            format!(
+                "replaced the earlier delivery; patients deleted: {deleted}; your own files, which \
+                 are unchanged: {other_files}"
+            ),
+            format!("已替换此前的交付，删除 {deleted} 名患者；另有 {other_files} 个自有文件未改动"),
+        );
+    }
+    if due_ms.is_some() || withdrawn > 0 {
+        let command = format!("medveil project attest {release} --delivery {number}");
+        let due = due_ms.map(|due_ms| format!(" ({})", evidence::time(due_ms))).unwrap_or_default();
+        say(
+            format!(
+                "delete the patients of {WITHDRAWN} from all other copies, and attest it before \
+                 the deadline{due}:\n  {command}"
+            ),
+            format!(
+                "请从其他所有副本中删除 {WITHDRAWN} 所列患者，并在期限{due}前确认：\n  {command}"
+            ),
+        );
+    }
 }
 
 #[cfg(test)]

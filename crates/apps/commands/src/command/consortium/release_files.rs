@@ -1,7 +1,9 @@
 //! Downloads and decrypts a release's files.
 
+use std::io::ErrorKind;
 use std::path::Path;
 
+use medveil_custodian::project::{self, Updated};
 use medveil_ledger::action::AccessRequest;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{Action, CustodyId, ReleaseId};
@@ -21,13 +23,15 @@ pub struct Taken {
     pub object: CustodyId,
     /// The result of taking it out.
     pub fetched: Fetched,
+    /// What changed in the folder, if it held an earlier delivery.
+    pub updated: Option<Updated>,
 }
 
-/// Takes the latest version of a release out of custody into a folder. The folder appears as a
-/// whole or not at all.
+/// Takes the latest version of a release out of custody into a folder. A new folder appears as a
+/// whole or not at all. In one with an earlier delivery, the release's files are replaced.
 ///
 /// # Errors
-/// The folder exists, the access is refused, or custody does not provide the release.
+/// The folder holds something else, the access is refused, or custody does not provide the release.
 pub fn take(
     client: &HttpCustodyClient<'_>,
     release: ReleaseId,
@@ -36,8 +40,10 @@ pub fn take(
 ) -> Result<Taken, Failure> {
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", out.display()));
-    if out.symlink_metadata().is_ok() {
-        return Err(fail(&console.text("exists; choose another name", "已存在，请换一个名称")));
+    let exists = || fail(&console.text("exists; choose another name", "已存在，请换一个名称"));
+    let earlier = project::delivery_in(out);
+    if earlier.is_none() && out.symlink_metadata().is_ok() {
+        return Err(exists());
     }
     let found = get::<Record<Release>>(
         client.signer().client(),
@@ -45,6 +51,12 @@ pub fn take(
         console,
     )?;
     let released = found.version;
+    if earlier.is_some_and(|earlier| earlier >= released) {
+        return Err(fail(
+            &console
+                .text("exists, and there is no later delivery for it", "已存在，且没有更新的交付"),
+        ));
+    }
     let object: CustodyId = found.value.figures.custody.ok_or_else(|| {
         let text = (
             "the release is not kept in custody (release access)",
@@ -68,11 +80,13 @@ pub fn take(
     let _ = std::fs::remove_dir_all(&unpacked);
     let placed = medveil_custodian::bundle::unpack(&bundle, &unpacked)
         .map_err(|error| fail(&error))
-        .and_then(|()| std::fs::rename(&unpacked, out).map_err(|error| fail(&error)));
+        .and_then(|()| match earlier {
+            None => std::fs::rename(&unpacked, out).map(|()| None).map_err(|error| fail(&error)),
+            Some(_) => project::update(out, &unpacked).map(Some).map_err(|error| {
+                if error.kind() == ErrorKind::AlreadyExists { exists() } else { fail(&error) }
+            }),
+        });
     let _ = std::fs::remove_file(&bundle);
-    if placed.is_err() {
-        let _ = std::fs::remove_dir_all(&unpacked);
-    }
-    placed?;
-    Ok(Taken { version: released, object, fetched })
+    let _ = std::fs::remove_dir_all(&unpacked);
+    Ok(Taken { version: released, object, fetched, updated: placed? })
 }

@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use medveil_client::Signer;
 use medveil_ledger::state::request::{Request, RequestStatus};
-use medveil_ledger::{OrganisationId, ReleaseId, RequestId};
-use medveil_protocol::{DeliveryStatus, RequestRecord};
+use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
+use medveil_protocol::{DatasetDelivery, DeliveryStatus, RequestRecord};
 
 use super::output;
 use super::references::{IdOrLabel, release_id, request_id};
@@ -23,6 +23,20 @@ pub enum IdOrContract<T> {
 impl IdOrContract<RequestId> {
     pub(super) fn parse_request(text: &str) -> Result<Self, String> {
         request_id(text).map(Self::Id).or_else(|_| text.parse().map(Self::Contract))
+    }
+
+    /// The signer's granted request, or else that of a colleague.
+    pub(super) fn granted(self, signer: &Signer, console: &Console) -> Result<RequestId, Failure> {
+        let contract = match self {
+            Self::Id(id) => return Ok(id),
+            Self::Contract(contract) => contract,
+        };
+        let own = signer.account_state().map_err(|error| error.failure(console))?.organisation;
+        let is_granted = |request: &Request| matches!(request.status, RequestStatus::Granted(_));
+        let is_own =
+            |request: &Request| is_granted(request) && request.requester == signer.account();
+        only_request(contract, own, is_own, signer, console)
+            .or_else(|_| only_request(contract, own, is_granted, signer, console))
     }
 
     /// The request on which to vote. The applicant is required, so that a vote cannot go to a
@@ -52,39 +66,83 @@ impl IdOrContract<ReleaseId> {
         release_id(text).map(Self::Id).or_else(|_| text.parse().map(Self::Contract))
     }
 
-    /// The release of the signer's granted request. Waits while its owner prepares it.
-    pub(super) fn released(self, signer: &Signer, console: &Console) -> Result<ReleaseId, Failure> {
+    /// The releases of the signer's granted request. Waits for a single one while it is prepared.
+    pub(super) fn releases(self, signer: &Signer, console: &Console) -> Result<Releases, Failure> {
         let contract = match self {
-            Self::Id(id) => return Ok(id),
+            Self::Id(id) => return Ok(Releases::One(id)),
             Self::Contract(contract) => contract,
         };
-        let own = signer.account_state().map_err(|error| error.failure(console))?.organisation;
-        let is_granted = |request: &Request| {
-            request.requester == signer.account()
-                && matches!(request.status, RequestStatus::Granted(_))
-        };
-        let id = only_request(contract, own, is_granted, signer, console)?;
-        let (start, path) = (Instant::now(), format!("/api/v1/requests/{id}"));
-        loop {
-            let request: RequestRecord = output::get(signer.client(), &path, console)?;
-            let Some([part]) = request.delivery().map(|found| found.datasets.as_slice()) else {
-                let text = console.text(
-                    "the request has no single release; use an id from `release list`",
-                    "该申请并非只有一项发布；请用 `release list` 中的标识",
-                );
-                return Err(Failure::Refused(text.to_owned()));
-            };
-            if part.status == DeliveryStatus::Released {
-                return Ok(ReleaseId::derive(id, part.dataset));
-            }
-            if part.status != DeliveryStatus::Preparing || start.elapsed() > TIMEOUT {
-                let en = part.detail.as_deref().unwrap_or("still being prepared; try again later");
-                let zh = part.detail_zh.as_deref().unwrap_or("仍在准备中，请稍后重试");
-                return Err(Failure::Refused(format!("request/{id}: {}", console.text(en, zh))));
-            }
-            std::thread::sleep(Duration::from_millis(500));
+        let id = IdOrContract::<RequestId>::Contract(contract).granted(signer, console)?;
+        match deliveries(id, signer, console)?.1.as_slice() {
+            [] => Err(no_single_release(console)),
+            [only] => await_release(id, only.dataset, signer, console).map(Releases::One),
+            all => Ok(Releases::Several(id, all.iter().map(|part| part.dataset).collect())),
         }
     }
+
+    /// The only release of the signer's granted request.
+    pub(super) fn released(self, signer: &Signer, console: &Console) -> Result<ReleaseId, Failure> {
+        match self.releases(signer, console)? {
+            Releases::One(id) => Ok(id),
+            Releases::Several(..) => Err(no_single_release(console)),
+        }
+    }
+}
+
+/// What an id or a contract stands for.
+pub(super) enum Releases {
+    One(ReleaseId),
+    /// A request with its datasets, each of which has a release of its own.
+    Several(RequestId, Vec<DatasetId>),
+}
+
+/// The release of a request's dataset. Waits while its owner prepares it.
+pub(super) fn await_release(
+    id: RequestId,
+    dataset: DatasetId,
+    signer: &Signer,
+    console: &Console,
+) -> Result<ReleaseId, Failure> {
+    let start = Instant::now();
+    loop {
+        let (request, parts) = deliveries(id, signer, console)?;
+        let part = parts.iter().find(|part| part.dataset == dataset);
+        let part = part.ok_or_else(|| no_single_release(console))?;
+        if part.status == DeliveryStatus::Released {
+            return Ok(ReleaseId::derive(id, dataset));
+        }
+        if part.status != DeliveryStatus::Preparing || start.elapsed() > TIMEOUT {
+            let en = part.detail.as_deref().unwrap_or("still being prepared; try again later");
+            let zh = part.detail_zh.as_deref().unwrap_or("仍在准备中，请稍后重试");
+            let obstacle = format!("request/{id}: {}", console.text(en, zh));
+            if !request.released.contains(&dataset) {
+                return Err(Failure::Refused(obstacle));
+            }
+            // Only the next delivery is late. The ledger decides whether this one can be used.
+            console.note(obstacle);
+            return Ok(ReleaseId::derive(id, dataset));
+        }
+        std::thread::sleep(Duration::from_millis(500));
+    }
+}
+
+fn deliveries(
+    id: RequestId,
+    signer: &Signer,
+    console: &Console,
+) -> Result<(Request, Vec<DatasetDelivery>), Failure> {
+    let path = format!("/api/v1/requests/{id}");
+    let request: RequestRecord = output::get(signer.client(), &path, console)?;
+    let parts = request.delivery().map(|found| found.datasets.clone()).unwrap_or_default();
+    Ok((request.value, parts))
+}
+
+fn no_single_release(console: &Console) -> Failure {
+    let text = console.text(
+        "the request has no single release; use an id from `release list`",
+        "该申请并非只有一项发布；请用 `release list` 中的标识",
+    );
+    Failure::Refused(text.to_owned())
 }
 
 fn only_request(
