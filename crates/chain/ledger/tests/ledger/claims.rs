@@ -226,6 +226,20 @@ impl Claims {
         (added, if own.is_empty() { removed } else { 0 })
     }
 
+    /// The cohorts that an organisation has got for other requests that asked the same.
+    fn repeated_cohorts(&self, request: RequestId, dataset: DatasetId) -> Vec<&Cohort> {
+        let subject = |request: RequestId| {
+            let Asked { ask, organisation, .. } = &self.requests[&request];
+            (organisation, ask.contract, ask.query, ask.commercial, &ask.purposes, &ask.classes)
+        };
+        let repeated = self.releases.values().filter(|posted| {
+            posted.dataset == dataset
+                && posted.request != request
+                && subject(posted.request) == subject(request)
+        });
+        repeated.flat_map(|posted| posted.versions.iter().flatten()).collect()
+    }
+
     /// Whether a patient permits the use of a granted request.
     pub fn permits(&self, patient: AccountId, asked: &Asked, now_ms: u64) -> bool {
         let Some(granted) = asked.granted else { return false };
@@ -441,7 +455,11 @@ impl Claims {
         let cohort = self.cohorts.get(&digest).cloned();
         if let Some(cohort) = &cohort {
             if asked.ask.subject == Subject::Cohort {
-                let (added, removed) = self.differences(request, dataset, cohort);
+                let (mut added, mut removed) = self.differences(request, dataset, cohort);
+                // A repeated request keeps the pseudonyms, and counts as a later version.
+                for earlier in self.repeated_cohorts(request, dataset) {
+                    (added, removed) = (if cohort.is_subset(earlier) { 0 } else { added }, 0);
+                }
                 for difference in [added, removed] {
                     claim!(
                         difference == 0 || difference >= granted.min_cohort,
