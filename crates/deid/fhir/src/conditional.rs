@@ -5,8 +5,10 @@
 //! there are any, a second one finds their targets, so only referenced resources take memory.
 
 use std::io::Read;
+use std::sync::Arc;
 
 use foldhash::HashMap;
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use memchr::memmem;
 
@@ -23,6 +25,8 @@ pub struct ConditionalReferences {
     searches: HashMap<String, HashMap<String, Target>>,
     count: usize,
     is_over_limit: bool,
+    /// The extract of a custodian's or an auditor's run, for its journal.
+    journaled: Option<Arc<Extract>>,
 }
 
 enum Target {
@@ -35,6 +39,12 @@ impl ConditionalReferences {
     /// The highest number of different searches that are resolved.
     #[doc(hidden)]
     pub const LIMIT: usize = 1_000_000;
+
+    /// No searches yet. The targets are recorded in the extract's journal, or replayed from it.
+    #[doc(hidden)]
+    pub fn journaled(extract: Option<Arc<Extract>>) -> Self {
+        Self { journaled: extract, ..Self::default() }
+    }
 
     /// Collects the searches in a file.
     #[doc(hidden)]
@@ -115,17 +125,32 @@ impl ConditionalReferences {
 
     /// The reference as `Type/id`, if the search would fail in the release.
     pub(super) fn literal(&self, reference: &str) -> Option<String> {
-        match self.target(reference)? {
-            (ty, Target::Unique { id, loses_identifier: true }) => Some(format!("{ty}/{id}")),
+        let found = match self.target(reference) {
+            Some((ty, Target::Unique { id, loses_identifier: true })) => Some(format!("{ty}/{id}")),
             _ => None,
-        }
+        };
+        self.through_journal("reference", reference, found)
     }
 
     /// The id of the patient whom a search finds.
-    pub(super) fn patient(&self, reference: &str) -> Option<&str> {
-        match self.target(reference)? {
-            ("Patient", Target::Unique { id, .. }) => Some(id),
+    pub(super) fn patient(&self, reference: &str) -> Option<String> {
+        let found = match self.target(reference) {
+            Some(("Patient", Target::Unique { id, .. })) => Some(id.clone()),
             _ => None,
+        };
+        self.through_journal("subject", reference, found)
+    }
+
+    fn through_journal(
+        &self,
+        part: &str,
+        reference: &str,
+        found: Option<String>,
+    ) -> Option<String> {
+        let extract = self.journaled.as_ref().filter(|_| reference.contains("?identifier"));
+        match extract.and_then(|extract| extract.index().identifiers().journal()) {
+            Some(journal) => journal.substitute(("FHIR", part), reference, found.as_deref()),
+            None => found,
         }
     }
 

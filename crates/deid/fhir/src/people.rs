@@ -139,7 +139,7 @@ impl Splicer<'_> {
         subjects.into_iter().find_map(|subject| {
             let reference = subject.reference.of(self.text);
             if let Some(id) = self.work.references.patient(&reference) {
-                return Some(id.to_owned());
+                return Some(id);
             }
             let tape = &*self.tape;
             let people = self.work.people.get_or_insert_with(|| People::of(self.text, tape));

@@ -21,6 +21,9 @@ pub struct Lookups {
     hits: BTreeMap<u64, (Range<usize>, Kind)>,
     /// The recoded attributes of patients, for each format that is not a table.
     labels: BTreeMap<String, BTreeMap<u64, Vec<String>>>,
+    /// Values that follow from another record, by file and column: a number that another table
+    /// changes, or the target of a reference.
+    substitutes: BTreeMap<String, BTreeMap<String, BTreeMap<u64, String>>>,
 }
 
 /// Records the [`Lookups`] of a run, or replays those of another.
@@ -32,19 +35,26 @@ pub struct Journal {
 
 impl Lookups {
     pub fn is_empty(&self) -> bool {
-        self.hits.is_empty() && self.labels.is_empty()
+        self.hits.is_empty() && self.labels.is_empty() && self.substitutes.is_empty()
     }
 
     /// The formats whose patients were recoded.
     pub fn recoded_formats(&self) -> impl Iterator<Item = &str> {
         self.labels.keys().map(String::as_str)
     }
+
+    /// The files and columns with values that follow from another record.
+    pub fn substituted(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.substitutes.iter().flat_map(|(file, columns)| {
+            columns.keys().map(move |column| (file.as_str(), column.as_str()))
+        })
+    }
 }
 
 impl Journal {
     pub(crate) fn replaying(lookups: Lookups) -> Journal {
         let formats = lookups.labels.keys().map(|format| (format.clone(), BTreeMap::new()));
-        let used = Lookups { hits: BTreeMap::new(), labels: formats.collect() };
+        let used = Lookups { labels: formats.collect(), ..Lookups::default() };
         Journal { replayed: Some(lookups), used: Mutex::new(used) }
     }
 
@@ -78,6 +88,29 @@ impl Journal {
             None => recode(values),
         }
         self.used().labels.entry(format.to_owned()).or_default().insert(key, values.to_vec());
+    }
+
+    /// The columns of a file in which the replayed run has substituted values.
+    pub fn replayed_columns(&self, file: &str) -> impl Iterator<Item = &str> {
+        let columns = self.replayed.as_ref().and_then(|lookups| lookups.substitutes.get(file));
+        columns.into_iter().flat_map(BTreeMap::keys).map(String::as_str)
+    }
+
+    /// The value that follows from another record: the one that was `found`, or the replayed one.
+    /// `key` tells the values of a column apart.
+    pub fn substitute(
+        &self,
+        (file, column): (&str, &str),
+        key: &str,
+        found: Option<&str>,
+    ) -> Option<String> {
+        let key = hash(key);
+        let replayed = || self.replayed.as_ref()?.substitutes.get(file)?.get(column)?.get(&key);
+        let value = found.or_else(|| replayed().map(String::as_str))?.to_owned();
+        let mut used = self.used();
+        let columns = used.substitutes.entry(file.to_owned()).or_default();
+        columns.entry(column.to_owned()).or_default().insert(key, value.clone());
+        Some(value)
     }
 
     pub(crate) fn replays_hits(&self) -> bool {

@@ -36,7 +36,7 @@ use crate::bind::{Binding, Fate};
 use crate::execute::{Rows, Transformed, Value, by_name, transform};
 use crate::linkage::column;
 use crate::reader::Reader;
-use crate::repeated::{ChangedNumbers, Repeated};
+use crate::repeated::{ChangedNumbers, Journaled, Repeated};
 
 /// The inputs of a run for one table.
 #[derive(Clone, Copy)]
@@ -276,8 +276,12 @@ impl Alike {
             self.merge_oldest(binding, rows, people, done);
             self.limit_noisy_records(terms.keys, binding, people, first, done);
         }
+        let journal = Journaled::new(terms, first);
         if let Some(visits) = &visits {
-            self.changed.replace_repeated(&repeated, binding, rows, visits, done);
+            self.changed.replace_repeated(&repeated, binding, rows, visits, journal, done);
+        }
+        if let Some(journal) = journal {
+            journal.replay(binding, rows, done);
         }
     }
 

@@ -18,6 +18,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Record;
 use medveil_identifiers::decimal::Decimal;
+use medveil_schema::Journal;
 
 use crate::alike::{Alike, Terms, Visitor, is_kept, visit};
 use crate::bind::Binding;
@@ -164,6 +165,7 @@ impl ChangedNumbers {
         binding: &Binding,
         rows: &impl Rows,
         visits: &[u64],
+        journal: Option<Journaled<'_>>,
         done: &mut Transformed,
     ) {
         for (name, of) in repeated {
@@ -187,8 +189,57 @@ impl ChangedNumbers {
                     cells.push((row, None));
                 }
             }
+            if let Some(journal) = journal {
+                for (row, released) in &cells {
+                    journal.substitute(name, *row, Some(released.unwrap_or_default()));
+                }
+            }
             done.amend(column, &cells);
         }
+    }
+}
+
+/// The journal of a custodian's or an auditor's run, at one block of a table.
+#[derive(Clone, Copy)]
+pub(super) struct Journaled<'a> {
+    journal: &'a Journal,
+    terms: &'a Terms<'a>,
+    /// The number of the block's first record.
+    first: u64,
+}
+
+impl<'a> Journaled<'a> {
+    pub(super) fn new(terms: &'a Terms<'a>, first: u64) -> Option<Self> {
+        let journal = terms.study.extract()?.index().identifiers().journal()?;
+        Some(Journaled { journal, terms, first })
+    }
+
+    /// Replaces the repeated numbers as the audited run did. An auditor lacks the other tables.
+    pub(super) fn replay(self, binding: &Binding, rows: &impl Rows, done: &mut Transformed) {
+        for name in self.journal.replayed_columns(self.terms.beside.file) {
+            let mut columns = binding.columns.iter();
+            let Some(column) = columns.position(|column| column.finding.name == name) else {
+                continue;
+            };
+            // The owner's statement counts only for a kept number.
+            let replace = |(row, cell): (usize, &str)| {
+                let changes = done.columns[column].as_ref();
+                number(cell)
+                    .filter(|_| changes.is_none_or(|new| matches!(new.get(row), Value::Kept)))?;
+                Some((row, self.substitute(name, row, None)?))
+                    .filter(|(_, new)| InlineText::new(new).is_some())
+            };
+            let released: Vec<_> = rows.column(column).enumerate().filter_map(replace).collect();
+            let cells = released
+                .iter()
+                .map(|(row, new)| (*row, Some(&**new).filter(|new| !new.is_empty())));
+            done.amend(column, &cells.collect::<Vec<_>>());
+        }
+    }
+
+    fn substitute(self, column: &str, row: usize, found: Option<&str>) -> Option<String> {
+        let record = self.terms.keys.noise.place(self.first + row as u64);
+        self.journal.substitute((self.terms.beside.file, column), &record.to_string(), found)
     }
 }
 

@@ -11,6 +11,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_ledger::vocabulary::DataClass;
 pub(crate) use medveil_run::formats::Layout;
+use medveil_run::formats::Structure;
 use medveil_schema::{Classifier, Column, Table};
 use serde::Deserialize;
 
@@ -169,6 +170,15 @@ impl SchemaFile {
 
     pub(crate) fn column_names(&self) -> impl Iterator<Item = &str> {
         self.columns.iter().map(|column| column.name.as_str())
+    }
+
+    /// Whether this is JSON without any FHIR resource, such as the log of a bulk export. The paths
+    /// of a resource begin with its type.
+    pub(crate) fn is_side_file(&self) -> bool {
+        let is_json = |layout: Layout| layout.format().facts().structure == Structure::Resources;
+        self.layout().is_some_and(is_json)
+            && !self.columns.is_empty()
+            && self.column_names().all(|path| path.starts_with('.'))
     }
 
     pub(crate) fn has_column(&self, name: &str) -> bool {

@@ -44,8 +44,12 @@ pub(crate) fn explain(
 }
 
 impl Omitted<'_> {
-    /// `None` for the file of one patient outside the cohort, who must leave no trace.
+    /// `None` for the file of one patient outside the cohort, who must leave no trace, and for a
+    /// file without data.
     fn reason(&self, scope: Scope<'_>) -> Option<Message> {
+        if self.file.is_side_file() {
+            return None;
+        }
         if scope.selection.is_some_and(|selection| !selection.has_file(self.file)) {
             return Some(phrase!("not selected in the request", "申请中未选择"));
         }

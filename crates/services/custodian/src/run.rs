@@ -131,6 +131,7 @@ pub(crate) fn run(
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
     drop(settled);
     check_read_back(&released, out)?;
+    check_selected_numbers(&lookups, purpose.scope)?;
     let given = given.into_iter().map(|(name, records)| (name, records.to_vec())).collect();
     let mut result = measure(&released, Private { given, lookups, ..Private::default() });
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
@@ -243,6 +244,24 @@ fn add_owners(
 
 fn failed(error: std::io::Error) -> Reason {
     Reason::PlanFailed { fault: error.to_string() }
+}
+
+/// Refuses a selection that reads a table with numbers which another table changes. It has seen
+/// them unchanged, so its result would reveal them.
+fn check_selected_numbers(lookups: &Lookups, scope: Scope<'_>) -> Result<(), Reason> {
+    let Some(selection) = scope.selection else { return Ok(()) };
+    let read = scope.schema.iter();
+    let read = read.filter(|file| selection.decides_by(file) || selection.filters_rows(file));
+    for file in read {
+        if let Some((path, column)) = lookups.substituted().find(|(path, _)| *path == file.path) {
+            let fault = format!(
+                "{path}: `{column}` repeats numbers that the plan changes in another table, and \
+                 the selection reads this one; give the column a rule"
+            );
+            return Err(Reason::PlanRefused { fault });
+        }
+    }
+    Ok(())
 }
 
 /// Checks that released records can be told apart as they were written. Otherwise an auditor could

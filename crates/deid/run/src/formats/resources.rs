@@ -299,10 +299,15 @@ impl RecordFormat for Resources {
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
-        if request.is_partial() || !request.rules().resolves_conditional_references {
+        // An auditor can repeat single records only with the targets of a journal.
+        let extract = request.study.extract();
+        let journaled = extract.filter(|extract| extract.index().identifiers().journal().is_some());
+        if request.is_partial() && journaled.is_none()
+            || !request.rules().resolves_conditional_references
+        {
             return Ok(());
         }
-        let mut references = ConditionalReferences::default();
+        let mut references = ConditionalReferences::journaled(journaled.cloned());
         for source in sources {
             references
                 .collect(open(source)?, is_ndjson(source), job)

@@ -98,7 +98,7 @@ impl BoundTables {
                 })?;
             }
         }
-        if request.is_partial() {
+        if request.is_partial() && schema.extract.index().identifiers().journal().is_none() {
             refuse_repeated(&alike)?;
         }
         let grains: Vec<Grain> = looks.into_iter().map(|look| look.grain).collect();
@@ -135,7 +135,8 @@ fn order(schema: &Schema<'_>, grains: &[Grain]) -> Vec<usize> {
     order
 }
 
-/// An auditor of single records could not tell how the same number was changed elsewhere.
+/// Without a journal, an auditor of single records could not tell how the same number was changed
+/// elsewhere.
 fn refuse_repeated(alike: &Alike) -> Result<(), DatasetError> {
     let Some(repeated) = alike.repeated().next() else { return Ok(()) };
     let others = repeated.of.iter();

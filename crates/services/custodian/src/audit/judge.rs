@@ -109,11 +109,11 @@ pub fn judge(
                     .collect::<Vec<_>>()
             };
             unproven = openings.generalised.iter().flat_map(columns).collect();
-            let formats = audit.attachments.lookups.recoded_formats();
-            unproven.extend(formats.map(|format| Unproven {
-                file: format.to_owned(),
-                column: "demographics".to_owned(),
-            }));
+            let lookups = &audit.attachments.lookups;
+            let recoded = lookups.recoded_formats().map(|format| (format, "demographics"));
+            for (file, column) in recoded.chain(lookups.substituted()) {
+                unproven.push(Unproven { file: file.to_owned(), column: column.to_owned() });
+            }
         }
     }
     // A correction may explain a difference, so only the rules that made a release can fail it.

@@ -23,9 +23,10 @@
 //!   all. A person left out of one table is left out of the others. Numbers beyond a plan's
 //!   `contributions` are left out. Such treatment of a row is accepted, within the limit of
 //!   suppressed records.
-//! - *Lookups.* The owner states where the residual check found another record's identifier, and
-//!   which labels the patients of other formats than tables were given. Rows do not prove either.
-//!   That a row which names only a visit has no patient cannot be checked.
+//! - *Lookups.* The owner states where the residual check found another record's identifier, which
+//!   labels the patients of other formats than tables were given, and which values follow from
+//!   another record. Rows do not prove these statements, and [`Judgement::unproven`] lists the last
+//!   two. That a row which names only a visit has no patient cannot be checked.
 //! - *Selections.* Criteria are repeated on the rows that the owner opens for each drawn patient.
 //!   That a patient has no further rows can only be refuted by a drawn one.
 //! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no

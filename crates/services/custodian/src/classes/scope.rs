@@ -116,7 +116,8 @@ impl Scope<'_> {
 
     /// Whether the records of a file are covered; `None` if that differs between them.
     pub(crate) fn covers_file(&self, file: &SchemaFile) -> Option<bool> {
-        if self.selection.is_some_and(|selection| !selection.has_file(file)) {
+        if file.is_side_file() || self.selection.is_some_and(|selection| !selection.has_file(file))
+        {
             return Some(false);
         }
         if self.covers(None) {

@@ -162,3 +162,44 @@ fn the_patients_of_fhir_resources_are_recoded_and_pass_an_audit() {
     assert_eq!(text(&world, request, "Patient.ndjson").matches("birthDate").count(), 40);
     assert_eq!(passes(&world, request, 10).unproven.len(), 1);
 }
+
+#[test]
+fn a_number_that_two_tables_share_gets_the_same_noise_and_passes_an_audit() {
+    let mut visits = "visit_id,patient_id,glucose\n".to_owned();
+    let mut labs = "visit_id,patient_id,result\n".to_owned();
+    for row in 0..120_u8 {
+        let line = format!("V{row:06},{},{}.{}\n", patient(row / 3 + 1), 4 + row % 13, row % 10);
+        visits += &line;
+        labs += &line;
+    }
+    let files = [("visits.csv".to_owned(), visits.clone()), ("labs.csv".to_owned(), labs)];
+    let noise = "[[rule]]\nmatch = { column = 'glucose' }\n\
+                 action = { laplace = { epsilon = 1.0, lower = 0.0, upper = 40.0, decimals = 1 } }";
+    let plan = builtin::text(PLAN).unwrap().replacen("[[rule]]", &format!("{noise}\n[[rule]]"), 1);
+    let world = World::new(1).holding(files, &plan);
+    confirm(
+        &world,
+        "[[table]]\nfile = 'labs.csv'\ncolumns = [{ name = 'result', type = 'number' }]",
+    );
+    let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
+    let numbers = |text: &str| -> Vec<String> {
+        text.lines().skip(1).map(|line| line.rsplit(',').next().unwrap().to_owned()).collect()
+    };
+    let released = numbers(&text(&world, request, "visits.csv"));
+    assert_ne!(released, numbers(&visits));
+    assert_eq!(numbers(&text(&world, request, "labs.csv")), released);
+    assert_eq!(passes(&world, request, 40).unproven.len(), 1);
+}
+
+#[test]
+fn the_log_of_a_bulk_export_does_not_stop_its_release() {
+    let resource = |number| format!(r#"{{"resourceType":"Patient","id":"{}"}}"#, patient(number));
+    let patients: Vec<String> = (1..=40).map(resource).collect();
+    let log = r#"{"eventId":"kickoff","eventDetail":{"exportUrl":"https://fhir.example.org"}}"#;
+    let files = [("Patient.ndjson", patients.join("\n")), ("log.ndjson", log.to_owned())];
+    let files = files.map(|(name, text)| (name.to_owned(), text + "\n"));
+    let world = World::new(1).holding(files, builtin::text(PLAN).unwrap());
+    let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
+    assert!(!world.release_folder(request, 1).join("log.ndjson").exists());
+    passes(&world, request, 60);
+}
