@@ -3,16 +3,24 @@
 use std::time::Duration;
 
 use axum::{
+    Extension,
     extract::{Path, Request, State},
     http::Uri,
     response::Response,
 };
-use medveil_ledger::{ObjectRef, state::contract::Contract};
+use medveil_ledger::{
+    ObjectRef,
+    state::{contract::Contract, dataset::Dataset},
+};
 use medveil_node::documents::{Bindings, DocumentError};
 use medveil_protocol::{ContractPlan, ContractTitle, Empty, build, document::DocumentKind};
 
 use crate::{
-    access::{find, own_staff::OwnStaff},
+    access::{
+        find,
+        own_staff::{OwnStaff, own_custody},
+        visitor::Reader,
+    },
     app::App,
     custody::on_disk,
     problem::Problem,
@@ -53,6 +61,22 @@ pub(crate) async fn plan(
     let plan = app.custody().ok_or_else(absent)?.plan(contract.terms.plan).await;
     let text = plan.and_then(|plan| String::from_utf8(plan).ok()).ok_or_else(absent)?;
     Ok(reply::json(&build!(ContractPlan { text })))
+}
+
+/// Returns the plan that was settled when a dataset was added.
+pub(crate) async fn settled_plan(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let (id, absent) = (hex_id(&id)?, || Problem::of("object.not_found"));
+    find::<Dataset>(&app, &id).await?.ok_or_else(absent)?;
+    let Extension(reader) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+    let plans = own_custody(&app, reader)?.plans();
+    let text = tokio::task::spawn_blocking(move || plans.settled(id)).await.ok().flatten();
+    Ok(reply::json(&build!(ContractPlan { text: text.ok_or_else(absent)? })))
 }
 
 /// Stores a plan for a signed-in steward, whose browser cannot sign requests.

@@ -81,6 +81,8 @@ endpoints! {
         "the knowledge and controls that a contract assumes of its recipients"
         "合同假定的接收方背景知识与安全控制";
     Member GET "/api/v1/contracts/{id}/plan" "a contract's plan" "合同的去标识化方案";
+    Supervisor GET "/api/v1/datasets/{id}/plan"
+        "the plan settled for it; for the node's own staff" "为数据集选定的方案，仅限本院员工";
     Supervisor POST "/api/v1/plans/{id}"
         "stores a plan; for the node's own staff" "保存方案，仅限本院员工";
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";

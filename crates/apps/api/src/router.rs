@@ -86,6 +86,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/contracts/{id}", get(by_id::<Contract>))
         .route("/contracts/{id}/title", get(contracts::title))
         .route("/contracts/{id}/plan", get(contracts::plan))
+        .route("/datasets/{id}/plan", get(contracts::settled_plan))
         .route("/contracts/{id}/assumptions", get(by_id::<Assumptions>))
         .route("/requests/{id}/project", get(by_id::<Project>))
         .route("/releases/{id}/deliveries", get(by_id::<Deliveries>))

@@ -98,7 +98,23 @@ pub(crate) async fn ask_with(
     follow_up: impl Fn(Digest) -> Option<Action>,
     asked: Asked<'_>,
 ) -> Result<Response, Fault> {
-    let drafts = drafts(visit, &action.into(), &asked.signers).await?;
+    ask_after(visit, None, action.into(), follow_up, asked).await
+}
+
+/// Like [`ask_with`], with a `preparation` that is submitted first.
+pub(crate) async fn ask_after(
+    visit: &Visit,
+    preparation: Option<Action>,
+    action: Action,
+    follow_up: impl Fn(Digest) -> Option<Action>,
+    asked: Asked<'_>,
+) -> Result<Response, Fault> {
+    let mut drafts = drafts(visit, &action, &asked.signers).await?;
+    drafts.iter_mut().for_each(|draft| draft.nonce += u64::from(preparation.is_some()));
+    let prepared = |main: &Body| {
+        let action = preparation.clone()?;
+        Some(Body { nonce: main.nonce - 1, action, ..main.clone() })
+    };
     let second = |first: &Body| {
         Some(Body { nonce: first.nonce + 1, action: follow_up(first.digest())?, ..first.clone() })
     };
@@ -111,9 +127,11 @@ pub(crate) async fn ask_with(
             (asked.words)
             input type="hidden" name="back" value=(asked.back);
             @for draft in &drafts {
-                @let next = second(draft);
+                @let (before, next) = (prepared(draft), second(draft));
                 input type="hidden" disabled data-key=(draft.signer) data-digest=(draft.digest())
                     value=(written(draft).unwrap_or_default())
+                    data-before=[before.as_ref().and_then(written)]
+                    data-before-digest=[before.as_ref().map(Body::digest)]
                     data-next=[next.as_ref().and_then(written)]
                     data-next-digest=[next.as_ref().map(Body::digest)];
             }
@@ -262,7 +280,26 @@ fn written(draft: &Body) -> Option<String> {
 
 /// The first or second transaction of a form: the draft, with the browser's signature.
 fn complete(form: &Form, index: usize) -> Option<Transaction> {
-    let bytes = |field: &str| hex::decode(form.all(field).nth(index)?).ok();
+    assemble(|field| hex::decode(form.all(field).nth(index)?).ok())
+}
+
+/// Submits a form's transaction, after its preparation if it has one.
+async fn hand_in_prepared(
+    visit: &Visit,
+    form: &Form,
+    transaction: &Transaction,
+) -> Result<Option<Refused>, Fault> {
+    if let Some(before) = assemble(|field| hex::decode(form.get(&format!("before_{field}"))).ok())
+        && let Err(fault) = hand_in(visit, &before).await
+        && !is_known(visit, &before).await
+    {
+        return Err(fault);
+    }
+    hand_in(visit, transaction).await
+}
+
+/// A signed transaction from the bytes of its fields.
+fn assemble(bytes: impl Fn(&str) -> Option<Vec<u8>>) -> Option<Transaction> {
     let draft = Transaction::decode(&bytes("draft")?).ok()?.body().clone();
     let signature = match draft.signer.suite() {
         Suite::Ed25519 => Signature::Ed25519(bytes("signature")?.try_into().ok()?),
@@ -286,7 +323,7 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
         "/" => outcome_of(&transaction, &back),
         path => format!("{path}{}", transaction.digest()),
     };
-    match hand_in(&visit, &transaction).await {
+    match hand_in_prepared(&visit, &form, &transaction).await {
         Ok(None) => Ok(finish(&visit, &form, &success).await),
         Ok(Some(_)) => Ok(Redirect::to(&outcome_of(&transaction, &back)).into_response()),
         // The same form was sent twice.

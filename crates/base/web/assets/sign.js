@@ -14,17 +14,19 @@ function prepare(form) {
   const drafts = form.querySelectorAll("input[data-key]");
 
   /**
-   * Signs a draft and its follow-up, if any. Nothing is sent unless both are signed.
+   * Signs a draft with its preparation and follow-up. Nothing is sent unless all are signed.
    *
    * @param {HTMLInputElement} draft
    * @param {(digest: Uint8Array<ArrayBuffer>) => Promise<Record<string, string>>} sign
    */
   async function send(draft, sign) {
-    const { digest = "", next, nextDigest = "" } = draft.dataset;
+    const { before, beforeDigest = "", digest = "", next, nextDigest = "" } = draft.dataset;
+    const first = before ? { ...(await sign(fromHex(beforeDigest))), draft: before } : {};
+    const preparation = Object.entries(first).map(([name, value]) => [`before_${name}`, value]);
     const signed = [{ ...(await sign(fromHex(digest))), draft: draft.value }];
     if (next) signed.push({ ...(await sign(fromHex(nextDigest))), draft: next });
     for (const earlier of form.querySelectorAll(".signed")) earlier.remove();
-    for (const [name, value] of signed.flatMap(Object.entries)) {
+    for (const [name, value] of [...preparation, ...signed.flatMap(Object.entries)]) {
       const field = document.createElement("input");
       Object.assign(field, { type: "hidden", className: "signed", name, value });
       form.append(field);

@@ -6,6 +6,7 @@
 use crate::bounded::BoundedSet;
 use crate::id::{DatasetId, Digest, OrganisationId};
 use crate::role::{Role, vocabulary};
+use crate::state::project::PROJECT_RULES;
 use crate::terms::{
     Approvals, ConsentMode, Epsilon, ExportRule, OnWithdrawal, Price, RateLimit, ReleaseModel,
     Term, Terms, TermsRefusal,
@@ -51,6 +52,10 @@ pub struct Particulars {
     /// The data access committee.
     pub committee: BoundedSet<OrganisationId, 0, 16>,
 }
+
+/// The built-in plan that keeps histories exact, and so depends on the recipient's controls.
+#[doc(hidden)]
+pub const COHORT_PLAN: &str = "research-cohort";
 
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
@@ -182,10 +187,14 @@ impl Template {
         }
     }
 
-    /// The name of the built-in plan that goes with the template.
+    /// The name of the built-in plan that goes with the template under a version of the ledger's
+    /// rules. Earlier ones cannot state the controls that [`COHORT_PLAN`] needs.
     #[doc(hidden)]
-    pub const fn plan(self) -> &'static str {
+    pub const fn plan(self, rules: u64) -> &'static str {
         match self {
+            Template::ClinicalResearch | Template::MultiCentreStudy if rules >= PROJECT_RULES => {
+                COHORT_PLAN
+            }
             Template::DiabetesStudy => "diabetes-research",
             Template::TeleConsultation | Template::ReferralExchange => "tele-consultation",
             Template::PublicHealthReport => "public-health-report",

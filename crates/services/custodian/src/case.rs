@@ -11,6 +11,7 @@ use medveil_deid_core::rules::Rules;
 use medveil_ledger::DatasetId;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::exposure::{self, Exposure};
+use medveil_ledger::state::parameters::NEWEST_RULES;
 use medveil_ledger::state::request::{Obligations, Request};
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::DataClass;
@@ -62,7 +63,7 @@ fn within_limit(agreed: Plan, max_risk_ppm: u32) -> Plan {
     let k = agreed.privacy.as_ref().and_then(required_class);
     // Without a k, a plan such as Safe Harbor is a legal rule, to which nothing is added.
     let may_recode = k.is_some()
-        || Template::ALL.iter().any(|template| template.plan() == name)
+        || Template::ALL.iter().any(|template| template.plan(NEWEST_RULES) == name)
             && builtin::of_digest(&agreed.digest()).is_some();
     let is_built_in = builtin::find(name).is_some() && Rules::of_plan(&agreed).checks_release;
     let is_enough = k.unwrap_or(1).saturating_mul(max_risk_ppm.into()) >= 1_000_000;

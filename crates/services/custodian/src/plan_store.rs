@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use medveil_deid_core::plan::{Plan, builtin};
-use medveil_ledger::Digest;
+use medveil_ledger::{DatasetId, Digest};
 
 use crate::error::{CustodianError, file_fault};
 use crate::files::make_private;
@@ -37,14 +37,38 @@ impl PlanStore {
     /// The file cannot be written.
     pub fn put(&self, digest: Digest, bytes: &[u8]) -> Result<bool, CustodianError> {
         let Some(plan) = parse(digest, bytes) else { return Ok(false) };
+        self.write(self.path(digest), &plan)?;
+        Ok(true)
+    }
+
+    /// Keeps the plan that a steward has settled for a dataset. It is shared only once a contract
+    /// is published with it.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    #[doc(hidden)]
+    pub fn settle(&self, dataset: DatasetId, plan: &Plan) -> Result<(), CustodianError> {
+        self.write(self.settled_path(dataset), plan)
+    }
+
+    /// The plan that new contracts on a dataset begin with, as JSON.
+    #[doc(hidden)]
+    pub fn settled(&self, dataset: DatasetId) -> Option<String> {
+        std::fs::read_to_string(self.settled_path(dataset)).ok()
+    }
+
+    fn write(&self, path: PathBuf, plan: &Plan) -> Result<(), CustodianError> {
         make_private(&self.folder)?;
         let write = || -> std::io::Result<()> {
             let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
-            file.write_all(&to_json(&plan))?;
-            file.persist(self.path(digest))?.sync_all()
+            file.write_all(&to_json(plan))?;
+            file.persist(path)?.sync_all()
         };
-        write().map_err(file_fault(&self.folder))?;
-        Ok(true)
+        write().map_err(file_fault(&self.folder))
+    }
+
+    fn settled_path(&self, dataset: DatasetId) -> PathBuf {
+        self.folder.join(format!("dataset-{dataset}.json"))
     }
 
     pub(crate) fn plan(&self, digest: Digest) -> Option<Plan> {

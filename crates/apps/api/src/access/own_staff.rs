@@ -30,10 +30,15 @@ impl<'a, T: DeserializeOwned> OwnStaff<'a, T> {
         // The parser's message could quote a record number.
         let body = serde_json::from_slice(&body.bytes);
         let body = body.map_err(|_| Problem::of("request.malformed"))?;
-        let custody = app.custody().filter(|custody| {
-            custody.organisation() == session.organisation && session.roles.has(Role::Steward)
-        });
-        let custody = custody.ok_or_else(|| Problem::of("access.own_node"))?;
-        Ok(Self { custody, account: session.account, body })
+        let account = session.account;
+        Ok(Self { custody: own_custody(app, Reader(session))?, account, body })
     }
+}
+
+/// The node's custody, if the reader is a steward of its organisation.
+pub(crate) fn own_custody(app: &App, Reader(session): Reader) -> Result<&Custody, Problem> {
+    let custody = app.custody().filter(|custody| {
+        custody.organisation() == session.organisation && session.roles.has(Role::Steward)
+    });
+    custody.ok_or_else(|| Problem::of("access.own_node"))
 }

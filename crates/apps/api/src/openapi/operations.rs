@@ -96,6 +96,7 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/contracts/{id}", Op::record::<Contract>()),
         ("GET /api/v1/contracts/{id}/title", Op::json::<ContractTitle>()),
         ("GET /api/v1/contracts/{id}/plan", Op::json::<ContractPlan>()),
+        ("GET /api/v1/datasets/{id}/plan", Op::json::<ContractPlan>()),
         ("GET /api/v1/contracts/{id}/assumptions", Op::record::<Assumptions>()),
         ("GET /api/v1/requests/{id}/project", Op::record::<Project>()),
         ("GET /api/v1/releases/{id}/deliveries", Op::record::<Deliveries>()),

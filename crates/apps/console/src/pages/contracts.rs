@@ -178,8 +178,13 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
 /// What a contract assumes about its recipients, if it says so.
 pub(super) async fn assumptions(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
     let path = format!("contracts/{contract}/assumptions");
-    let Some(found) = visit.find::<Record<Assumptions>>(path).await? else { return Ok(html! {}) };
-    let Assumptions { knows, controls, .. } = found.value;
+    let found = visit.find::<Record<Assumptions>>(path).await?;
+    Ok(found.map(|found| assumed(visit, found.value)).unwrap_or_default())
+}
+
+/// Assumptions in words.
+pub(super) fn assumed(look: &Look, assumptions: Assumptions) -> Markup {
+    let Assumptions { knows, controls, .. } = assumptions;
     let known = match knows {
         Knowledge::Demographics => "A patient's demographics",
         Knowledge::OneVisit => "A patient's demographics and one visit",
@@ -199,9 +204,9 @@ pub(super) async fn assumptions(visit: &Visit, contract: &str) -> Result<Markup,
             controls.chinese(),
         ),
     ];
-    Ok(parts::facts(facts.map(|(en, zh, value_en, value_zh)| {
-        (visit.say(en, zh).to_owned(), html! { (visit.say(value_en, value_zh)) })
-    })))
+    parts::facts(facts.map(|(en, zh, value_en, value_zh)| {
+        (look.say(en, zh).to_owned(), html! { (look.say(value_en, value_zh)) })
+    }))
 }
 
 /// A contract's Cedar policy, unless it is empty.

@@ -150,9 +150,6 @@ fn form(
 
 fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     let draft = work.draft().1;
-    let omitted = snapshot::omitted(&draft, scan)
-        .into_iter()
-        .map(|(file, column)| format!("{file}: {column}"));
     // A file with some damaged records, or a damaged image among others, is still copied.
     let is_copied = |name: &str| {
         scan.sources.iter().any(|source| {
@@ -161,26 +158,14 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     };
     let unread = scan.unreadable.keys().filter(|name| !is_copied(name));
     html! {
-        @if !draft.corrections.columns.is_empty() || !draft.reading.date_order.is_empty() {
-            p .notice { (look.say(
-                "The node detects kinds, links and date order itself, without your corrections. \
-                 Columns that you marked as identifying are therefore left out, except keys.",
-                "节点会自行识别字段类型、关联和日期顺序，不沿用您的更正。\
-                 因此，您更正为标识符或自由文本的列不会登记，关联键除外。"
-            )) }
-        }
-        @if draft.base.is_some() {
+        @if draft.base.is_some() || !draft.corrections.is_empty() {
             p .note { (look.say(
-                "The node uses each contract's plan, not the plan and review decisions made here. \
-                 Set k again in the contract's plan.",
-                "节点按合同指定的方案处理数据，不沿用此处的方案和审核结果。\
-                 请在合同方案中重新设置 k。"
+                "The node keeps your corrections, and new contracts begin with your plan. \
+                 Decisions on single phrases and images stay here.",
+                "节点沿用您的更正，新合同默认采用您的方案。对个别词句和图像的审核决定不随之转移。"
             )) }
         }
-        (parts::notices(
-            look.say("Left out", "不予登记"),
-            &omitted.chain(unread.cloned()).collect::<Vec<_>>(), 10
-        ))
+        (parts::notices(look.say("Left out", "不予登记"), &Vec::from_iter(unread.cloned()), 10))
     }
 }
 
@@ -266,7 +251,16 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     let fields = fields.clone();
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
         let folder = snapshot.input.owner.clone();
-        let copy = spawn(move |cancelled| snapshot.write(&node.join("sources"), cancelled)).await?;
+        let plan = snapshot.draft.plan()?.map(|plan| plan.text());
+        let write = spawn(move |cancelled| snapshot.write(&node.join("sources"), cancelled));
+        let (copy, schema) = write.await?;
+        let schema = (!schema.tables().is_empty()).then(|| schema.to_toml());
+        for (name, text) in [("schema", schema), ("plan", plan)] {
+            let Some(text) = text else { continue };
+            let file = folder.aside().join(format!("published-{name}.toml"));
+            tokio::fs::write(&file, text).await?;
+            arguments.push(option(name, file));
+        }
         arguments.push(copy.path().into());
         let dry_run = [arguments.clone(), words(&["--dry-run"])].concat();
         let checked = json(&tools.run(&folder.aside(), dry_run).await?)?;

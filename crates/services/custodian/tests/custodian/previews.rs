@@ -5,6 +5,7 @@ use std::fs;
 use medveil_custodian::Ledger as _;
 use medveil_custodian::preview::{preview_for_committee, preview_terms};
 use medveil_deid_core::plan::builtin;
+use medveil_ledger::state::parameters::NEWEST_RULES;
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::template::Template;
 use medveil_ledger::terms::{Approvals, ConsentMode, Terms};
@@ -47,7 +48,7 @@ fn every_template_agrees_with_its_plan() {
     let world = clinic();
     for template in Template::ALL {
         let mut particulars = particulars(&world.chain(), "hospital-1", [world.dataset]);
-        particulars.plan = digest(template.plan());
+        particulars.plan = digest(template.plan(NEWEST_RULES));
         let mut terms = template.terms_for_own_plan(&particulars);
         (terms.consent, terms.study) = (ConsentMode::OptOut, Some(StudyId([9; 32])));
         let Some(preview) = tried(&world, &terms) else {

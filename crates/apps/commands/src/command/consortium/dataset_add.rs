@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_custodian::source_check::{Contents, check, registration};
-use medveil_custodian::{Place, Settings};
+use medveil_custodian::{Place, PlanStore, Settings};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
 use medveil_ledger::vocabulary::DataClass;
@@ -18,6 +18,7 @@ use serde_json::json;
 use super::catalogue::{DescriptionArgs, Publication, redraft};
 use super::dataset::{HashesArg, parse_level};
 use super::output;
+use crate::command::plan_file::load_plan;
 use crate::command::{key, read_key, write_new};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -44,6 +45,9 @@ pub struct AddArgs {
     /// The confirmed schema, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
     #[arg(long, value_name = "FILE")]
     schema: Option<PathBuf>,
+    /// The plan that new contracts on this dataset begin with: a file, or a built-in plan
+    #[arg(long, value_name = "PLAN")]
+    plan: Option<String>,
     /// For a database: an SQL file, or a folder of them
     #[arg(long, value_name = "PATH")]
     queries: Option<PathBuf>,
@@ -117,6 +121,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             "存储桶需要访问密钥：请在 node.toml 的 [s3] 和 [releases] 中配置",
         )));
     }
+    let plan = args.plan.as_deref().map(load_plan).transpose()?;
     let contents = check_source(args, &settings)?;
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
@@ -125,6 +130,10 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         }
         read_key(&dataset.key)?;
         copy_corrections(args, &settings.plans)?;
+        if let Some(plan) = &plan {
+            let dataset = DatasetId::derive(chain, owner, label);
+            PlanStore::new(&settings).settle(dataset, plan).map_err(Failure::unusable)?;
+        }
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;

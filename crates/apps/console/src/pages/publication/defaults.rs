@@ -28,15 +28,20 @@ pub(super) fn beginning(draft: &Draft) -> Terms {
 }
 
 fn of_template(draft: &Draft) -> Terms {
-    let plan = usual_plan(draft.template);
-    let terms = draft.template.terms(&Particulars {
-        owner: draft.publisher,
-        datasets: datasets(draft),
-        plan: Digest(plan.digest()),
-        ethics: Digest([0; 32]),
-        now_ms: draft.now_ms,
-        committee: BoundedSet::new([draft.publisher]).expect("a committee may have one member"),
-    });
+    let plan = usual_plan(draft);
+    let defaults =
+        if draft.is_for_queries { Template::terms } else { Template::terms_for_own_plan };
+    let terms = defaults(
+        draft.template,
+        &Particulars {
+            owner: draft.publisher,
+            datasets: datasets(draft),
+            plan: Digest(plan.digest()),
+            ethics: Digest([0; 32]),
+            now_ms: draft.now_ms,
+            committee: BoundedSet::new([draft.publisher]).expect("a committee may have one member"),
+        },
+    );
     let study = StudyId::derive(draft.chain, draft.publisher, draft.label);
     let study = (draft.template == Template::MultiCentreStudy).then_some(study);
     let terms = Terms { study, ..terms };
@@ -71,14 +76,8 @@ pub(super) fn datasets(draft: &Draft) -> BoundedSet<DatasetId, 1, 32> {
 }
 
 /// The built-in plan for the data of a template.
-fn usual_plan(template: Template) -> Plan {
-    let name = match template {
-        Template::DiabetesStudy => "diabetes-research",
-        Template::TeleConsultation | Template::ReferralExchange => "tele-consultation",
-        Template::PublicHealthReport => "public-health-report",
-        _ => "gbt-37964-controlled",
-    };
-    builtin::find(name).expect("this plan is built in").plan()
+fn usual_plan(draft: &Draft) -> Plan {
+    builtin::find(draft.template.plan(draft.rules)).expect("this plan is built in").plan()
 }
 
 /// A template's terms, for testing which changes it allows.
@@ -97,10 +96,12 @@ impl Fixed {
     }
 }
 
-/// The plans to choose from. For queries they are disclosure rules, the default first.
+/// The plans to choose from, the default first. For queries they are disclosure rules.
 pub(super) fn plans(draft: &Draft) -> Vec<Digest> {
     if !draft.is_for_queries {
-        return builtin::all().map(|builtin| Digest(builtin.plan().digest())).collect();
+        let mut plans: Vec<_> = builtin::all().collect();
+        plans.sort_by_key(|plan| plan.name != draft.template.plan(draft.rules));
+        return plans.iter().map(|builtin| Digest(builtin.plan().digest())).collect();
     }
     let is_joint = draft.owners().len() >= usize::from(FEWEST_TOGETHER);
     let hospitals = if is_joint { FEWEST_TOGETHER } else { 1 };

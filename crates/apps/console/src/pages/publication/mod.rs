@@ -23,7 +23,9 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_ledger::{ObjectRef, Refusal, state::contract::Contract, terms::Terms};
+use medveil_ledger::{
+    Action, ObjectRef, Refusal, action::ContractAssume, state::contract::Contract, terms::Terms,
+};
 use medveil_protocol::ContractTitle;
 
 use self::draft::Draft;
@@ -73,7 +75,8 @@ async fn step(visit: &Visit, form: &Form, has_terms: bool) -> Result<Response, F
         return if has_terms {
             page.review(checked).await
         } else {
-            Ok(page.show(&checked, html! {}))
+            let settled = plan::settled(visit, &draft, form).await?;
+            Ok(page.show(&settled.as_ref().map_or(checked, Checked::new), html! {}))
         };
     }
     draft::page(visit, &names, actor.as_ref(), &checked).await
@@ -189,6 +192,7 @@ impl TermsPage<'_> {
         let (look, policy) = (&**visit, policy_text(form));
         let plan_notice = plan::store(visit, form, terms.plan).await?;
         let preview = super::previews::before_signing(visit, names, draft.id(), &terms).await;
+        let assumptions = plan::needed_assumptions(visit, draft, form).await?;
         let title = documents::store_content(visit, title).await?;
         let datasets = super::datasets::links(visit, names, &terms.datasets).await?;
         let mut others = draft.owners();
@@ -200,6 +204,7 @@ impl TermsPage<'_> {
                 h2 { bdi { (self.title(form)) } }
                 (datasets)
                 (contracts::terms(look, names, &terms))
+                @if let Some(assumptions) = assumptions { (contracts::assumed(look, assumptions)) }
                 (contracts::policy(look, &policy))
                 (plan_notice)
                 (preview)
@@ -221,7 +226,10 @@ impl TermsPage<'_> {
             at_once: false,
         };
         let attach = |_| Some(signing::attach(ObjectRef::contract(draft.id()), title?));
-        signing::ask_with(visit, draft.action(terms, &policy), attach, asked).await
+        let (label, revision) = (draft.label, draft.revision());
+        let assume = |assumptions| Action::from(ContractAssume { label, revision, assumptions });
+        let publish = draft.action(terms, &policy);
+        signing::ask_after(visit, assumptions.map(assume), publish, attach, asked).await
     }
 }
 

@@ -8,9 +8,16 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_deid_core::plan::{Plan as Rules, builtin};
-use medveil_ledger::Digest;
-use medveil_protocol::{ContractPlan, Empty, build};
+use medveil_deid_core::rules::Rules as Edition;
+use medveil_ledger::{
+    Digest,
+    state::assumptions::{Assumptions, Controls, Knowledge},
+    state::project::PROJECT_RULES,
+    template::COHORT_PLAN,
+};
+use medveil_protocol::{ContractPlan, Empty, Record, build};
 
+use super::Draft;
 use crate::{
     actor::{self, Actor},
     desk::{failure, tools::Failed},
@@ -79,6 +86,46 @@ pub(super) fn taken(form: &Form) -> Form {
         Some(Ok(plan)) if !is_built_in(&plan) => terms.with(OWN, &plan.text()),
         _ => terms,
     }
+}
+
+/// The form of a new contract with the plan that was settled for its only dataset, if any.
+pub(super) async fn settled(
+    visit: &Visit,
+    draft: &Draft,
+    form: &Form,
+) -> Result<Option<Form>, Fault> {
+    let is_untouched = draft.before.is_none() && !draft.is_for_queries && !form.has("plan");
+    let (true, [dataset]) = (is_untouched, draft.datasets.as_slice()) else { return Ok(None) };
+    let found = visit.allowed::<ContractPlan>(format!("datasets/{}/plan", dataset.id)).await?;
+    Ok(found.and_then(|found| {
+        let digest = Digest(Rules::read(found.text.as_bytes()).ok()?.digest());
+        Some(match builtin::all().any(|builtin| builtin.plan().digest() == digest.0) {
+            true => form.with("plan", &digest.to_string()),
+            false => form.with(OWN, &Plan::read(&found.text).ok()?.text()),
+        })
+    }))
+}
+
+/// The assumptions that the chosen plan needs, unless the contract already states some.
+pub(super) async fn needed_assumptions(
+    visit: &Visit,
+    draft: &Draft,
+    form: &Form,
+) -> Result<Option<Assumptions>, Fault> {
+    let name = chosen(form).and_then(Result::ok).map(|plan| plan.name());
+    if draft.rules < PROJECT_RULES || name.as_deref() != Some(COHORT_PLAN) {
+        return Ok(None);
+    }
+    let path = format!("contracts/{}/assumptions", draft.id());
+    let stated = visit.find::<Record<Assumptions>>(path).await?;
+    Ok(stated.is_none().then_some(Assumptions::new(Knowledge::Demographics, Controls::Medium)))
+}
+
+/// Whether a custodian raises the plan's k to the contract's limit.
+fn follows_limit(plan: &Plan) -> bool {
+    let rules = Rules::read(plan.text().as_bytes());
+    builtin::find(&plan.name()).is_some()
+        && rules.is_ok_and(|rules| Edition::of_plan(&rules).checks_release)
 }
 
 /// Whether every node has this plan.
@@ -198,14 +245,22 @@ fn back(look: &Look, form: &Form) -> Markup {
     }
 }
 
-/// Says when the plan may leave more risk than the contract allows. Such releases are never made.
+/// Says when the plan's k leaves more risk than the contract allows.
 fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
     let limit = fields::millionths(percent).filter(|limit| *limit > 0);
     let group = plan.group().map(u64::from);
     html! {
         @if let Some((limit, group)) = limit.zip(group) {
             // The risk is one in the group. Both are compared in millionths of a percent.
-            @if 100_000_000 / group > limit {
+            @if 100_000_000 / group > limit && follows_limit(plan) {
+                p .note {
+                    (look.say(
+                        "To meet the contract's limit, releases raise k to ",
+                        "为满足合同的风险上限，交付时 k 将提高到 "
+                    ))
+                    strong { (100_000_000_u64.div_ceil(limit)) } (look.say(".", "。"))
+                }
+            } @else if 100_000_000 / group > limit {
                 p .notice {
                     (look.say("The contract allows a risk of at most ", "合同规定的风险上限为 "))
                     (percent) " %"

@@ -7,6 +7,7 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::project::PROJECT_RULES;
+use medveil_ledger::template::COHORT_PLAN;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, Named as _};
 use medveil_protocol::Record;
@@ -16,9 +17,6 @@ use crate::command::consortium::output::{find, get};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::signer::Signer;
-
-/// The built-in plan that keeps histories exact, and so depends on the recipient's controls.
-const NEEDS_CONTROLS: &str = "research-cohort";
 
 /// The assumptions on the command line.
 #[derive(Args, Debug)]
@@ -40,7 +38,8 @@ impl AssumptionArgs {
         &self,
         contract: ContractId,
         terms: &Terms,
-        plan: Option<Plan>,
+        plan: Option<&Plan>,
+        is_plan_named: bool,
         signer: &Signer,
         console: &Console,
     ) -> Result<Option<Assumptions>, Failure> {
@@ -53,13 +52,14 @@ impl AssumptionArgs {
         if current.value.rules < PROJECT_RULES {
             return Ok(None);
         }
-        let plan = plan.or_else(|| builtin::of_digest(&terms.plan.0));
+        let built_in = builtin::of_digest(&terms.plan.0);
+        let plan = plan.or(built_in.as_ref());
         let before = read(signer.client(), contract, console)?;
-        let needs_controls = plan.as_ref().is_some_and(|plan| plan.head.name == NEEDS_CONTROLS);
+        let needs_controls = plan.is_some_and(|plan| plan.head.name == COHORT_PLAN);
         if !is_stated && !needs_controls && before.is_none() {
             return Ok(None);
         }
-        let assumed = plan.as_ref().map(assumed_by);
+        let assumed = plan.map(assumed_by);
         let knows = self.knows.or(before.map(|before| before.knows)).or(assumed);
         let knows = knows.ok_or_else(|| {
             Failure::unusable(console.text(
@@ -79,7 +79,10 @@ impl AssumptionArgs {
             }));
         }
         let controls = self.controls.or(before.map(|before| before.controls));
-        let assumptions = Assumptions::new(knows, controls.unwrap_or(Controls::Absent));
+        // A plan that comes by default brings the controls that it needs.
+        let usual =
+            if needs_controls && !is_plan_named { Controls::Medium } else { Controls::Absent };
+        let assumptions = Assumptions::new(knows, controls.unwrap_or(usual));
         assumptions.check(terms.release).map_err(|refusal| {
             let (name, zh) = (refusal.name(), refusal.chinese());
             Failure::Refused(match console.lang() {

@@ -52,6 +52,8 @@ pub struct ContractArgs {
 pub enum ContractCommand {
     /// Publish or revise a data-use contract
     #[command(after_help = "Examples:\
+                            \n  medveil contract publish --label research --template \
+                            clinical-research --dataset hospital-1/visits --committee regulator-1\
                             \n  medveil contract publish --label diabetes-2026 --template \
                             diabetes-study --dataset hospital-1/visits --plan diabetes-research \
                             \\\
@@ -325,7 +327,8 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     let publisher: OrganisationId = signer.state(console)?.organisation;
     let now_ms = signer.client().status().map_err(|error| error.failure(console))?.time_ms;
-    let terms = args.terms.terms(signer.chain(), publisher, now_ms)?;
+    let plan = args.terms.plan(&signer, console)?;
+    let terms = args.terms.terms(plan.as_ref(), signer.chain(), publisher, now_ms)?;
     if let Some(AnswerPlan::CellKey(_)) = AnswerPlan::parse(terms.plan) {
         check_cell_key(&signer, console)?;
     }
@@ -337,8 +340,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         )));
     }
     let contract = ContractId::derive(signer.chain(), publisher, args.label);
-    let plan = args.terms.plan_name().map(|name| args.terms.derived_plan(name)).transpose()?;
-    let assumptions = args.assumptions.resolve(contract, &terms, plan, &signer, console)?;
+    let is_named = args.terms.plan.is_some();
+    let assumptions =
+        args.assumptions.resolve(contract, &terms, plan.as_ref(), is_named, &signer, console)?;
     if args.dry_run {
         let written = policy::Written { policy: policy.as_deref(), terms: &terms };
         if args.common.json {
@@ -371,8 +375,8 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         Err(error) if error.is_not_found() => 1,
         Err(error) => return Err(error.failure(console)),
     };
-    if let Some(name) = args.terms.plan_name() {
-        plan::share(&args.terms.derived_plan(name)?, &args.common.sign, console);
+    if let Some(plan) = &plan {
+        plan::share(plan, &args.common.sign, console);
     }
     // The ledger explains terms that contradict each other.
     let preview = terms.check(now_ms).is_ok().then(|| {

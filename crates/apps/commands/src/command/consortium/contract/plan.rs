@@ -3,17 +3,21 @@
 use clap::Args;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::answer_rules::AnswerPlan;
-use medveil_ledger::{ContractId, Digest};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::template::Template;
+use medveil_ledger::{ContractId, DatasetId, Digest};
+use medveil_protocol::{ContractPlan, Record};
 
 use super::Terms;
 use crate::command::consortium::custody::custody_client;
+use crate::command::consortium::output::get;
 use crate::command::consortium::references::IdOrLabel;
 use crate::command::plan_file::load_plan;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
-use crate::signer::SignArgs;
+use crate::signer::{SignArgs, Signer};
 
 /// `medveil contract plan`.
 #[derive(Args, Debug)]
@@ -48,6 +52,30 @@ pub(super) fn run(args: &PlanArgs, console: &Console) -> Result<(), Failure> {
     } else {
         console.print(format_args!("{:#}", plan.to_json()))
     }
+}
+
+/// The plan of a contract that names none: the one settled for its only dataset, or the template's.
+pub(super) fn usual(
+    template: Template,
+    datasets: &[DatasetId],
+    signer: &Signer,
+    console: &Console,
+) -> Result<Plan, Failure> {
+    if let [dataset] = datasets {
+        match signer.client().get_as::<ContractPlan>(&format!("/api/v1/datasets/{dataset}/plan")) {
+            Ok(settled) => {
+                console.note(console.text(
+                    "using the plan that was added with the dataset",
+                    "采用登记数据集时选定的方案",
+                ));
+                return Plan::read(settled.text.as_bytes()).map_err(Failure::unusable);
+            }
+            Err(error) if error.is_not_found() || error.code() == Some("access.own_node") => {}
+            Err(error) => return Err(error.failure(console)),
+        }
+    }
+    let current: Record<Parameters> = get(signer.client(), "/api/v1/parameters/current", console)?;
+    load_plan(template.plan(current.value.rules))
 }
 
 /// Gives a plan to the node. A failure is only a warning, since older nodes take no plans.

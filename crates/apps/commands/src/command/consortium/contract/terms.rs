@@ -19,7 +19,9 @@ use crate::command::consortium::references::{IdOrLabel, Recipient, recipients};
 use crate::command::plan_file::load_plan;
 use crate::command::text_file;
 use crate::command::write_new;
+use crate::console::Console;
 use crate::failure::Failure;
+use crate::signer::Signer;
 
 /// The terms of a contract.
 #[derive(Args, Debug)]
@@ -41,7 +43,7 @@ pub struct TermsArgs {
     #[arg(long, value_name = "DATASET", num_args = 1.., required_unless_present = "terms")]
     pub dataset: Vec<IdOrLabel>,
     /// The de-identification plan: a file, or the name of a built-in plan; the ledger gets its
-    /// digest [default: the template's own]
+    /// digest [default: the dataset's, or else the template's]
     #[arg(long, value_name = "PLAN")]
     pub plan: Option<String>,
     /// Columns that the study needs, by name or kind; others are generalised first
@@ -196,20 +198,20 @@ impl TermsArgs {
     ///
     /// # Errors
     /// A file cannot be read, or the number of named values is out of bounds.
-    pub fn terms(
+    pub(super) fn terms(
         &self,
+        plan: Option<&Plan>,
         chain: ChainId,
         owner: OrganisationId,
         now_ms: u64,
     ) -> Result<Terms, Failure> {
         let ethics = self.ethics_of.as_deref().map(digest_of).transpose()?;
-        let plan = self.plan_name().map(|name| self.derived_plan(name)).transpose()?;
         if plan.is_none() && (!self.need.is_empty() || self.plan_out.is_some()) {
             return Err(Failure::unusable("with --terms, --need and --plan-out need --plan"));
         }
         let is_own_plan = plan.is_some() && self.plan.is_none();
         let defaults = if is_own_plan { Template::terms_for_own_plan } else { Template::terms };
-        let links = plan.as_ref().is_some_and(|plan| plan.links());
+        let links = plan.is_some_and(Plan::links);
         let plan = plan.map(|plan| Digest(plan.digest()));
         let datasets = self.dataset.iter().map(|dataset| dataset.dataset(chain));
         let mut terms = match (&self.terms, self.template) {
@@ -280,15 +282,23 @@ impl TermsArgs {
         Ok(terms)
     }
 
-    /// The named plan, or else the template's own; `None` if the terms come with theirs.
-    pub(super) fn plan_name(&self) -> Option<&str> {
-        let own = self.template.filter(|_| self.answers.is_none()).map(Template::plan);
-        self.plan.as_deref().or(own)
+    /// The named plan, or else the dataset's or the template's; `None` if the terms come with
+    /// theirs.
+    pub(super) fn plan(&self, signer: &Signer, console: &Console) -> Result<Option<Plan>, Failure> {
+        let plan = match (&self.plan, self.template.filter(|_| self.answers.is_none())) {
+            (Some(name), _) => load_plan(name)?,
+            (None, Some(template)) => {
+                let datasets = self.dataset.iter().map(|dataset| dataset.dataset(signer.chain()));
+                super::plan::usual(template, &datasets.collect::<Vec<_>>(), signer, console)?
+            }
+            (None, None) => return Ok(None),
+        };
+        self.with_need(plan).map(Some)
     }
 
     /// The plan with the needed columns. They change its digest.
-    pub(super) fn derived_plan(&self, name: &str) -> Result<Plan, Failure> {
-        let plan = load_plan(name)?.with_need(&self.need);
+    fn with_need(&self, plan: Plan) -> Result<Plan, Failure> {
+        let plan = plan.with_need(&self.need);
         let plan = plan.map_err(|error| Failure::unusable(format!("--need: {}", error.message)))?;
         let Some(path) = &self.plan_out else { return Ok(plan) };
         if path.extension().is_none_or(|extension| extension != "json") {
