@@ -206,7 +206,8 @@ fn choose_patient(files: &[SchemaFile], named: &str) -> Result<String, Reason> {
     })
 }
 
-/// Refuses a table that shares no patient with any other, unless it is a part of the same table.
+/// Refuses a table that shares no patient with any other, unless it is a part of the same table or
+/// the steward has confirmed its patient column.
 fn check_joined(
     files: &[SchemaFile],
     ids: &[Vec<Option<String>>],
@@ -219,7 +220,11 @@ fn check_joined(
         let others =
             tables.iter().filter(|(other, _)| other.column_names().ne(file.column_names()));
         let mut others = others.peekable();
-        if others.peek().is_some() && others.all(|(_, other)| other.is_disjoint(ids)) {
+        let is_confirmed = file.confirmed.as_ref().is_some_and(|table| table.patient.is_some());
+        if !is_confirmed
+            && others.peek().is_some()
+            && others.all(|(_, other)| other.is_disjoint(ids))
+        {
             let (path, column) = (&file.path, file.patient_column(patient));
             let fault = format!("{path}: no id in `{column}` occurs in another table");
             return Err(Reason::Source { fault });
