@@ -8,6 +8,7 @@ use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::{Grade, Knowledge, Measurement, convention};
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 
 use crate::echo::{Clues, Echoes};
@@ -127,6 +128,13 @@ impl fmt::Debug for Linker {
 }
 
 impl Linker {
+    /// The plan's `max-risk`, or the lower limit of the request for which it was strengthened.
+    pub fn limit(plan: &Plan) -> Option<f64> {
+        let own = plan.privacy.as_ref()?.max_risk?;
+        let case = plan.case().filter(|_| Rules::of_plan(plan).limits_measured_risk);
+        Some(case.map_or(own, |case| own.min(f64::from(case.risk_ppm()) / 1e6)))
+    }
+
     /// The study's key decides which patients are sampled.
     pub fn new(plan: &Plan, study: &Study) -> Linker {
         let key = study.subkey(&["risk-sample"]);
@@ -134,7 +142,7 @@ impl Linker {
         Linker {
             measurement: Measurement {
                 assumed: Knowledge::assumed_by(plan),
-                limit: plan.privacy.as_ref().and_then(|privacy| privacy.max_risk),
+                limit: Linker::limit(plan),
                 grades: Vec::new(),
                 usefulness: Vec::new(),
                 has_dates: false,

@@ -10,10 +10,11 @@ use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Prf;
 use medveil_errors::recall;
 use medveil_ledger::{Digest, ReleaseId, Slug};
-use medveil_report::{Report, unmet_needs};
+use medveil_report::{Conclusion, Document, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
 use medveil_schema::{Identifiers, Lookups};
 use medveil_table::{Hints, Job};
@@ -127,13 +128,17 @@ pub(crate) fn run(
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
     let facts = Facts { identifiers: identifiers.clone(), ..facts };
-    let released = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
+    let (released, conclusion) = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
     drop(settled);
     check_read_back(&released, out)?;
     check_selected_numbers(&lookups, purpose.scope)?;
     let given = given.into_iter().map(|(name, records)| (name, records.to_vec())).collect();
-    let mut result = measure(&released, Private { given, lookups, ..Private::default() });
+    // Only a plan with a limit is tightened until its measured risk is within it.
+    let is_tightened = Rules::of_plan(purpose.plan).limits_measured_risk;
+    let conclusion = conclusion.filter(|conclusion| is_tightened && conclusion.limit.is_some());
+    let private = Private { given, lookups, ..Private::default() };
+    let mut result = measure(&released, conclusion.as_ref(), private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -323,7 +328,7 @@ pub(crate) fn deidentify(
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
-) -> Result<Released, Reason> {
+) -> Result<(Released, Option<Conclusion>), Reason> {
     let Purpose { release, version, plan, models, scope, keys, codes, time_ms } = *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
@@ -353,13 +358,15 @@ pub(crate) fn deidentify(
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };
-    dataset::deidentify(&request, out, true, &job).map_err(|error| match error {
+    let released = dataset::deidentify(&request, out, true, &job).map_err(|error| match error {
         DatasetError::Refused { reasons, report } => refusal(&reasons, &report, &request),
         other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
             Reason::PlanRefused { fault: other.to_string() }
         }
         other => Reason::PlanFailed { fault: other.to_string() },
-    })
+    })?;
+    let conclusion = Document::new(&released.report, request.study).conclusion;
+    Ok((released, conclusion))
 }
 
 /// Gives the reasons in English, the language of the log.
@@ -373,21 +380,29 @@ fn refusal(reasons: &[String], report: &Report, request: &Request<'_>) -> Reason
     Reason::PlanRefused { fault: faults.join("; ") }
 }
 
+/// The share of patients who are found with the knowledge that the plan assumes. Where that was not
+/// measured, it is the risk of the smallest class.
+fn risk(report: &Report, conclusion: Option<&Conclusion>) -> f64 {
+    let measured = conclusion.and_then(|all| Some((all.guess?, &all.not_measured)));
+    let files = report.files.iter();
+    let files = files.filter(|file| measured.is_none_or(|(_, rest)| rest.contains(&file.path)));
+    let of_files = files.filter_map(|file| file.assessment.as_ref()?.after.as_ref());
+    let joins = report.linked.iter().filter(|joined| measured.is_none() && joined.min_class > 0);
+    let of_classes = of_files
+        .map(|after| after.prosecutor.maximum)
+        .chain(joins.map(|joined| 1.0 / joined.min_class as f64));
+    of_classes.fold(measured.map_or(0.0, |(guess, _)| guess), f64::max)
+}
+
 /// The figures of a release.
-fn measure(released: &Released, mut private: Private) -> RunResult {
+fn measure(
+    released: &Released,
+    conclusion: Option<&Conclusion>,
+    mut private: Private,
+) -> RunResult {
     let (receipt, report) = (&released.receipt, &released.report);
     let assessed: Vec<&Assessment> =
         report.files.iter().filter_map(|file| file.assessment.as_ref()).collect();
-    let of_tables = assessed
-        .iter()
-        .filter_map(|table| table.after.as_ref())
-        .map(|after| after.prosecutor.maximum);
-    let of_joined = report
-        .linked
-        .iter()
-        .filter(|joined| joined.min_class > 0)
-        .map(|joined| 1.0 / joined.min_class as f64);
-    let risk = of_tables.chain(of_joined).fold(0.0, f64::max);
     let kept: Vec<f64> = assessed
         .iter()
         .flat_map(|table| &table.utility.columns)
@@ -426,7 +441,7 @@ fn measure(released: &Released, mut private: Private) -> RunResult {
         patients: 0,
         records,
         suppressed,
-        risk_ppm: ppm_up(risk) as u32,
+        risk_ppm: ppm_up(risk(report, conclusion)) as u32,
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,

@@ -92,8 +92,7 @@ impl<'a> Recoding<'a> {
     ) -> Result<LocalRecoding, DatasetError> {
         let schema = self.bound.schema;
         let request = &schema.request();
-        let limit = request.plan.privacy.as_ref().and_then(|privacy| privacy.max_risk);
-        let limit = limit.filter(|_| request.rules().limits_measured_risk);
+        let limit = Linker::limit(request.plan).filter(|_| request.rules().limits_measured_risk);
         let must_rehearse =
             rehearse == Rehearse::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;

@@ -124,7 +124,8 @@ fn run(
         identifiers: Some(Arc::clone(opened.identifiers)),
         omitted: Vec::new(),
     };
-    let released = deidentify(&input, &settled, facts, purpose, &output, &Settings::default())?;
+    let (released, _) =
+        deidentify(&input, &settled, facts, purpose, &output, &Settings::default())?;
     let made = Records::read(&output.join(&opened.file.path), &opened.file.path, opened.layout)?;
     let mut records = Vec::new();
     made.each(|_, record| records.push(record.to_vec()))?;

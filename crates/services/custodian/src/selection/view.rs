@@ -108,7 +108,7 @@ fn apply_rules(
     let rows = input.rows.values().map(|(patient, record)| (*patient, record.as_slice()));
     let owners = purpose.models.owners((name, layout, input.header), rows);
     let facts = Facts { owners, ..Facts::default() };
-    let released =
+    let (released, _) =
         deidentify(&from, &[(name.clone(), settled)].into(), facts, &purpose, &to, settings)?;
     let dropped = released.dropped.get(name).cloned().unwrap_or_default();
     Ok((Records::read(&to.join(name), name, layout)?, dropped))

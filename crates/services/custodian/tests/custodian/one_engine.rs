@@ -182,8 +182,12 @@ fn a_number_that_two_tables_share_gets_the_same_noise_and_passes_an_audit() {
         "[[table]]\nfile = 'labs.csv'\ncolumns = [{ name = 'result', type = 'number' }]",
     );
     let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
-    let numbers = |text: &str| -> Vec<String> {
-        text.lines().skip(1).map(|line| line.rsplit(',').next().unwrap().to_owned()).collect()
+    // Each table is shuffled on its own.
+    let numbers = |text: &str| {
+        let cells = text.lines().skip(1).map(|line| line.rsplit(',').next().unwrap().to_owned());
+        let mut numbers: Vec<String> = cells.collect();
+        numbers.sort();
+        numbers
     };
     let released = numbers(&text(&world, request, "visits.csv"));
     assert_ne!(released, numbers(&visits));
@@ -202,4 +206,19 @@ fn the_log_of_a_bulk_export_does_not_stop_its_release() {
     let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
     assert!(!world.release_folder(request, 1).join("log.ndjson").exists());
     passes(&world, request, 60);
+}
+
+#[test]
+fn the_ledger_gets_the_measured_risk_and_the_audit_accepts_the_release() {
+    let mut people = "patient_id,sex\n".to_owned();
+    for number in 1..=40_u8 {
+        people +=
+            &format!("{},{}\n", patient(number), if number <= 10 { "male" } else { "female" });
+    }
+    let plan = builtin::text("research-cohort").unwrap();
+    let world = World::new(1).holding([("people.csv".to_owned(), people)], plan);
+    let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
+    // One patient is found in each of two classes. The smaller class alone would give 10 %.
+    assert_eq!(world.posted(request).unwrap().value.figures.risk_ppm, 50_000);
+    passes(&world, request, 20);
 }
