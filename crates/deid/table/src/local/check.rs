@@ -12,6 +12,7 @@ use medveil_schema::Table;
 
 use super::observe::Role as Observed;
 use super::scale::{DATES, Form, band};
+use super::timeline::MOST_DRIFT;
 use super::{dates, icd9, lists, names, stay};
 use crate::knowledge;
 
@@ -190,11 +191,11 @@ impl<'a> LabelCheck<'a> {
         }
     }
 
-    /// How far a date moved depends on all of the patient's stays, so any day can be right. Only a
-    /// date that was not shifted at all stands out.
+    /// How far a date moved depends on all of the patient's stays, so one record shows only
+    /// whether it moved too far, or was not shifted at all.
     fn has_moved(&self, raw: &str, value: &str, label: &str) -> bool {
         match stay::read(Some(self.order), value, label) {
-            Some((days, _)) => label != raw || days.abs() <= USUAL_DRIFT,
+            Some((days, _)) => days.abs() <= if label == raw { USUAL_DRIFT } else { MOST_DRIFT },
             // Dates in other forms, such as numbers, keep their length.
             None => label != raw && label.len() == value.len(),
         }

@@ -173,7 +173,7 @@ impl Labels {
 }
 
 /// What an emptied cell holds. A column that the source's types require cannot be empty.
-fn filler(binding: &Binding, at: usize) -> &'static str {
+pub(super) fn filler(binding: &Binding, at: usize) -> &'static str {
     let table = binding.model.as_ref().map(|model| &model.table).filter(|table| table.keep_types);
     match table.map(|table| &table.columns[at]).filter(|column| column.required) {
         None => "",

@@ -12,9 +12,12 @@ use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, is_placeholder, ticks_per_day};
 
 use super::stay::Stay;
-use super::{cohort, dates};
+use super::{cohort, dates, labels};
 use crate::bind::Binding;
 use crate::execute::{Rows, Transformed, people};
+
+/// A date that would move by more days is removed. An audit of one record relies on this bound.
+pub(super) const MOST_DRIFT: i32 = 365;
 
 /// The changed stays of all patients, sorted. Those of one patient do not overlap.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -75,6 +78,9 @@ impl Timelines {
                 let day =
                     read(binding, anchor, text(anchor)).or_else(|| read(binding, at, text(at)))?;
                 let days = Some(drift(stays, day)).filter(|days| *days != 0)?;
+                if days.abs() > MOST_DRIFT {
+                    return Some((*row, Cow::from(labels::filler(binding, at))));
+                }
                 Some((*row, Cow::from(moved(binding, at, text(at), days)?)))
             };
             changes.push((at, own.iter().filter_map(cell).collect::<Vec<_>>()));
