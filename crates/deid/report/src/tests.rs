@@ -316,7 +316,7 @@ fn a_join_with_a_small_class_lowers_the_level_of_the_release() {
         let parts = vec!["a.csv".to_owned(), "b.csv".to_owned()];
         let join = Joined { parts, patients: 60, classes: 8, min_class, below: 0, required: None };
         let report = run(&plan, &small()).joined(vec![join], None, &plan);
-        Grading::new(&report, "controls=high,prevalence=1e-6".parse().unwrap()).level
+        Grading::new(&report, "controls=high,prevalence=1e-6".parse().unwrap(), None, false).level
     };
     assert_eq!([5, 4].map(|size| level(size).unwrap().number()), [3, 2]);
 }
