@@ -4,7 +4,7 @@ use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
 
-use crate::event::{ColumnId, Event, Moment, State};
+use crate::event::{ColumnId, Event, Moment, Standing, State};
 use crate::history::{History, Population};
 
 /// Pairs are formed of at most so many events of a patient. Missing pairs overstate the risk.
@@ -57,7 +57,14 @@ impl<'a> Labels<'a> {
             Knowledge::Demographics => has_demographics(),
             Knowledge::NamedColumns => population.events.iter().any(|event| event.named != 0),
             Knowledge::OneVisit | Knowledge::EveryVisit => {
+                // What is released of a visit may give away even facts that are all hidden.
+                let may_tell = |event: &Event| {
+                    event.standing > Standing::Record
+                        && !event.facts.is_empty()
+                        && (event.chart != 0 || event.has_text)
+                };
                 self.by_event.iter().any(|labels| *labels != 0)
+                    || population.events.iter().any(may_tell)
                     || has_demographics()
                     || population.has_dates()
             }

@@ -46,12 +46,21 @@ impl Trial {
         let (names, left) = left
             .split_first()
             .ok_or_else(|| Failed::coded(phrase!("no rows are left", "没有剩余的数据行")))?;
-        let row = |row: &Vec<String>| {
-            let cells = names.iter().cloned().zip(row.iter().cloned());
-            let cells: BTreeMap<String, String> = cells.collect();
-            Some((cells.get(NUMBER)?.parse().ok()?, cells))
+        let cells = |row: &Vec<String>| names.iter().cloned().zip(row.iter().cloned()).collect();
+        let left: Vec<BTreeMap<String, String>> = left.iter().map(cells).collect();
+        // A public plan recodes the numbers too. The rows keep their order in any case.
+        let numbers: Option<Vec<usize>> = if left.len() == tried {
+            Some((1..=tried).collect())
+        } else {
+            left.iter().map(|cells| cells.get(NUMBER)?.parse().ok()).collect()
         };
-        Ok(Self { rows: left.iter().filter_map(row).collect(), figures, tried, refused })
+        let numbers = numbers.filter(|all| all.is_sorted_by(|one, next| one < next));
+        Ok(Self {
+            rows: numbers.into_iter().flatten().zip(left).collect(),
+            figures,
+            tried,
+            refused,
+        })
     }
 }
 
