@@ -269,7 +269,8 @@ fn columns_their_flags_and_counts_do_not_single_out_a_visit() {
 fn a_release_with_needed_columns_can_be_repeated() {
     let home = hospital(80);
     assert_eq!(deid(&home, "--need ethnicity --threads 1").code, Some(0));
-    assert!(rows(&home, "patients").iter().filter(|row| row["ethnicity"] == "White").count() > 60);
+    // How much more than the promised half remains depends on the key, through the shifted dates.
+    assert!(rows(&home, "patients").iter().filter(|row| row["ethnicity"] == "White").count() > 40);
     let said = run(
         &home,
         &format!("verify out/receipt.json --key k --raw {}", FILES.replace(' ', " --raw ")),
@@ -314,11 +315,15 @@ fn required_omop_fields_stay_filled() {
     let person = |p: usize| format!("{p},{},{}\n", if p == 1 { 8507 } else { 8532 }, 1950 + p);
     let persons: String = (1..=8).map(person).collect();
     home.write("person.csv", format!("person_id,gender_concept_id,year_of_birth\n{persons}"));
-    home.write(
-        "condition.csv",
-        "person_id,condition_concept_id,condition_start_date\n2,201826,2021-03-17\n",
-    );
-    let said = run(&home, "deid person.csv condition.csv --plan gbt-37964-controlled --out out");
+    let header = "person_id,condition_concept_id,condition_start_date\n";
+    let release = |conditions: &str| {
+        home.write("condition.csv", format!("{header}{conditions}"));
+        run(&home, "deid person.csv condition.csv --plan gbt-37964-controlled --out out")
+    };
+    // No recoding hides the only patient who has a record.
+    assert!(release("2,201826,2021-03-17\n").stderr.contains("would find 25.0 %"));
+    let condition = |p: usize| format!("{p},20182{p},{}-03-17\n", 1997 + 3 * p);
+    let said = release(&(1..=8).map(condition).collect::<String>());
     assert_eq!(said.code, Some(0), "{}", said.stderr);
     assert_eq!(rows(&home, "person")[0]["gender_concept_id"], "0");
     let condition = &rows(&home, "condition")[0];

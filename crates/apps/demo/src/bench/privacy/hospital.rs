@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_commands::command::plan_file::{load_plan, plan_folder};
 use medveil_commands::failure::Failure;
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site};
-use medveil_deid_core::assess::{Found, required_class};
+use medveil_deid_core::assess::{Grade, Knowledge, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study};
@@ -54,8 +54,8 @@ pub(super) struct Release {
     /// The reported risks of the visits.
     pub(super) highest_risk: Option<f64>,
     pub(super) average_risk: Option<f64>,
-    /// The highest share of persons found that the report gives for any table.
-    pub(super) expected: Option<Found>,
+    /// What the report states for a recipient who knows one visit.
+    pub(super) expected: Option<Grade>,
 }
 
 /// The plans of the command line, or else all built-in ones.
@@ -113,16 +113,13 @@ impl Hospital {
             }
             other => other?,
         };
-        let mut release = Release { tables: Tables::read(&out)?, ..Release::default() };
+        let expected = study.measurement().and_then(|all| all.grade(Knowledge::OneVisit).copied());
+        let mut release = Release { tables: Tables::read(&out)?, expected, ..Release::default() };
         for file in &done.report.files {
             let Some(assessment) = &file.assessment else { continue };
             release
                 .quasi_identifiers
                 .insert(file.path.clone(), assessment.quasi_identifiers.clone());
-            release.expected =
-                release.expected.into_iter().chain(assessment.found).max_by(|a, b| {
-                    a.certain.total_cmp(&b.certain).then(a.guess.total_cmp(&b.guess))
-                });
             if let Some(risk) = assessment.after.as_ref().filter(|_| file.path == FILES[0]) {
                 release.highest_risk = Some(risk.prosecutor.maximum);
                 release.average_risk = Some(risk.prosecutor.average.value);
