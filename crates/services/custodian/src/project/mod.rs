@@ -232,7 +232,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         &self,
         (id, number): (ReleaseId, u64),
         progress: &Progress,
-    ) -> Result<Option<((ReleaseId, u64), Figures)>, LedgerError> {
+    ) -> Result<Option<(DeliveryId, Figures)>, LedgerError> {
         if number > 1 {
             let before = version::<Release>(&self.ledger, &id, number - 1)?;
             return Ok(before.map(|before| ((id, before.version), before.value.figures)));
@@ -272,6 +272,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     || !self.is_ordered(posted, self.ledger.tip()?)?))
     }
 }
+
+/// A release, and the number of one of its deliveries.
+type DeliveryId = (ReleaseId, u64);
 
 /// What the comparison with the delivery before has found.
 pub(crate) struct Noted {

@@ -201,9 +201,10 @@ pub(super) fn read(args: &ReadArgs, console: &Console) -> Result<(), Failure> {
         }
     }
     let status = request.status.name();
-    let previews = (request.status == RequestStatus::Pending)
-        .then(|| previews::before_voting(signer.client(), id, console))
-        .unwrap_or_default();
+    let previews = match request.status {
+        RequestStatus::Pending => previews::before_voting(signer.client(), id, console),
+        _ => medveil_protocol::Previews::default(),
+    };
     if args.target.json {
         let found =
             json!({ "request": id, "status": status, "dossier": dossier, "previews": previews });
