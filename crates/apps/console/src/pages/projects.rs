@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use medveil_ledger::{
     Action,
     action::{DeliveryAttest, ProjectOrder, ProjectRenew},
+    id::RequestId,
     role::Capacity,
     state::{
         account::Account,
@@ -140,8 +141,14 @@ pub(super) async fn changes(visit: &Visit, release: &str, is_user: bool) -> Resu
     })
 }
 
+/// The request in an address. The node explains what is wrong with an unknown one.
+async fn existing(visit: &Visit, id: &str) -> Result<RequestId, Fault> {
+    let found = visit.get::<Record<Request>>(format!("requests/{}", part(id))).await?;
+    found.id.parse().map_err(|_| unreadable(visit))
+}
+
 async fn order(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let action = ProjectOrder { project: id.parse().map_err(|_| unreadable(&visit))? };
+    let action = ProjectOrder { project: existing(&visit, &id).await? };
     let title = visit.say("Get the latest data", "获取最新数据");
     let text = visit.say(
         "Each hospital will make a delivery of its latest records, with the same pseudonyms.",
@@ -151,7 +158,7 @@ async fn order(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
 }
 
 async fn renew(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let project = id.parse().map_err(|_| unreadable(&visit))?;
+    let project = existing(&visit, &id).await?;
     let text = visit.say(
         "A new access period begins once the committee, if there is one, has approved.",
         "合同设有审批委员会的，经其批准后开始新的使用期限；否则立即开始。",
@@ -161,7 +168,7 @@ async fn renew(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
 }
 
 async fn approve_renewal(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let project = id.parse().map_err(|_| unreadable(&visit))?;
+    let project = existing(&visit, &id).await?;
     let text = visit.say(
         "Your organisation agrees to a new access period for this project.",
         "本机构同意该项目开始新的使用期限。",
