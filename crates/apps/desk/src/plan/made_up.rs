@@ -4,11 +4,14 @@
 //! publishes a contract with it. The run is that of a release, within this process.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     fs,
     num::NonZeroUsize,
     path::Path,
-    sync::{Arc, LazyLock, atomic::AtomicBool},
+    sync::{
+        Arc, LazyLock, Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -32,6 +35,11 @@ use crate::{backend::CancelOnDrop, tools::Failed, work::PRIVATE};
 const BYTES: u64 = 1_000_000;
 /// A trial usually takes under a second, but several in an unoptimised build, and trials queue.
 const LONGEST: Duration = Duration::from_secs(120);
+/// The number of runs whose outcome is kept. Each takes about the size of the table.
+const REMEMBERED: usize = 8;
+
+/// The figures of a run, and the table that it leaves.
+type Outcome = Result<(Value, Vec<u8>), Failed>;
 
 /// The table, with what its columns seem to be.
 pub struct MadeUp {
@@ -93,15 +101,26 @@ impl MadeUp {
         self.rows.rows.len()
     }
 
-    /// The figures of a run, and the table that it leaves.
-    fn run(
-        &self,
-        plan: &Plan,
-        promise: bool,
-        cancelled: &AtomicBool,
-    ) -> Result<(Value, Vec<u8>), Failed> {
-        let rules =
-            Rules::read(plan.for_rows(NUMBER, promise)?.as_bytes()).map_err(Failed::coded)?;
+    /// Runs a plan, unless that was done lately: most forms of its page leave it as it is.
+    fn run(&self, plan: &Plan, promise: bool, cancelled: &AtomicBool) -> Outcome {
+        static RECENT: Mutex<VecDeque<(String, Outcome)>> = Mutex::new(VecDeque::new());
+        let recent = || RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+        let text = plan.for_rows(NUMBER, promise)?;
+        if let Some((_, outcome)) = recent().iter().find(|(known, _)| *known == text) {
+            return outcome.clone();
+        }
+        let outcome = self.run_anew(&text, cancelled);
+        let is_final = outcome.as_ref().err().is_none_or(Failed::is_refusal);
+        if is_final && !cancelled.load(Ordering::Relaxed) {
+            let mut recent = recent();
+            recent.truncate(REMEMBERED - 1);
+            recent.push_front((text, outcome.clone()));
+        }
+        outcome
+    }
+
+    fn run_anew(&self, plan: &str, cancelled: &AtomicBool) -> Outcome {
+        let rules = Rules::read(plan.as_bytes()).map_err(Failed::coded)?;
         let room = tempfile::Builder::new().prefix(PRIVATE).tempdir()?;
         let (input, out) = (room.path().join(TABLE), room.path().join("release"));
         fs::write(&input, numbered(&self.rows))?;
