@@ -81,7 +81,9 @@ task(2, "needed columns stay usable at a higher k", async ({ actAs, say }) => {
   await u.shot("adjusted");
   const file = `${await release(u)}/就诊.csv`;
   assert.ok(data.column(file, "科室").filter((cell) => cell.endsWith("科")).length > 360);
-  assert.ok(new Set(data.column(file, "总费用").map(Number)).size > 50);
+  // A recipient may know the bill, so each class of eight or more patients has one mean.
+  const bills = new Set(data.column(file, "总费用").map(Number));
+  assert.ok(bills.size > 10 && Math.max(...bills) > 2 * Math.min(...bills), `${[...bills]}`);
 });
 
 task(3, "linked GB18030 files are released as previewed", async ({ actAs }) => {
