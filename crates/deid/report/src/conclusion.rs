@@ -123,7 +123,7 @@ impl Conclusion {
     /// How many patients can be found under the plan's assumption.
     pub fn risk(&self) -> Words {
         let Text { en: knows, zh: knows_zh } = knowledge(self.knows);
-        let Some(found) = self.guess.map(of_hundred) else {
+        let Some(found) = self.grade(self.knows).map(found) else {
             return Words {
                 en: format!("The risk from a recipient who knows {knows} was not measured."),
                 zh: format!("未能度量接收方掌握{knows_zh}时的风险。"),
@@ -133,10 +133,8 @@ impl Conclusion {
         let en = limit.map(|limit| format!("; the plan allows {limit}")).unwrap_or_default();
         let zh = limit.map(|limit| format!("；方案允许 {limit} 名")).unwrap_or_default();
         Words {
-            en: format!(
-                "A recipient who knows {knows} can find up to {found} of 100 patients{en}."
-            ),
-            zh: format!("接收方若掌握{knows_zh}，每 100 名患者中最多可找出 {found} 名{zh}。"),
+            en: format!("A recipient who knows {knows} can find {} of 100 patients{en}.", found.en),
+            zh: format!("接收方若掌握{knows_zh}，每 100 名患者中{}{zh}。", found.zh),
         }
     }
 
@@ -145,10 +143,10 @@ impl Conclusion {
         let assumed = self.guess.unwrap_or(0.0);
         let is_worse = |grade: &&Grade| grade.knows != self.knows && grade.guess > assumed + 0.1;
         let grade = self.grades.iter().find(is_worse)?;
-        let (Text { en, zh }, found) = (knowledge(grade.knows), of_hundred(grade.guess));
+        let (Text { en, zh }, found) = (knowledge(grade.knows), found(grade));
         Some(Words {
-            en: format!("Someone who knows {en} can find up to {found} of 100."),
-            zh: format!("若掌握{zh}，则最多可找出 {found} 名。"),
+            en: format!("Someone who knows {en} can find {} of 100.", found.en),
+            zh: format!("若掌握{zh}，则{}。", found.zh),
         })
     }
 
@@ -186,6 +184,18 @@ impl Conclusion {
         let findings = [Some(self.risk()), self.further_risk(), self.gaps(), self.losses()];
         let steps = self.next_steps.iter().map(|step| Words::from(step.text()));
         findings.into_iter().flatten().chain(steps).collect()
+    }
+}
+
+/// How many of 100 patients are found. An estimate from a sample is no upper bound.
+fn found(grade: &Grade) -> Words {
+    let [found, most] = [grade.guess, grade.interval[1]].map(of_hundred);
+    if most <= found {
+        return Words { en: format!("up to {found}"), zh: format!("最多可找出 {found} 名") };
+    }
+    Words {
+        en: format!("about {found} (at most {most})"),
+        zh: format!("约可找出 {found} 名（至多 {most} 名）"),
     }
 }
 

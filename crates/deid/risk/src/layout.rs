@@ -71,6 +71,13 @@ pub enum Topic {
     },
 }
 
+impl Column {
+    /// Whether it has a demographic that is the same in all of a patient's records.
+    pub(crate) fn is_lasting(&self) -> bool {
+        self.role == Role::Demographic && !self.is_shifted && self.kind != Some(Kind::Age)
+    }
+}
+
 impl Layout {
     pub(crate) fn position(&self, role: Role) -> Option<usize> {
         self.columns.iter().position(|column| column.role == role)

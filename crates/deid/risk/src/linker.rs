@@ -14,7 +14,8 @@ use medveil_deid_core::study::Study;
 use crate::echo::{Clues, Echoes};
 use crate::event::{ColumnId, State};
 use crate::history::{ColumnInfo, Population};
-use crate::layout::{Grain, Layout, Role};
+use crate::layout::{Column, Grain, Layout, Role};
+use crate::ranked::{Ranked, Slots};
 use crate::reader::Reader;
 use crate::sample::Sample;
 use crate::search::Search;
@@ -31,6 +32,7 @@ pub struct Guide {
     /// The lowest rank that the sample leaves out.
     limit: Option<u64>,
     patients: HashMap<u64, KnownPatient>,
+    ranked: Ranked,
 }
 
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -47,6 +49,7 @@ pub struct TableSample {
     linked: Sample,
     /// The records that the release links to nothing, each as a patient of its own.
     alone: Sample,
+    ranked: Slots,
 }
 
 /// Collects the tables of a run, one after the other.
@@ -95,8 +98,11 @@ impl Guide {
         self.first_column.wrapping_add(at as ColumnId)
     }
 
-    pub(crate) fn is_sampled(&self) -> bool {
+    /// Whether earlier tables have decided that the sample lacks a patient of this table.
+    pub fn leaves_out(&self, layout: &Layout, patient: u64) -> bool {
         self.limit.is_some()
+            && !self.patients.contains_key(&patient)
+            && (self.ranked.contains(patient) || !layout.columns.iter().any(Column::is_lasting))
     }
 
     pub(crate) fn patient(&self, patient: u64) -> Option<&KnownPatient> {
@@ -111,6 +117,7 @@ impl TableSample {
         }
         self.linked.merge(part.linked);
         self.alone.merge(part.alone);
+        self.ranked.merge(part.ranked);
     }
 
     /// Makes it as small as it can be, before it is sent.
@@ -180,13 +187,14 @@ impl Linker {
             let table = self.table();
             (table.linked.limit().or(self.guide.limit), table.alone.limit())
         };
-        let linked = events(false, linked_limit);
-        let alone = if layout.is_linked { Vec::new() } else { events(true, alone_limit) };
+        let (linked, ranked) = events(false, linked_limit);
+        let alone = if layout.is_linked { Vec::new() } else { events(true, alone_limit).0 };
         let mut table = self.table();
+        table.ranked.merge(ranked);
         table.linked.add(linked);
         table.alone.add(alone);
         if table.columns.is_empty() {
-            let info = |column: &crate::Column| ColumnInfo {
+            let info = |column: &Column| ColumnInfo {
                 is_text: matches!(column.role, Role::FreeText | Role::Charge),
                 is_named: column.is_named,
                 is_named_date: column.is_named && column.is_shifted,
@@ -210,7 +218,7 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone } = self.take_table();
+        let TableSample { columns, linked, alone, ranked } = self.take_table();
         if columns.is_empty() {
             return;
         }
@@ -231,6 +239,7 @@ impl Linker {
             (person.patient, KnownPatient { rank: person.rank, hidden })
         });
         self.guide.patients = patients.collect();
+        self.guide.ranked.add(&ranked);
         self.guide.limit = self.linked.limit();
         self.guide.first_column = self.columns.len() as ColumnId;
     }

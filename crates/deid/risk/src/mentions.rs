@@ -18,13 +18,16 @@ pub(crate) fn fingerprint(value: &str) -> u32 {
     }
 }
 
-/// Passes the [`fingerprint`] of each short phrase to `each`. Returns whether the text has an age.
-pub(crate) fn scan(text: &str, mut each: impl FnMut(u32)) -> bool {
+/// The start of a text, in lower case.
+pub(crate) fn opening(text: &str) -> String {
     let end = text.char_indices().nth(OPENING).map_or(text.len(), |(at, _)| at);
-    let text = text[..end].to_ascii_lowercase();
+    text[..end].to_ascii_lowercase()
+}
+
+/// Passes the [`fingerprint`] of each short phrase of an [`opening`] to `each`.
+pub(crate) fn each_phrase(text: &str, mut each: impl FnMut(u32)) {
     // The starts of the last words, the latest first.
-    let (mut starts, mut has_age) = (Vec::with_capacity(LONGEST + 1), false);
-    let mut rest = text.as_str();
+    let (mut starts, mut count, mut rest) = ([0; LONGEST], 0, text);
     while let Some(first) = rest.chars().next() {
         let length = if first.is_ascii_alphabetic() {
             rest.bytes().take_while(u8::is_ascii_alphabetic).count()
@@ -33,17 +36,24 @@ pub(crate) fn scan(text: &str, mut each: impl FnMut(u32)) -> bool {
         };
         let start = text.len() - rest.len();
         rest = &rest[length..];
-        if first.is_alphabetic() {
-            starts.insert(0, start);
-            starts.truncate(LONGEST);
-            let phrases = starts.iter().map(|from| &text[*from..start + length]);
-            phrases.filter(|phrase| is_distinct(phrase)).map(fingerprint).for_each(&mut each);
+        // The first test saves most searches of Unicode's tables.
+        if matches!(first, '一'..='\u{9fff}') || first.is_alphabetic() {
+            starts.copy_within(..LONGEST - 1, 1);
+            (starts[0], count) = (start, LONGEST.min(count + 1));
+            let phrases = starts[..count].iter().map(|from| &text[*from..start + length]);
+            phrases
+                .filter(|phrase| is_distinct(phrase))
+                .for_each(|phrase| each(push(SEED, phrase) as u32));
         } else if first != ' ' {
-            starts.clear();
-            has_age |= first.is_ascii_digit() && is_unit_of_age(rest);
+            count = 0;
         }
     }
-    has_age
+}
+
+/// Whether an [`opening`] states an age.
+pub(crate) fn has_age(text: &str) -> bool {
+    let digits = text.bytes().enumerate().filter(|(_, byte)| byte.is_ascii_digit());
+    digits.map(|(at, _)| &text[at + 1..]).any(is_unit_of_age)
 }
 
 /// Codes such as `F` and `无` occur in any text.
@@ -64,7 +74,7 @@ mod tests {
 
     fn mentions(text: &str, value: &str) -> bool {
         let mut is_found = false;
-        scan(text, |phrase| is_found |= phrase == fingerprint(value));
+        each_phrase(&opening(text), |phrase| is_found |= phrase == fingerprint(value));
         is_found
     }
 
@@ -78,7 +88,7 @@ mod tests {
 
     #[test]
     fn ages_are_told_from_durations() {
-        assert!(scan("A 63-year-old man", |_| ()) && scan("男，63岁", |_| ()));
-        assert!(!scan("Pain for 3 years. 不适10年。", |_| ()));
+        let texts = ["A 63-Year-old man", "男，63岁", "Pain for 3 years. 不适10年。"];
+        assert_eq!(texts.map(|text| has_age(&opening(text))), [true, true, false]);
     }
 }

@@ -16,6 +16,7 @@ use crate::event::{
 };
 use crate::layout::{Column, Grain, Layout, Role, Topic};
 use crate::linker::Guide;
+use crate::ranked::Slots;
 use crate::{mentions, sample};
 
 /// The kind of a fact that is the length of a stay.
@@ -59,6 +60,7 @@ pub struct Reader<'a> {
     person: Event,
     event: Event,
     events: Vec<Event>,
+    ranked: Slots,
 }
 
 impl<'a> Reader<'a> {
@@ -83,6 +85,7 @@ impl<'a> Reader<'a> {
             person: Event::default(),
             event: Event::default(),
             events: Vec::new(),
+            ranked: Slots::default(),
         }
     }
 
@@ -124,28 +127,24 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(crate) fn finish(mut self) -> Vec<Event> {
+    pub(crate) fn finish(mut self) -> (Vec<Event>, Slots) {
         close(self.person, &mut self.events);
         close(self.event, &mut self.events);
-        self.events
+        (self.events, self.ranked)
     }
 
     /// The patient's rank; `None` if the sample has no room for them.
-    fn rank(&self, patient: u64, record: &Record<'a, '_>) -> Option<u64> {
+    fn rank(&mut self, patient: u64, record: &Record<'a, '_>) -> Option<u64> {
         let rank = match self.guide.patient(patient).filter(|_| !self.is_alone) {
             Some(known) => known.rank,
-            None if self.guide.is_sampled() && !self.is_alone => return None,
+            None if !self.is_alone && self.guide.leaves_out(self.layout, patient) => return None,
             None => {
-                let is_lasting = |column: &Column| {
-                    column.role == Role::Demographic
-                        && !column.is_shifted
-                        && column.kind != Some(Kind::Age)
-                };
+                self.ranked.push(patient);
                 let columns = self.layout.columns.iter().enumerate();
                 // Records without links can be sampled by all that they show.
                 let is_shown = |column: &Column| self.is_alone && column.role == Role::Visit;
                 let labels = columns
-                    .filter(|(_, column)| is_lasting(column) || is_shown(column))
+                    .filter(|(_, column)| column.is_lasting() || is_shown(column))
                     .map(|(at, _)| (record.cell)(at)[1]);
                 sample::rank(self.guide.seed(), labels.fold(SEED, push), patient)
             }
@@ -347,10 +346,13 @@ impl<'a> Reader<'a> {
         let mention =
             |(kind, value)| Fact { kind, value, state: State::Mentioned, column, label: 0 };
         let facts = &mut self.person.facts;
-        let has_age = mentions::scan(text, |phrase| {
-            facts.extend(hidden.iter().copied().filter(|fact| fact.1 == phrase).map(mention));
-        });
-        facts.extend(has_age.then(|| mention((Kind::Age as u8, ANY_AGE))));
+        let opening = mentions::opening(text);
+        if !hidden.is_empty() {
+            mentions::each_phrase(&opening, |phrase| {
+                facts.extend(hidden.iter().copied().filter(|fact| fact.1 == phrase).map(mention));
+            });
+        }
+        facts.extend(mentions::has_age(&opening).then(|| mention((Kind::Age as u8, ANY_AGE))));
     }
 }
 

@@ -1,9 +1,9 @@
-//! The events of as many patients as fit into a fixed amount of memory.
+//! The events of enough patients for a precise estimate, in a fixed amount of memory.
 //!
 //! A random sample of patients would make each look rarer than they are. So patients are ranked by
 //! their released demographics first, and the sample has those of the lowest ranks. Every search
-//! starts from demographics, and so meets all of its candidates. Only the last group can be
-//! incomplete, which overstates its risk.
+//! starts from demographics, and so meets all of its candidates. Only if the memory is full can the
+//! last group be incomplete, which overstates its risk.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
@@ -13,6 +13,11 @@ use crate::event::Event;
 
 /// The size of a full sample, in bytes. It is fixed, so that `--memory` changes no release.
 const SIZE: usize = if cfg!(test) { 4 << 20 } else { 48 << 20 };
+
+/// A sample ends with the group that completes both of these numbers. More patients would cost
+/// time, and add little precision.
+const PATIENTS: usize = 8000;
+const GROUPS: usize = 200;
 
 /// The bits of a rank that come from the patient, and not from the demographics.
 const OWN_BITS: u32 = 40;
@@ -34,6 +39,9 @@ pub(crate) struct Sample {
     limit: Option<u64>,
     /// An upper bound on the size of `events`.
     size: usize,
+    /// The number of patients when it was last settled, and an upper bound on those added since.
+    patients: usize,
+    added: usize,
 }
 
 impl Sample {
@@ -48,8 +56,9 @@ impl Sample {
 
     pub(crate) fn add(&mut self, mut events: Vec<Event>) {
         self.size += events.iter().map(Event::size).sum::<usize>();
+        self.added += events.iter().filter(|event| event.is_person()).count();
         self.events.append(&mut events);
-        if self.size > SIZE + SIZE / 2 {
+        if self.size > SIZE + SIZE / 2 || self.added > 2 * self.patients.max(PATIENTS) {
             self.settle();
         }
     }
@@ -73,15 +82,21 @@ impl Sample {
             }
             is_same
         });
-        self.size = 0;
-        let mut kept = 0;
+        (self.size, self.patients, self.added) = (0, 0, 0);
+        let (mut kept, mut groups, mut last_group) = (0, 0, None);
         for own in self.events.chunk_by(|a, b| a.rank == b.rank) {
-            let size = self.size + own.iter().map(Event::size).sum::<usize>();
-            if size > SIZE {
-                self.limit = Some(own[0].rank);
+            let (rank, size) = (own[0].rank, own.iter().map(Event::size).sum::<usize>());
+            let is_new_group = last_group.replace(group(rank)) != Some(group(rank));
+            if is_new_group && self.patients >= PATIENTS && groups >= GROUPS {
+                self.limit = Some(group(rank) << OWN_BITS);
                 break;
             }
-            (self.size, kept) = (size, kept + own.len());
+            if self.size + size > SIZE {
+                self.limit = Some(rank);
+                break;
+            }
+            (self.size, self.patients) = (self.size + size, self.patients + 1);
+            (kept, groups) = (kept + own.len(), groups + usize::from(is_new_group));
         }
         self.events.truncate(kept);
     }

@@ -48,14 +48,18 @@ fn shifted(patient: u64, day: u64) -> [String; 2] {
     [0, shift].map(|shift| Date::from_day_number(19_000 + day as i32 + shift).unwrap().to_iso())
 }
 
-fn measure_blocks<'a>(
-    columns: &[Column],
-    blocks: impl Iterator<Item = (usize, &'a [Row])>,
-) -> Measurement {
+fn linker() -> Linker {
     let plan = Plan::from_toml(builtin::text("gbt-37964-controlled").unwrap()).unwrap();
     let study = Study::new(&MasterKey::from_bytes([1; 32]), "test", plan.head.suite, None);
+    Linker::new(&plan, &study)
+}
+
+fn add_table<'a>(
+    linker: &mut Linker,
+    columns: &[Column],
+    blocks: impl Iterator<Item = (usize, &'a [Row])>,
+) {
     let layout = Layout { columns: columns.to_vec(), grain: Grain::Visit, is_linked: true };
-    let mut linker = Linker::new(&plan, &study);
     for (first, rows) in blocks {
         linker.add_block(&layout, &mut |reader| {
             for (number, (patient, cells)) in (first as u64..).zip(rows) {
@@ -66,6 +70,14 @@ fn measure_blocks<'a>(
         });
     }
     linker.end_table("visits.csv");
+}
+
+fn measure_blocks<'a>(
+    columns: &[Column],
+    blocks: impl Iterator<Item = (usize, &'a [Row])>,
+) -> Measurement {
+    let mut linker = linker();
+    add_table(&mut linker, columns, blocks);
     linker.measure()
 }
 
@@ -174,4 +186,16 @@ fn a_sample_keeps_classes_whole_in_any_order_of_blocks() {
     assert!(
         (grade.guess - 0.1).abs() < 0.002 && grade.interval[0] < 0.1 && 0.1 < grade.interval[1]
     );
+}
+
+#[test]
+fn patients_of_a_later_file_join_the_classes_of_a_sample() {
+    let mut linker = linker();
+    for patients in [0..15_000, 15_000..30_000] {
+        let rows = Vec::from_iter(patients.map(|patient| (patient, vec![kept(patient % 3000)])));
+        add_table(&mut linker, &[place()], [(0, &rows[..])].into_iter());
+    }
+    let found = linker.measure();
+    let grade = found.grade(Knowledge::Demographics).unwrap();
+    assert!(!grade.complete && (0.1..0.102).contains(&grade.guess), "{grade:?}");
 }

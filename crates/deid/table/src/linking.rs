@@ -31,6 +31,15 @@ impl<'a> Linking<'a> {
         Some(Linking { linker, layout })
     }
 
+    /// For each of these patients, whether the measure will skip their record.
+    fn left_out(&self, people: &[u64]) -> Vec<bool> {
+        let (guide, layout) = (self.linker.guide(), &self.layout);
+        let is_left_out = |patient: &u64| {
+            layout.is_linked && *patient != NOBODY && guide.leaves_out(layout, *patient)
+        };
+        people.iter().map(is_left_out).collect()
+    }
+
     /// Adds a block that starts at record `first`. `people` are its patients, if it names any.
     pub(crate) fn add(
         &self,
@@ -64,6 +73,24 @@ pub(crate) fn rehearse<R: Reader>(
     R::visit(input, terms, job, &Rehearsal { chosen }, |()| ()).map(|_| ())
 }
 
+/// A block in which the records that the measure skips are empty, so that no action works on them.
+struct Sampled<'a, R> {
+    all: &'a R,
+    /// Empty if the table names no patients.
+    is_left_out: Vec<bool>,
+}
+
+impl<R: Rows> Rows for Sampled<'_, R> {
+    fn rows(&self) -> usize {
+        self.all.rows()
+    }
+
+    #[inline]
+    fn text(&self, row: usize, column: usize) -> &str {
+        if self.is_left_out.get(row) == Some(&true) { "" } else { self.all.text(row, column) }
+    }
+}
+
 struct Rehearsal<'a> {
     chosen: Option<&'a Chosen>,
 }
@@ -88,6 +115,8 @@ impl Visitor for Rehearsal<'_> {
         records: &[Record<'_>],
     ) -> Result<(), TableError> {
         let Some(linking) = Linking::new(terms, binding, self.chosen) else { return Ok(()) };
+        let patients = people(binding, rows);
+        let rows = &Sampled { all: rows, is_left_out: linking.left_out(&patients) };
         let labels = self.chosen.and_then(Chosen::labels);
         let is_wanted = |at: usize| {
             let is_left_out = labels.is_some_and(|labels| labels.leaves_out(at));
@@ -102,7 +131,7 @@ impl Visitor for Rehearsal<'_> {
         if let Some(chosen) = self.chosen {
             chosen.apply(binding, rows, &mut done, first, first + 1)?;
         }
-        linking.add(binding, rows, (&people(binding, rows), &done), first);
+        linking.add(binding, rows, (&patients, &done), first);
         Ok(())
     }
 }

@@ -64,7 +64,9 @@ impl Timelines {
         echoes: &[usize],
     ) {
         let patients = if self.is_empty() { Vec::new() } else { people(binding, rows) };
-        let own = patients.into_iter().map(|patient| self.of_patient(cohort::key(patient)));
+        let own = patients
+            .chunk_by(u64::eq)
+            .flat_map(|run| std::iter::repeat_n(self.of_patient(cohort::key(run[0])), run.len()));
         let own: Vec<_> = own.enumerate().filter(|(_, stays)| !stays.is_empty()).collect();
         let stay = Stay::find(binding);
         let mut changes = Vec::new();

@@ -1,0 +1,58 @@
+//! Remembers the patients whom earlier tables have ranked, in a fixed amount of memory.
+//!
+//! A later table may bring new patients, as the file of a second site or year does. They belong in
+//! the sample, while those who were ranked and left out do not. A few new patients are mistaken for
+//! ranked ones. The others then lack these look-alikes, so the risk errs on the high side.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::spread;
+
+const BITS: u32 = 22;
+
+/// One bit for each patient's [`slot`]; empty until one is set.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Ranked(Vec<u64>);
+
+/// The slots of the patients whom the current table has ranked.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Slots {
+    all: Vec<u32>,
+    /// How many there were when repeats were last removed.
+    distinct: usize,
+}
+
+fn slot(patient: u64) -> u32 {
+    (spread(patient) >> (u64::BITS - BITS)) as u32
+}
+
+impl Ranked {
+    pub(crate) fn contains(&self, patient: u64) -> bool {
+        let slot = slot(patient) as usize;
+        self.0.get(slot / 64).is_some_and(|word| word >> (slot % 64) & 1 == 1)
+    }
+
+    pub(crate) fn add(&mut self, slots: &Slots) {
+        if self.0.is_empty() {
+            self.0 = vec![0; (1 << BITS) / 64];
+        }
+        slots.all.iter().for_each(|slot| self.0[*slot as usize / 64] |= 1 << (slot % 64));
+    }
+}
+
+impl Slots {
+    pub(crate) fn push(&mut self, patient: u64) {
+        let slot = slot(patient);
+        if self.all.last() != Some(&slot) {
+            self.all.push(slot);
+        }
+    }
+
+    pub(crate) fn merge(&mut self, mut other: Slots) {
+        self.all.append(&mut other.all);
+        if self.all.len() > 2 * self.distinct + (1 << 16) {
+            self.all.sort_unstable();
+            self.all.dedup();
+            self.distinct = self.all.len();
+        }
+    }
+}
