@@ -180,6 +180,10 @@ impl RecordIndex for Table {
         Ok(texts.into_iter().map(|text| named(&text)).collect())
     }
 
+    fn each_patient(&self, column: &str, each: &mut dyn FnMut(Option<&str>)) -> Result<(), String> {
+        with_text(self.reopen()?.each_text(column, &mut |text| each(named(text).as_deref())))
+    }
+
     fn header(&self) -> Option<&[u8]> {
         Some(&self.header)
     }

@@ -77,19 +77,26 @@ impl ParquetRecords {
     /// The column doesn't exist, its values have no text, or the file has a fault. The first fault
     /// is reported with its place.
     pub fn texts(&self, column: &str) -> Result<Vec<String>, TableError> {
+        let mut texts = Vec::new();
+        self.each_text(column, &mut |text| texts.push(text.to_owned()))?;
+        Ok(texts)
+    }
+
+    /// Like [`texts`](Self::texts), without holding them all.
+    #[doc(hidden)]
+    pub fn each_text(&self, column: &str, each: &mut dyn FnMut(&str)) -> Result<(), TableError> {
         let at = names::find(&self.source.names()?, column)?;
         let of = self.source.schema().field(at).data_type();
         if !text::is_readable(of) {
             return Err(TableError::at_column(at + 1, column, Trouble::Type(text::name(of))));
         }
-        let mut texts = Vec::new();
         let mut batches = self.source.batches_of(&[at], self.source.cut(0).batch_rows)?;
         while let Some(batch) = batches.next_batch()? {
             let text = Column::new(batch.records.column(0))
                 .map_err(|_| too_long(&batch, self.max_record))?;
-            texts.extend((0..batch.records.num_rows()).map(|row| text.text(row).to_owned()));
+            (0..batch.records.num_rows()).for_each(|row| each(text.text(row)));
         }
-        Ok(texts)
+        Ok(())
     }
 
     /// Writes only the `chosen` records. They are numbered from 0, in ascending order. Memory holds
