@@ -88,7 +88,7 @@ def test_the_public_omop_extract_is_released_like_on_one_machine(frames, key, tm
 
 def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tmp_path):
     # One record more than a shard holds.
-    patients = [at // 64 for at in range(2**19 + 1)]
+    patients = [at // 64 for at in range(2**18 + 1)]
     table = pyarrow.table(
         {
             "patient_id": [f"P{patient:06}" for patient in patients],

@@ -184,6 +184,7 @@ pub(super) fn table(
         timelines: None,
         echoes,
         omitted,
+        stored: None,
         columns: columns.into_iter().filter_map(Column::into_labels).collect(),
     };
     let mut finished = Finished { labels, figures: searched, growth: growth.unwrap_or(1.0), stays };

@@ -10,6 +10,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_schema::ValueType;
 
 use super::dates;
+use super::spill::StoredCodes;
 use super::stay::Stay;
 use super::timeline::Timelines;
 use crate::bind::Binding;
@@ -34,6 +35,9 @@ pub(crate) struct Labels {
     pub(super) echoes: Vec<usize>,
     /// The omitted records, in ascending order.
     pub(super) omitted: Vec<u32>,
+    /// The codes of the columns, if they are too many for memory. A cluster never needs this.
+    #[borsh(skip)]
+    pub(super) stored: Option<StoredCodes>,
 }
 
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -106,6 +110,7 @@ impl Labels {
             timelines: self.timelines.as_ref().map(timelines),
             echoes: self.echoes.clone(),
             omitted: omitted.copied().collect(),
+            stored: None,
         }
     }
 
@@ -129,7 +134,9 @@ impl Labels {
     ) -> Result<(), TableError> {
         let start = (first - self.first) as usize;
         for column in &self.columns {
-            let codes = column.codes.get(start..start + rows.rows());
+            let read = |all: &StoredCodes| all.read(column.at, first..first + rows.rows() as u64);
+            let stored = self.stored.as_ref().map(read).transpose()?;
+            let codes = stored.as_deref().or_else(|| column.codes.get(start..start + rows.rows()));
             let codes = codes.ok_or_else(|| TableError::new(Trouble::Changed))?;
             let labels = codes.iter().enumerate().filter(|(_, code)| **code != UNCHANGED);
             let labels = labels.map(|(row, code)| (row, column.texts[*code as usize].as_str()));

@@ -24,7 +24,7 @@
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
 //! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
 //! | `group`, `public` | recode some tables together; cut the links of a public release |
-//! | `shards` | recode the demographics of a large cohort in parts |
+//! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
@@ -51,6 +51,7 @@ mod scale;
 mod sensitive;
 mod shards;
 mod solve;
+mod spill;
 pub(crate) mod stay;
 mod tightening;
 mod timeline;
@@ -63,7 +64,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::{Joined, Knowledge};
 use medveil_deid_core::code::calendar::Date;
-use medveil_deid_core::error::TableError;
+use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::{Plan, Privacy};
@@ -84,6 +85,12 @@ use self::timeline::Timelines;
 use crate::alike::Terms;
 use crate::generalise::{Generalisation, asked};
 use crate::reader::Reader;
+
+/// A search over all records may take this many times the run's memory, as a query may.
+const MEMORY_FACTOR: usize = 16;
+
+/// About what it takes for each record with a quasi-identifier.
+const BYTES_PER_RECORD: u64 = 200;
 
 /// The local recoding of a run.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -178,7 +185,10 @@ impl LocalRecoding {
             ..Settings::new(privacy, folder, study, tightening)
         };
         match tightening.shards {
-            0 | 1 => LocalRecoding::solve(tables, &settings, job),
+            0 | 1 => {
+                check_size(&tables, &settings, job)?;
+                LocalRecoding::solve(tables, &settings, job)
+            }
             _ => shards::solve(tables, &settings, job),
         }
     }
@@ -188,6 +198,8 @@ impl LocalRecoding {
         settings: &Settings<'_>,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
+        let tables = tables.into_iter().map(Observations::into_memory);
+        let tables: Vec<Observations> = tables.collect::<Result<_, _>>()?;
         let refusals = need::check_names(settings.privacy, &tables)?;
         let headers: Vec<(String, Vec<Header>)> =
             tables.iter().map(|table| (table.file.clone(), table.headers.clone())).collect();
@@ -256,6 +268,21 @@ impl LocalRecoding {
     pub fn refusals(&self) -> &[Words] {
         &self.refusals
     }
+}
+
+/// Refuses a search over all records that would take many times the run's memory. Earlier rules had
+/// no such limit, and their releases must be repeatable.
+fn check_size(
+    tables: &[Observations],
+    settings: &Settings<'_>,
+    job: &Job<'_>,
+) -> Result<(), TableError> {
+    let records: u64 = tables.iter().map(Observations::len).sum();
+    let limit = job.memory.saturating_mul(MEMORY_FACTOR);
+    if settings.is_measured && records > shards::RECORDS.max(limit as u64 / BYTES_PER_RECORD) {
+        return Err(TableError::new(Trouble::TooMuchToHold { limit }));
+    }
+    Ok(())
 }
 
 /// Recodes a table that is the only one of its run.

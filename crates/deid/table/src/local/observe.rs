@@ -22,6 +22,7 @@ use super::dates::{self, Dates};
 use super::echoes::Echoes;
 use super::lists::may_omit_rows;
 use super::names;
+use super::spill::Spilled;
 use super::stay::{self, Stay};
 use crate::alike::{Grain, Terms, Visitor, ids, left_out, visit};
 use crate::bind::Binding;
@@ -48,6 +49,9 @@ pub struct Observations {
     /// Whether rows can be omitted without harm to other tables.
     pub(super) may_omit: bool,
     left_out: Vec<u64>,
+    /// The records before these, if they wait in a file. They are not serialised.
+    #[borsh(skip)]
+    pub(super) spilled: Option<Spilled>,
 }
 
 /// Up to this many records, a table without quasi-identifiers is checked for its dates alone.
@@ -172,7 +176,7 @@ impl Observations {
 
     /// Refuses more records than can be numbered.
     pub(crate) fn checked(self) -> Result<Observations, TableError> {
-        u32::try_from(self.released.len()).map_err(|_| TableError::new(Trouble::TooManyRecords))?;
+        u32::try_from(self.len()).map_err(|_| TableError::new(Trouble::TooManyRecords))?;
         Ok(self)
     }
 
@@ -198,10 +202,28 @@ impl Observations {
         self.left_out.extend(part.left_out);
     }
 
+    /// Takes the records that are in memory, and keeps the description of the table.
+    pub(super) fn take_records(&mut self) -> Observations {
+        let rest = Observations {
+            headers: self.headers.clone(),
+            columns: self.columns.iter().map(Observed::cleared).collect(),
+            is_dated: self.is_dated,
+            may_omit: self.may_omit,
+            left_out: self.take_left_out(),
+            ..Observations::empty(&self.file)
+        };
+        std::mem::replace(self, rest)
+    }
+
+    /// About the bytes of the records that are in memory.
+    pub(super) fn size(&self) -> usize {
+        self.released.len() * (24 + 4 * self.columns.len())
+    }
+
     /// The number of records that were read.
     #[doc(hidden)]
     pub fn records(&self, file: &str) -> Option<u64> {
-        (self.file == file).then_some(self.released.len() as u64)
+        (self.file == file).then_some(self.len())
     }
 
     /// Some of the records of a table in which only demographics are known.
@@ -316,7 +338,17 @@ pub(crate) fn observe<R: Reader>(
             knows_everything: Knowledge::assumed_by(terms.plan) == Knowledge::Everything,
             drops_records: terms.plan.rules.iter().any(|rule| rule.action.drops_records()),
         };
-        R::visit(input, terms, job, &observer, |part| all.absorb(part))?;
+        // Only demographics are recoded in shards. Other searches need all records at once.
+        let may_spill =
+            observer.is_measured && Knowledge::assumed_by(terms.plan) == Knowledge::Demographics;
+        let mut spilled = Ok(());
+        R::visit(input, terms, job, &observer, |part| {
+            all.absorb(part);
+            if may_spill && spilled.is_ok() && all.size() > job.memory / 16 {
+                spilled = all.spill();
+            }
+        })?;
+        spilled?;
     }
     all.checked()
 }

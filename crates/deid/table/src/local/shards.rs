@@ -5,6 +5,7 @@
 //! Their number depends only on the input, so every machine makes the same release.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use medveil_anonymity::fingerprint::spread;
 use medveil_deid_core::assess::Joined;
@@ -15,33 +16,90 @@ use medveil_deid_core::search::{SearchResult, Searched};
 
 use super::labels::{ColumnLabels, Labels, UNCHANGED};
 use super::observe::Observations;
+use super::spill::{SpillFile, StoredCodes};
 use super::{LocalRecoding, Settings};
 use crate::generalise::{Chosen, Generalisation};
 
 /// The number of records with demographics that a shard has at most, on average.
-pub(super) const RECORDS: u64 = 1 << 19;
+pub(super) const RECORDS: u64 = 1 << 18;
 
 /// By file: the numbers of a shard's records in the table, and the number of all records.
 type Places = BTreeMap<String, (Vec<u32>, usize)>;
+
+/// A table whose records wait in a file, sorted into shards.
+struct SplitTable {
+    file: String,
+    records: u64,
+    /// By shard: the places of its pieces in the file.
+    pieces: Vec<Vec<Range<u64>>>,
+    /// Where its labels go, if it is too large for memory.
+    codes: Option<StoredCodes>,
+}
 
 pub(super) fn solve(
     tables: Vec<Observations>,
     settings: &Settings<'_>,
     job: &Job<'_>,
 ) -> Result<LocalRecoding, TableError> {
-    let count = settings.tightening.shards;
-    let mut shards = vec![(Places::new(), Vec::new()); count];
+    let (count, spill) = (settings.tightening.shards, SpillFile::new()?);
+    let tables = tables.into_iter().map(|table| SplitTable::new(table, count, &spill));
+    let tables: Vec<SplitTable> = tables.collect::<Result<_, _>>()?;
+    let mut all = LocalRecoding::default();
+    for number in 0..count {
+        let (mut places, mut observed) = (Places::new(), Vec::new());
+        for table in &tables {
+            let (rows, own) = table.load(number, &spill)?;
+            places.insert(table.file.clone(), (rows, table.records as usize));
+            observed.push(own);
+        }
+        let shard = LocalRecoding::solve(observed, settings, job)?;
+        for table in &tables {
+            let Some(codes) = &table.codes else { continue };
+            let (rows, _) = places.remove(&table.file).unwrap_or_default();
+            if let Some(labels) = shard.labels(&table.file) {
+                codes.write(&rows, &labels.codes_after(all.labels(&table.file)))?;
+            }
+        }
+        all.add_shard(number, shard, &places);
+    }
     for table in tables {
-        for ((places, own), (rows, part)) in shards.iter_mut().zip(table.split(0, count)) {
-            places.insert(table.file.clone(), (rows, table.released.len()));
-            own.push(part);
+        if let Some(Chosen::Local(labels)) = all.get_mut(&table.file).map(|own| &mut own.chosen) {
+            labels.stored = table.codes;
         }
     }
-    let mut all = LocalRecoding::default();
-    for (number, (places, tables)) in shards.into_iter().enumerate() {
-        all.add_shard(number, LocalRecoding::solve(tables, settings, job)?, &places);
-    }
     Ok(all)
+}
+
+impl SplitTable {
+    fn new(table: Observations, shards: usize, spill: &SpillFile) -> Result<Self, TableError> {
+        let (file, records) = (table.file.clone(), table.len());
+        let columns = table.columns.iter().map(|column| column.at).collect();
+        let codes = table.spilled.as_ref().map(|_| StoredCodes::new(columns, records));
+        let (mut pieces, mut first) = (vec![Vec::new(); shards], 0);
+        table.each_piece(|piece| {
+            for (own, part) in pieces.iter_mut().zip(piece.split(first.into(), shards)) {
+                own.push(spill.append(&(first, part))?);
+            }
+            first += piece.len() as u32;
+            Ok(())
+        })?;
+        Ok(SplitTable { file, records, pieces, codes: codes.transpose()? })
+    }
+
+    /// The records of a shard, with their numbers in the table.
+    fn load(
+        &self,
+        shard: usize,
+        spill: &SpillFile,
+    ) -> Result<(Vec<u32>, Observations), TableError> {
+        let (mut numbers, mut all) = (Vec::new(), Observations::empty(&self.file));
+        for piece in &self.pieces[shard] {
+            let (first, (rows, part)): (u32, (Vec<u32>, Observations)) = spill.load(piece)?;
+            numbers.extend(rows.iter().map(|row| first + row));
+            all.absorb(part);
+        }
+        Ok((numbers, all))
+    }
 }
 
 impl Observations {
@@ -61,6 +119,10 @@ impl Observations {
 }
 
 impl LocalRecoding {
+    fn labels(&self, file: &str) -> Option<&Labels> {
+        self.get(file)?.chosen.labels()
+    }
+
     /// Adds the shard with this number, after all before it. A table without `places` gets only an
     /// outline of its labels.
     pub(crate) fn add_shard(&mut self, number: usize, shard: LocalRecoding, places: &Places) {
@@ -94,6 +156,16 @@ impl LocalRecoding {
 }
 
 impl Labels {
+    /// The codes of each column of a shard, when its texts follow those of the `earlier` shards.
+    fn codes_after(&self, earlier: Option<&Labels>) -> Vec<(usize, Vec<u32>)> {
+        let column = |own: &ColumnLabels| {
+            let mut before = earlier.into_iter().flat_map(|labels| &labels.columns);
+            let texts = before.find(|other| other.at == own.at).map_or(0, |all| all.texts.len());
+            (own.at, own.codes.iter().map(|code| code.saturating_add(texts as u32)).collect())
+        };
+        self.columns.iter().map(column).collect()
+    }
+
     /// Adds the labels that a shard gives to `rows`, of so many `records`.
     pub(crate) fn add_shard(&mut self, shard: Labels, rows: &[u32], records: usize) {
         for (all, more) in [
@@ -151,5 +223,62 @@ fn add_classes(all: Joined, shard: Joined) -> Joined {
         min_class: all.min_class.min(shard.min_class),
         below: all.below + shard.below,
         ..all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroUsize;
+    use std::sync::atomic::AtomicBool;
+
+    use medveil_deid_core::kind::Kind;
+    use medveil_deid_core::plan::{Plan, builtin};
+    use medveil_deid_core::study::{MasterKey, Study};
+
+    use super::*;
+    use crate::local::Tightening;
+
+    const ROWS: u32 = 900;
+
+    /// The label of each age, if the observations are spilled after every so many rows.
+    fn ages(shards: usize, spill_every: u32) -> Vec<Option<String>> {
+        let columns = [("sex", Kind::Sex), ("age", Kind::Age)];
+        let mut table = Observations::for_patients("visits.csv", &columns);
+        for row in 0..ROWS {
+            let patient = row / 2 % 300;
+            let age = (20 + patient * patient % 59).to_string();
+            table.push(&patient.to_string(), &[["F", "M"][patient as usize % 2], &age]);
+            if (row + 1) % spill_every == 0 {
+                table.spill().unwrap();
+            }
+        }
+        let plan = Plan::from_toml(builtin::text("research-cohort").unwrap()).unwrap();
+        let study = Study::new(&MasterKey::from_bytes([1; 32]), "test", plan.head.suite, None);
+        let job = Job {
+            threads: NonZeroUsize::MIN,
+            memory: 1 << 20,
+            max_record: 1 << 20,
+            hints: medveil_deid_core::csv::dialect::Hints::default(),
+            cancelled: &AtomicBool::new(false),
+            progress: &|_| (),
+        };
+        let tightening = Tightening { shards, ..Tightening::default() };
+        let found = LocalRecoding::of_plan(vec![table], (&plan, None), &study, &tightening, &job);
+        let found = found.unwrap();
+        let labels = found.labels("visits.csv").unwrap();
+        assert_eq!(labels.stored.is_some(), shards > 1 && spill_every <= ROWS);
+        let column = labels.columns.iter().find(|column| column.at == 1).unwrap();
+        let stored = labels.stored.as_ref().map(|all| all.read(1, 0..ROWS.into()).unwrap());
+        let codes = stored.unwrap_or_else(|| column.codes.clone());
+        codes.iter().map(|code| column.texts.get(*code as usize).cloned()).collect()
+    }
+
+    #[test]
+    fn labels_are_the_same_in_memory_and_in_files() {
+        for shards in [1, 3] {
+            let in_memory = ages(shards, u32::MAX);
+            assert!(in_memory.contains(&None) && in_memory.iter().any(Option::is_some));
+            assert_eq!([ages(shards, 77), ages(shards, ROWS)], [in_memory.clone(), in_memory]);
+        }
     }
 }

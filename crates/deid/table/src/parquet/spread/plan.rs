@@ -186,7 +186,7 @@ fn serve(
         }
         Pass::Compare => encode(&repeated::sample::<ParquetReader>(input, terms, alike, job)?),
         Pass::Observe => {
-            let mut observed = local::observe::<ParquetReader>(input, terms, job)?;
+            let mut observed = local::observe::<ParquetReader>(input, terms, job)?.into_memory()?;
             task.leave_out(&observed.take_left_out())?;
             if alike.shards > 1 {
                 shards::distribute(task, file, &observed, alike.shards)?;
