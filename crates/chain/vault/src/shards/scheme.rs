@@ -61,7 +61,9 @@ impl Scheme {
     /// # Errors
     /// Fails unless `needed` is at least one and less than `total`.
     pub fn new(needed: u8, total: u8) -> Result<Scheme, SchemeError> {
-        Scheme::with_units(needed, total, SEALED_CHUNK_BYTES as u32, 16)
+        // With few shards the pieces are large, and a member accepts segments of at most 8 MiB.
+        let stripes = (7 * u16::from(needed)).min(16);
+        Scheme::with_units(needed, total, SEALED_CHUNK_BYTES as u32, stripes)
     }
 
     /// A scheme with stripes of `stripe_bytes` and files of `segment_stripes` stripes.
@@ -227,6 +229,15 @@ impl Layout {
 mod tests {
     use super::*;
     use crate::Canonical;
+
+    #[test]
+    fn a_segment_of_any_default_scheme_fits_into_one_request() {
+        for needed in 1..MAX_PIECES {
+            let scheme = Scheme::new(needed, MAX_PIECES).unwrap();
+            let stripe = scheme.piece_bytes(scheme.stripe_bytes.into()) + 64 * LEAF_BYTES as u64;
+            assert!(stripe * u64::from(scheme.segment_stripes) <= 8 << 20, "{needed}");
+        }
+    }
 
     #[test]
     fn what_is_no_code_is_refused() {
