@@ -644,7 +644,7 @@ impl Audit<'_> {
         self.draws = self.draws.min(found.draws);
         may.retain(|at| !found.excluded.contains(at));
         must.retain(|at| may.contains(at) && !found.undecided.contains(at));
-        // A later version takes no patient who failed the criteria on earlier data or ages.
+        // A patient who failed the criteria on earlier data or ages may still have to wait.
         let posted = &self.case.posted;
         for number in (1..posted.version).filter(|_| selection.has_criteria()) {
             let earlier = version::<Release>(self.ledger, &purpose.release, number)?;

@@ -43,6 +43,40 @@ pub(crate) struct Members {
     excluded: BTreeSet<String>,
 }
 
+impl Members {
+    /// Leaves out the patients who are not in the version `before`, and would stand out.
+    fn hold_back_newcomers(&mut self, before: &BTreeSet<String>, others: &[Given], least: usize) {
+        let newcomers =
+            Members { selected: &self.selected - before, excluded: &self.excluded - before };
+        let excludes_enough = self.excluded.len() >= least;
+        for [selected, excluded] in newcomers.groups(others) {
+            if !excludes_enough || selected.len() < least || (1..least).contains(&excluded.len()) {
+                selected.into_iter().for_each(|patient| _ = self.selected.remove(patient));
+            }
+        }
+    }
+
+    /// Groups the patients by the earlier releases that have them, and cuts each group into those
+    /// who are selected and those who are excluded. Any union, intersection or difference of
+    /// releases consists of such groups.
+    fn groups(&self, earlier: &[Given]) -> impl Iterator<Item = [Vec<&String>; 2]> {
+        let mut groups = BTreeMap::<Vec<bool>, [Vec<&String>; 2]>::new();
+        for (side, patients) in [&self.selected, &self.excluded].into_iter().enumerate() {
+            for patient in patients {
+                let releases = earlier.iter().map(|given| given.patients.contains(patient));
+                groups.entry(releases.collect()).or_default()[side].push(patient);
+            }
+        }
+        groups.into_values()
+    }
+
+    /// The size of the smallest part into which the cohort cuts such a group.
+    fn smallest_part(&self, earlier: &[Given]) -> Option<u64> {
+        let parts = self.groups(earlier).filter(|[selected, _]| !selected.is_empty()).flatten();
+        parts.map(|part| part.len() as u64).filter(|size| *size > 0).min()
+    }
+}
+
 impl Draft<'_> {
     fn release(&self) -> ReleaseId {
         ReleaseId::derive(self.request, self.dataset)
@@ -79,8 +113,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
-    /// The patients who consent and meet the criteria. Under criteria, a later version only loses
-    /// patients, so the checks of the first one cover all who are released.
+    /// The patients who consent and meet the criteria. Under criteria, only a project gains
+    /// patients in a later version, and only those who would pass the checks of a first one.
     pub(crate) fn members(&self, draft: &Draft<'_>) -> Result<Members, Stop> {
         let Draft { source, grant, version, .. } = *draft;
         let patients = RecordPatients::read(source, &self.dataset(draft.dataset)?.0.patient)?;
@@ -89,8 +123,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(Members { selected: candidates, excluded: BTreeSet::new() });
         };
         let release = draft.release();
-        if version > 1 && selection.has_criteria() {
-            candidates = &candidates & &self.store.members(release, version - 1)?;
+        let is_later = version > 1 && selection.has_criteria();
+        let before = is_later.then(|| self.store.members(release, version - 1)).transpose()?;
+        if let Some(before) = &before
+            && !self.is_project(grant)?
+        {
+            candidates = &candidates & before;
         }
         let (plan, scope) = (self.agreed_plan(grant)?, self.scope(draft)?);
         guard::check(selection, &plan, scope)?;
@@ -114,7 +152,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             evaluation.check_types()?;
         }
         let selected = evaluation.patients(candidates.clone())?;
-        Ok(Members { excluded: &candidates - &selected, selected })
+        let mut members = Members { excluded: &candidates - &selected, selected };
+        if let Some(before) = &before {
+            let others = self.store.given(draft.dataset.0, grant.request.organisation, release)?;
+            members.hold_back_newcomers(before, &others, grant.obligations.min_cohort as usize);
+        }
+        Ok(members)
     }
 
     /// Like [`Self::members`], but refuses a first version that would isolate a few patients, alone
@@ -134,7 +177,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             if (members.selected.len().min(members.excluded.len()) as u64) < least {
                 return Err(refused(SIZE, ""));
             }
-            if let Some(difference) = smallest_group(&members, &earlier).filter(|n| *n < least) {
+            if let Some(difference) = members.smallest_part(&earlier).filter(|size| *size < least) {
                 return Err(Reason::Differencing { difference, least }.into());
             }
         }
@@ -172,17 +215,4 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             selection: draft.selection,
         })
     }
-}
-
-/// Groups patients by the earlier releases that have them, and returns the smallest part into which
-/// the cohort cuts a group. Any union, intersection or difference of releases consists of groups.
-fn smallest_group(members: &Members, earlier: &[Given]) -> Option<u64> {
-    let mut groups = BTreeMap::<Vec<bool>, [u64; 2]>::new();
-    for (side, patients) in [&members.selected, &members.excluded].into_iter().enumerate() {
-        for patient in patients {
-            let releases = earlier.iter().map(|given| given.patients.contains(patient));
-            groups.entry(releases.collect()).or_default()[side] += 1;
-        }
-    }
-    groups.into_values().filter(|[selected, _]| *selected > 0).flatten().filter(|n| *n > 0).min()
 }

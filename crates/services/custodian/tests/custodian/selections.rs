@@ -151,6 +151,32 @@ fn every_version_has_only_the_selected_data_of_consenting_patients() {
 }
 
 #[test]
+fn a_project_gains_the_patients_who_come_to_meet_its_criteria_once_they_are_many() {
+    let world = hospital("").consenting(1..=40);
+    let request = submit(&world, DIABETES);
+    let mut expected: BTreeSet<u8> = (3..=39).step_by(3).collect();
+    assert_eq!(outcome(&world, request), Ok(expected.clone()));
+    let deliver_with = |new_cases: &[u8]| {
+        let path = world.home.path().join("data/visits.csv");
+        let sex = |n: u8| ["female", "male"][usize::from(n % 2)];
+        let row = |n: &u8| format!("{},2020-07-07,E11.9,{n},{}\n", patient(*n), sex(*n));
+        let rows: String = new_cases.iter().map(row).collect();
+        fs::write(&path, fs::read_to_string(&path).unwrap() + &rows).unwrap();
+        crate::projects::order(&world, request);
+        let patients = outcome(&world, request);
+        assert_eq!(audited(&world, request, 200).findings, []);
+        patients
+    };
+    // Patient 41 has not consented.
+    assert_eq!(deliver_with(&[1, 2, 4, 5, 41]), Ok(expected.clone()));
+    expected.extend([1, 2, 4, 5, 7]);
+    assert_eq!(deliver_with(&[7]), Ok(expected.clone()));
+    // With these, the few who are left out would stand out.
+    let nearly_all: Vec<u8> = (8..=37).filter(|n| n % 3 != 0).collect();
+    assert_eq!(deliver_with(&nearly_all), Ok(expected));
+}
+
+#[test]
 fn criteria_and_periods_see_only_generalised_and_shifted_dates() {
     let world = hospital("");
     let by_day = criteria(&["born = 1980 OR birth_date = date('1950-06-08')"]);
