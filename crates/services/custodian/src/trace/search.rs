@@ -61,7 +61,7 @@ pub enum Confidence {
     Certain,
     /// Chance is below one in a thousand. The pseudonyms are short, or few.
     Likely,
-    /// Other releases have, or may have, the same pseudonyms.
+    /// Releases for other recipients have, or may have, the same pseudonyms.
     Shared,
 }
 
@@ -114,13 +114,18 @@ pub fn trace(folder: &Path, leak: &Leak) -> Result<Trace, CustodianError> {
     releases.retain(|_, found| chance_of(found) < 1e-3);
     let mut findings = Vec::new();
     for (release, found) in &releases {
-        let others =
-            || releases.iter().filter(|(id, _)| *id != release).map(|(_, other)| &other.all);
+        let others = || releases.iter().filter(|(id, _)| *id != release).map(|(_, other)| other);
         // Another release of a linked study explains these pseudonyms, and more.
-        if others().any(|other| other.len() > found.all.len() && found.all.is_subset(other)) {
+        if others()
+            .any(|other| other.all.len() > found.all.len() && found.all.is_subset(&other.all))
+        {
             continue;
         }
-        let is_shared = found.header.commitment.linked || others().any(|other| *other == found.all);
+        // A repeated request keeps its pseudonyms, which leaves no doubt about the recipient.
+        let is_rival = |other: &Matches<'_>| {
+            other.all == found.all && other.header.recipient != found.header.recipient
+        };
+        let is_shared = found.header.commitment.linked || others().any(is_rival);
         findings.push(found.to_finding(chance_of(found), is_shared));
     }
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.pseudonyms));

@@ -70,6 +70,17 @@ fn leaked_rows_name_their_release_and_delivery_after_its_destruction() {
 }
 
 #[test]
+fn a_repeated_request_leaves_no_doubt_about_the_recipient() {
+    let (world, first) = released(20);
+    let ask = world.chain().decided(first).ask;
+    let second = world.chain().request(RESEARCHER, ask);
+    world.keeper().turn().unwrap();
+    let found = findings(&world, "a.csv", text(&world.released(second, 1), ",").as_bytes());
+    let confidence = Vec::from_iter(found.iter().map(|finding| finding.confidence));
+    assert_eq!(confidence, [Confidence::Certain; 2]);
+}
+
+#[test]
 fn rows_without_pseudonyms_lead_nowhere_and_the_index_has_no_value() {
     let (world, request) = released(20);
     let rows = world.released(request, 1);

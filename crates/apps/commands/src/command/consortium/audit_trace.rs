@@ -63,18 +63,33 @@ pub(super) fn run(args: &TraceArgs, console: &Console) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The only release that leaked rows come from.
+/// The release that leaked rows come from. If their recipient got them more than once, it is one of
+/// those releases, and the user is told of the others.
 pub(super) fn release_of(file: &Path, dir: &Path, console: &Console) -> Result<ReleaseId, Failure> {
     let (found, _) = search(file, dir, console)?;
+    let is_certain = |recipient| {
+        let mut all = found.findings.iter();
+        all.all(|one| one.confidence == Confidence::Certain && one.recipient == recipient)
+    };
     match found.findings.as_slice() {
         [] => Err(cannot_tell(&found, console)),
-        [only] if only.confidence == Confidence::Certain => Ok(only.release),
+        [first, others @ ..] if is_certain(first.recipient) => {
+            let advice = console.text(
+                "warning: the recipient got these patients in another release too; run this command \
+                 for it as well",
+                "警告：该接收方还在另一个发布中获得了这些患者的数据，请对其再次运行本命令",
+            );
+            for other in others {
+                console.note(format_args!("{advice}: release/{}", other.release));
+            }
+            Ok(first.release)
+        }
         _ => Err(Failure::Refused(
             console
                 .text(
-                    "the rows do not lead to one release for certain: see `medveil audit trace`, \
+                    "the rows do not lead to one recipient for certain: see `medveil audit trace`, \
                      and name the release",
-                    "无法确定这些记录出自哪一个发布：请查看 `medveil audit trace`，再指明发布",
+                    "无法确定这些记录属于哪一个接收方：请查看 `medveil audit trace`，再指明发布",
                 )
                 .to_owned(),
         )),
