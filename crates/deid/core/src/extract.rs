@@ -1,13 +1,14 @@
 //! Extract-wide context that a run collects before and while it transforms cells.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_errors::Message;
 use medveil_schema::{Index, Schema};
 use serde::{Deserialize, Serialize};
 
 use crate::kind::Kind;
+use crate::record_set::RecordSet;
 
 /// The schema and index of a run. A [`Study`](crate::study::Study) carries it to every action.
 #[derive(Default)]
@@ -18,6 +19,7 @@ pub struct Extract {
     workbooks: BTreeSet<String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
     omitted: Vec<(String, Message)>,
+    selected: BTreeMap<String, Arc<RecordSet>>,
     waived: BTreeSet<String>,
     requires_review: bool,
     open_questions: Option<usize>,
@@ -85,6 +87,18 @@ impl Extract {
     /// The [omitted](Extract::with_omitted) tables.
     pub fn omitted(&self) -> &[(String, Message)] {
         &self.omitted
+    }
+
+    /// Says which records of a larger file each input has. This replaces a list of their positions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_selected(self, selected: BTreeMap<String, Arc<RecordSet>>) -> Extract {
+        Extract { selected, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn selected(&self) -> &BTreeMap<String, Arc<RecordSet>> {
+        &self.selected
     }
 
     /// Names needed columns of the plan that the recipient has not requested.

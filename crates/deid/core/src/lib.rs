@@ -50,6 +50,8 @@ pub mod pipeline;
 pub mod plan;
 mod prf;
 pub mod receipt;
+#[doc(hidden)]
+pub mod record_set;
 pub mod reidentify;
 pub mod rounding;
 #[doc(hidden)]

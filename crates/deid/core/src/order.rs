@@ -88,6 +88,8 @@ struct Bucket {
 
 /// The size of a bucket, chosen so that it is sorted in the processor's cache.
 const BUCKET: u64 = 4 << 20;
+/// Holding more bytes than this would save few writes.
+const MOST_ROOM: u64 = 32 << 20;
 /// The highest number of buckets. Each may have a file.
 const MOST_BUCKETS: u64 = 256;
 /// The length of the rank, the leaf and the record length, which stand before each record in a
@@ -104,7 +106,8 @@ impl<'a> Outgoing<'a> {
     /// most `memory` are held. Without `scratch`, all are held in memory.
     #[must_use]
     pub fn shuffled(self, size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
-        let room = (memory as u64 / 4).max(1 << 16);
+        let room = (memory as u64 / 4)
+            .clamp(1 << 16, if scratch.is_some() { MOST_ROOM } else { u64::MAX });
         let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, MOST_BUCKETS).next_power_of_two();
         let piece = if size < room { usize::MAX } else { (room / buckets).max(1 << 12) as usize };
         let buckets = std::iter::repeat_with(Bucket::default).take(buckets as usize).collect();
@@ -180,12 +183,8 @@ impl Shuffle<'_> {
         // two.
         let at = ((rank >> 64) * self.buckets.len() as u128) >> 64;
         let bucket = &mut self.buckets[at as usize];
-        bucket.waiting.extend_from_slice(&rank.to_be_bytes());
-        bucket.waiting.extend_from_slice(leaf);
-        let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
-        bucket.waiting.extend_from_slice(&length.to_be_bytes());
-        bucket.waiting.extend_from_slice(record);
-        if let Some(scratch) = self.scratch.filter(|_| bucket.waiting.len() > self.piece) {
+        let is_full = bucket.waiting.len() + HEAD + record.len() > self.piece;
+        if let Some(scratch) = self.scratch.filter(|_| is_full) {
             let file = match &mut bucket.file {
                 Some(file) => file,
                 none => none.insert(scratch()?),
@@ -193,6 +192,11 @@ impl Shuffle<'_> {
             file.write_all(&bucket.waiting)?;
             bucket.waiting.clear();
         }
+        bucket.waiting.extend_from_slice(&rank.to_be_bytes());
+        bucket.waiting.extend_from_slice(leaf);
+        let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
+        bucket.waiting.extend_from_slice(&length.to_be_bytes());
+        bucket.waiting.extend_from_slice(record);
         Ok(())
     }
 }

@@ -45,6 +45,7 @@ use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
+use crate::record_set::RecordSet;
 use crate::rules::Recorded;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
@@ -557,7 +558,14 @@ pub struct NoiseKey {
     file: Arc<str>,
     /// The index of the first record of the file.
     first: u64,
-    positions: Option<Arc<[u64]>>,
+    positions: Option<Positions>,
+}
+
+/// The places of a part's records in their file.
+#[derive(Clone, Debug)]
+enum Positions {
+    Listed(Arc<[u64]>),
+    Selected(Arc<RecordSet>),
 }
 
 impl NoiseKey {
@@ -572,16 +580,25 @@ impl NoiseKey {
     /// Each record gets the random choices of its place in the larger file. So it keeps its noise
     /// when it is released again in another part.
     pub fn at(self, first: u64, positions: Arc<[u64]>) -> Self {
-        NoiseKey { first, positions: Some(positions), ..self }
+        NoiseKey { first, positions: Some(Positions::Listed(positions)), ..self }
+    }
+
+    /// Like [`at`](Self::at), for a part that is too large for a list.
+    #[doc(hidden)]
+    pub fn of_selected(self, first: u64, records: Arc<RecordSet>) -> Self {
+        NoiseKey { first, positions: Some(Positions::Selected(records)), ..self }
     }
 
     /// The place of a record in the larger file. If this file is no part of another, its place in
     /// this file.
     #[inline]
     pub fn place(&self, index: u64) -> u64 {
-        let place = |positions: &Arc<[u64]>| {
-            let place = usize::try_from(index.checked_sub(self.first)?).ok()?;
-            positions.get(place).copied()
+        let place = |positions: &Positions| {
+            let place = index.checked_sub(self.first)?;
+            match positions {
+                Positions::Listed(all) => all.get(usize::try_from(place).ok()?).copied(),
+                Positions::Selected(all) => all.get(place),
+            }
         };
         self.positions.as_ref().and_then(place).unwrap_or(index)
     }

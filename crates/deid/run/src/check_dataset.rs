@@ -45,5 +45,6 @@ pub fn index_dataset(
     let (mut indexer, _) =
         Tables::of_run(request, &sources, job).index(schema, Some(request.plan))?;
     residual::collect(&sources, indexer.identifiers(), job)?;
+    indexer.identifiers().pack();
     Ok(indexer.finish())
 }

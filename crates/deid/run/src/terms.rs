@@ -37,7 +37,12 @@ impl<'a> FileTerms<'a> {
         if settled.positions.is_empty() {
             return FileTerms { keys, hints: settled.hints, patient: None };
         }
-        keys.noise = keys.noise.at(source.format.facts().first_record, settled.positions.clone());
+        let first = source.format.facts().first_record;
+        let selected = request.study.extract().and_then(|all| all.selected().get(&source.name));
+        keys.noise = match selected {
+            Some(records) => keys.noise.of_selected(first, records.clone()),
+            None => keys.noise.at(first, settled.positions.clone()),
+        };
         keys.kinds = Some(settled.kinds.clone());
         FileTerms { keys, hints: settled.hints, patient: settled.patient.as_deref() }
     }

@@ -21,7 +21,7 @@ use crate::text;
 #[derive(Default)]
 pub struct Identifiers {
     pub(crate) values: Map<u64, Kind>,
-    /// Further values, from the shards of a cluster.
+    /// Further values, which were packed or come from the shards of a cluster.
     pub(crate) packed: Packed,
     /// A Bloom filter of the values' prefixes, which ends most searches early.
     pub(crate) prefixes: Vec<u64>,
@@ -81,6 +81,14 @@ impl Identifiers {
         }
         for (key, kind) in self.new_values.drain(..) {
             self.values.entry(key).or_insert(kind);
+        }
+    }
+
+    /// Holds the values so far in a third of the memory, if they are many.
+    #[doc(hidden)]
+    pub fn pack(&mut self) {
+        if self.packed.is_empty() && self.values.len() > PACKED_FROM {
+            self.packed = Packed::new(std::mem::take(&mut self.values));
         }
     }
 
@@ -384,6 +392,7 @@ fn is_figure(text: &str, span: Range<usize>, kind: Kind) -> bool {
 const SHORTEST: usize = 3;
 const LONGEST: usize = 200;
 const RECENT_NAMES: usize = 1 << 12;
+const PACKED_FROM: usize = if cfg!(test) { 1 << 8 } else { 1 << 20 };
 pub(crate) const FILTER_WORDS: usize = 1 << 18;
 
 #[cfg(test)]
@@ -407,6 +416,16 @@ mod tests {
         assert_eq!(found("tel(617) 555-0142", "2"), Some("617) 555-0142"));
         assert_eq!(found("与欧阳明远同住", ""), Some("欧阳明远"));
         assert_eq!(found("送至桂花路１７号", ""), Some("桂花路１７号"));
+    }
+
+    #[test]
+    fn packed_values_are_found_as_before() {
+        let phone = |number: u64| format!("1381234{number:04}");
+        let mut identifiers = Identifiers::default();
+        (0..3000).step_by(2).for_each(|at| identifiers.add("", &[(Kind::Phone, &phone(at))]));
+        identifiers.pack();
+        assert!(identifiers.values.is_empty());
+        assert!((0..3000).all(|at| identifiers.find(&phone(at), "").is_some() == (at % 2 == 0)));
     }
 
     #[test]

@@ -286,8 +286,32 @@ impl Packed {
     }
 
     pub(crate) fn get(&self, hash: u64) -> Option<Kind> {
-        let at = self.entries().binary_search_by_key(&hash, |entry| unpack(entry).0).ok()?;
-        Some(unpack(&self.entries()[at]).1)
+        let near = self.near(hash);
+        let at = near.binary_search_by_key(&hash, |entry| unpack(entry).0).ok()?;
+        Some(unpack(&near[at]).1)
+    }
+
+    /// Sorts these values.
+    pub(crate) fn new(values: Map<u64, Kind>) -> Packed {
+        let mut packed = Packed(Vec::with_capacity(9 * values.len()));
+        values.into_iter().for_each(|(hash, kind)| packed.push(hash, kind));
+        packed.0.as_chunks_mut::<9>().0.sort_unstable_by_key(|entry| unpack(entry).0);
+        packed
+    }
+
+    /// The entries among which a hash would be. Hashes are spread evenly, so a few estimates of its
+    /// place save most cache misses of a binary search.
+    fn near(&self, hash: u64) -> &[[u8; 9]] {
+        const REACH: usize = 12;
+        let all = self.entries();
+        let Some(last) = all.len().checked_sub(1) else { return all };
+        let (hash_at, mut at) = (|at: usize| unpack(&all[at]).0, 0_usize);
+        for _ in 0..4 {
+            let step = ((i128::from(hash) - i128::from(hash_at(at))) * all.len() as i128) >> 64;
+            at = at.saturating_add_signed(step as isize).min(last);
+        }
+        let (low, high) = (at.saturating_sub(REACH), last.min(at + REACH));
+        if (hash_at(low)..=hash_at(high)).contains(&hash) { &all[low..=high] } else { all }
     }
 
     fn push(&mut self, hash: u64, kind: Kind) {

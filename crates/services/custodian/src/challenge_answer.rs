@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
 use medveil_deid_core::known_list::KnownList;
-use medveil_deid_core::merkle::{Hash, Tree};
+use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::Prf;
@@ -36,10 +36,10 @@ use crate::linkage::study_of;
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{
-    Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow,
-    Openings, digest,
+    Attachments, Fate, IMAGE_BYTES, OpenedLinks, OpenedParent, OpenedRow, Openings, digest,
 };
 use crate::plans::by_record;
+use crate::proven_file::ProvenFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
@@ -50,36 +50,51 @@ use crate::selection::evidence::{Evidence, deciding_rows};
 use crate::source::{Dataset, place};
 use crate::vault::Vault;
 
-/// A file of the source or the release, with its opened records.
-struct Side {
-    records: Records,
-    tree: Tree,
-    opened: BTreeMap<u64, Vec<u8>>,
-}
-
 /// A file of a release, with the record of the source that each of its records comes from.
 struct Output {
-    side: Side,
+    side: ProvenFile,
     made_of: Vec<u64>,
-    /// The position in the file, by the record of the source.
-    places: BTreeMap<u64, u64>,
+    /// The order of the records, if they are shuffled.
+    order: Option<Order>,
 }
 
 impl Output {
-    /// Lists the records of the source that were not dropped, in the order of their ranks if the
-    /// release is shuffled.
-    fn new(side: Side, mut made_of: Vec<u64>, order: Option<&Order>) -> Self {
-        if let Some(order) = order {
-            made_of.sort_by_cached_key(|record| order.rank(*record));
+    /// `made_of` lists the records of the source that were not dropped.
+    fn new(side: ProvenFile, mut made_of: Vec<u64>, order: Option<Order>) -> Self {
+        if let Some(order) = &order {
+            // A record's number has 32 bits, so the start of its rank fits in front of it. Sorting
+            // in place takes a fifth of the memory of sorting by whole ranks.
+            let start = |record: u64| ((order.rank(record) >> 96) as u64) << 32;
+            made_of.iter_mut().for_each(|record| *record |= start(*record));
+            made_of.sort_unstable();
+            for tied in made_of.chunk_by_mut(|a, b| a >> 32 == b >> 32) {
+                tied.iter_mut().for_each(|record| *record &= u64::from(u32::MAX));
+                tied.sort_unstable_by_key(|record| order.rank(*record));
+            }
         }
-        let places = made_of.iter().copied().zip(0..).collect();
-        Output { side, made_of, places }
+        Output { side, made_of, order }
+    }
+
+    /// The position in the file of a record of the source.
+    fn place(&self, record: u64) -> Option<u64> {
+        let found = match &self.order {
+            // Images are in the order of their new names.
+            _ if self.side.records.layout.format().is_folder() => {
+                self.made_of.iter().position(|other| *other == record)
+            }
+            Some(order) => {
+                let rank = |record: &u64| order.rank(*record);
+                self.made_of.binary_search_by_key(&rank(&record), rank).ok()
+            }
+            None => self.made_of.binary_search(&record).ok(),
+        };
+        found.map(|at| at as u64)
     }
 }
 
 /// The source and the release.
 struct Sides {
-    source: Vec<Side>,
+    source: Vec<ProvenFile>,
     schema: Vec<SchemaFile>,
     patients: RecordPatients,
     output: Vec<Output>,
@@ -362,33 +377,28 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (settings, study) = self.dataset(id)?;
         let folder = self.release_folder(release, posted.version);
         let source = self.open_version(id, posted.value.figures.dataset_version)?;
-        let tree = |file: &Records| {
-            file.tree(suite(settings.hashes), &study.prf(&["input-leaves", &file.name]))
-        };
-        let trees: Vec<Tree> = source.files.iter().map(tree).collect::<Result<_, _>>()?;
         let patients = RecordPatients::read(&source, &settings.patient)?;
         let private = self.read_private(release, posted.version)?;
         let mut output = Vec::with_capacity(private.given.len());
-        for (name, given) in &private.given {
+        for name in private.given.keys() {
             let schema = source.schema.iter().find(|file| file.path == *name);
             let layout = schema.and_then(|file| file.layout());
             let layout = layout
                 .ok_or_else(|| Reason::Source { fault: format!("{name}: not in the schema") })?;
             let records = Records::read(&folder.join(name), name, layout)?;
-            let tree = records.tree(receipt.suite, &Prf::new(receipt.suite, output_key))?;
-            if layout.format().is_folder() {
-                // Images are in the order of their new names.
-                output.push(Output::new(Side::new(records, tree), private.images.clone(), None));
-                continue;
-            }
-            let dropped = private.dropped.get(name).map_or(&[][..], Vec::as_slice);
-            let made_of =
-                (0..).zip(given).filter(|(place, _)| dropped.binary_search(place).is_err());
-            let made_of = made_of.map(|(_, record)| *record).collect();
-            output.push(Output::new(Side::new(records, tree), made_of, order(name).as_ref()));
+            let key = Prf::new(receipt.suite, output_key);
+            let side = ProvenFile::new(records, receipt.suite, key)?;
+            output.push(match layout.format().is_folder() {
+                true => Output::new(side, private.images.clone(), None),
+                false => Output::new(side, private.kept(name).collect(), order(name)),
+            });
         }
         let Dataset { files, schema } = source;
-        let source = files.into_iter().zip(trees).map(|(records, tree)| Side::new(records, tree));
+        let proven = |records: Records| {
+            let key = study.prf(&["input-leaves", &records.name]);
+            ProvenFile::new(records, suite(settings.hashes), key)
+        };
+        let source = files.into_iter().map(proven).collect::<Result<_, _>>()?;
         let height = posted.value.figures.cohort_at;
         let (objectors, excluded_by_forms) = match self.grant_of(posted)? {
             Some(grant) => {
@@ -396,7 +406,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             None => Default::default(),
         };
-        let source = source.collect();
         Ok(Sides { source, schema, patients, output, private, objectors, excluded_by_forms })
     }
 
@@ -520,15 +529,14 @@ impl Sides {
     /// The treatment of a source record.
     fn fate(&self, file: usize, record: u64) -> RowFate {
         let name = &self.source[file].records.name;
-        let given = self.private.given.get(name).map_or(&[][..], Vec::as_slice);
-        if given.binary_search(&record).is_err() {
+        if !self.private.given.get(name).is_some_and(|given| given.contains(record)) {
             return RowFate::Outside;
         }
         let mut before = 0;
-        for (file, Output { side, places, .. }) in self.output.iter().enumerate() {
+        for (file, output @ Output { side, .. }) in self.output.iter().enumerate() {
             if side.records.name == *name {
-                let Some(at) = places.get(&record) else { return RowFate::Dropped };
-                return RowFate::Released { file, record: *at, place: before + at };
+                let Some(at) = output.place(record) else { return RowFate::Dropped };
+                return RowFate::Released { file, record: at, place: before + at };
             }
             before += side.records.len();
         }
@@ -560,40 +568,5 @@ impl Sides {
             self.source[*file].open(records)?;
         }
         made.iter().try_for_each(|(file, records)| self.output[*file].side.open(records))
-    }
-}
-
-impl Side {
-    fn new(records: Records, tree: Tree) -> Self {
-        Side { records, tree, opened: BTreeMap::new() }
-    }
-
-    fn open(&mut self, wanted: &BTreeSet<u64>) -> Result<(), Reason> {
-        self.opened = self.records.some(wanted)?;
-        Ok(())
-    }
-
-    /// An opened record, with its proof.
-    fn record(&self, record: u64) -> Result<OpenedRecord, Reason> {
-        let found = self.opened.get(&record).zip(self.tree.path(self.records.leaf_of(record)));
-        let missing =
-            || Reason::Source { fault: format!("{}: a record is missing", self.records.name) };
-        let (bytes, path) = found.ok_or_else(missing)?;
-        Ok(OpenedRecord { record: bytes.clone(), path })
-    }
-
-    /// The description of the file, with the registered format.
-    fn file(&self, leaf_key: Hash, schema: &[SchemaFile]) -> OpenedFile {
-        let Side { records, tree, .. } = self;
-        let header = records.header().zip(tree.path(0));
-        let format = schema.iter().find(|file| file.path == records.name);
-        OpenedFile {
-            path: records.name.clone(),
-            format: format.map_or(String::new(), |file| file.format.clone()),
-            records: records.len(),
-            root: tree.root(),
-            leaf_key,
-            header: header.map(|(record, path)| OpenedRecord { record: record.to_vec(), path }),
-        }
     }
 }

@@ -54,7 +54,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(Dataset::read(&self.copy(settings, version), &schema)?)
     }
 
-    /// The patient of each record of a dataset.
+    /// The patients of each file of a dataset.
     pub(crate) fn patients_of(
         &self,
         id: DatasetId,

@@ -119,7 +119,7 @@ impl SchemaFile {
     /// The model that ties rows to consents. It is the older one wherever that has an answer, so
     /// that auditors of earlier versions agree, unless the steward has given another.
     fn consent_model(&self) -> Option<&Table> {
-        let is_overruled = self.confirmed.as_ref().is_some_and(names_link);
+        let is_overruled = self.confirmed.as_ref().is_some_and(names_link) || self.is_confirmed();
         let has_answer = |model: &&Table| model.patient.is_some() || is_unlinked(model);
         self.model
             .as_ref()
@@ -127,13 +127,19 @@ impl SchemaFile {
             .or(self.latest_model())
     }
 
+    /// Whether the steward's entry has all columns of the table.
+    fn is_confirmed(&self) -> bool {
+        let both = self.confirmed.as_ref().zip(self.latest_model());
+        both.is_some_and(|(confirmed, model)| confirmed.columns.len() == model.columns.len())
+    }
+
     fn latest_model(&self) -> Option<&Table> {
         self.newer_model.as_ref().or(self.model.as_ref())
     }
 
-    /// The patient column according to the model alone.
+    /// The patient column according to the model and the steward's entry, whatever a dataset names.
     pub(crate) fn inferred_patient(&self) -> Option<&str> {
-        self.model.as_ref()?.patient.as_deref()
+        self.consent_model()?.patient.as_deref()
     }
 
     /// Whether this is a reference table, such as a vocabulary or the care sites of a known schema,
@@ -141,10 +147,8 @@ impl SchemaFile {
     pub(crate) fn is_reference(&self, patient: &str) -> bool {
         let column = self.patient_column(patient);
         self.consent_model().is_some_and(|model| {
-            let is_confirmed = self.confirmed.as_ref().is_some_and(|confirmed| {
-                confirmed.columns.len() == model.columns.len() && model.link().is_none()
-            });
-            (is_confirmed || is_unlinked(model)) && model.position(column).is_none()
+            (self.is_confirmed() && model.link().is_none() || is_unlinked(model))
+                && model.position(column).is_none()
         })
     }
 

@@ -72,6 +72,7 @@
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
+//! | `proven_file` | their Merkle proofs |
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
 //! | [`preview`] | what a request would get, for the steward and the committee |
@@ -126,6 +127,7 @@ pub mod preview;
 mod progress;
 #[doc(hidden)]
 pub mod project;
+mod proven_file;
 mod prune;
 mod reason;
 mod record_order;

@@ -4,11 +4,13 @@
 //! registered one with its [amendments](crate::amendments). Whatever a run takes from other records
 //! is among its [`Facts`], of which the auditor gets those that the opened records need.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::rules::Rules;
 use medveil_errors::Message;
 use medveil_schema::parts::Owners;
@@ -34,6 +36,8 @@ pub(crate) struct Facts {
     pub(crate) identifiers: Option<Arc<Identifiers>>,
     /// The tables that are left out, each with the reason, for the report.
     pub(crate) omitted: Vec<(String, Message)>,
+    /// For each file, the records of the source that it has.
+    pub(crate) selected: BTreeMap<String, Arc<RecordSet>>,
 }
 
 impl Models {
@@ -114,6 +118,7 @@ impl Models {
         Extract::fixed(Schema::new(tables.cloned().collect()))
             .with_index(index)
             .with_omitted(facts.omitted)
+            .with_selected(facts.selected)
             .with_open_questions(self.open_questions)
     }
 }

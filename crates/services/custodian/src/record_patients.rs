@@ -84,13 +84,9 @@ impl RecordPatients {
         patients.into_iter().map(|patient| patient.map(str::to_owned)).collect()
     }
 
-    /// For each file, the patient of each record. This takes far more memory.
-    pub(crate) fn to_lists(&self) -> Vec<Vec<Option<String>>> {
-        let list = |file| {
-            let runs = self.runs(file);
-            runs.flat_map(|(records, id)| records.map(move |_| id.map(str::to_owned))).collect()
-        };
-        (0..self.files.len()).map(list).collect()
+    /// [`distinct_in`](Self::distinct_in) for all files.
+    pub(crate) fn by_file(&self) -> Vec<Vec<Option<String>>> {
+        (0..self.files.len()).map(|file| self.distinct_in(file)).collect()
     }
 
     fn push(&mut self, file: usize, id: Option<&str>, numbers: &mut HashMap<String, u32>) {

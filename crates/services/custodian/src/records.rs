@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::cell::identity;
-use medveil_deid_core::merkle::{self, Builder, Hash, Tree, leaf, leaves};
+use medveil_deid_core::merkle::{self, Builder, Hash, leaves};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::Image;
 use medveil_run::formats::RecordIndex;
@@ -59,14 +59,6 @@ impl Records {
         self.index.some(wanted).map_err(|fault| self.fault(fault))
     }
 
-    /// The Merkle tree over the header and the records.
-    pub(crate) fn tree(&self, suite: Suite, key: &Prf) -> Result<Tree, Reason> {
-        let mut all: Vec<Hash> =
-            self.header().into_iter().map(|header| leaf(key, header)).collect();
-        self.each(|_, record| all.push(leaf(key, record)))?;
-        Ok(Tree::new(suite, all))
-    }
-
     /// Writes a file with only these records. There must be at least one, and the numbers must
     /// increase.
     pub(crate) fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), Reason> {
@@ -85,27 +77,41 @@ impl Records {
         column: &str,
         mut each: impl FnMut(Option<&str>),
     ) -> Result<(), Reason> {
-        let mut normalised = |cell: Option<&str>| {
+        self.each_cell(column, |cell| {
             each(cell.map(identity).as_deref().filter(|patient| !patient.is_empty()));
-        };
-        self.index.each_patient(column, &mut normalised).map_err(|fault| self.fault(fault))
+        })
     }
 
-    /// The root of [`Records::tree`], without holding the tree.
+    /// Like [`Records::each_patient`], with each value as it is spelled.
+    pub(crate) fn each_cell(
+        &self,
+        column: &str,
+        mut each: impl FnMut(Option<&str>),
+    ) -> Result<(), Reason> {
+        self.index.each_patient(column, &mut each).map_err(|fault| self.fault(fault))
+    }
+
+    /// The root of the Merkle tree over the header and the records.
     pub(crate) fn root(&self, suite: Suite, key: &Prf) -> Result<Hash, Reason> {
-        let (mut tree, mut bytes, mut ends) = (Builder::new(suite), Vec::new(), Vec::new());
-        tree.extend(&leaves(key, self.header().into_iter()));
+        let mut tree = Builder::new(suite);
+        self.each_leaf(key, |leaves| tree.extend(leaves))?;
+        Ok(tree.root())
+    }
+
+    /// Passes the leaves of that tree to `each`, in order and some at a time.
+    pub(crate) fn each_leaf(&self, key: &Prf, mut each: impl FnMut(&[Hash])) -> Result<(), Reason> {
+        let (mut bytes, mut ends) = (Vec::new(), Vec::new());
+        each(&leaves(key, self.header().into_iter()));
         self.each(|number, record| {
             bytes.extend_from_slice(record);
             ends.push(bytes.len());
             // Many leaves are hashed faster together.
             if bytes.len() >= 1 << 18 || number + 1 == self.len() {
-                tree.extend(&leaves(key, merkle::records(&bytes, &ends)));
+                each(&leaves(key, merkle::records(&bytes, &ends)));
                 bytes.clear();
                 ends.clear();
             }
-        })?;
-        Ok(tree.root())
+        })
     }
 
     fn fault(&self, fault: String) -> Reason {
@@ -152,6 +158,8 @@ pub(crate) fn write_opened(
 #[cfg(test)]
 mod tests {
     use std::fs;
+
+    use medveil_deid_core::merkle::{Tree, leaf};
 
     use super::*;
 
@@ -217,8 +225,8 @@ mod tests {
         assert_eq!(found.values().map(Vec::as_slice).collect::<Vec<_>>(), [rows[0], rows[2]]);
         let key = Prf::new(Suite::International, &[1; 32]);
         let leaves = [&header, rows[0], rows[2]].map(|bytes| leaf(&key, bytes)).to_vec();
-        let tree = some.tree(Suite::International, &key).unwrap();
-        assert_eq!(tree.root(), Tree::new(Suite::International, leaves).root());
+        let root = some.root(Suite::International, &key).unwrap();
+        assert_eq!(root, Tree::new(Suite::International, leaves).root());
     }
 
     #[test]

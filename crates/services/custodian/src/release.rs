@@ -316,7 +316,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Err(Reason::CohortSmall { patients: made.patients, least }.into());
         }
         let for_case = plan.case().map_or(u32::MAX, Case::risk_ppm);
-        let risk_ppm = made.risk_ppm.min(progress.risk_before_ppm.unwrap_or(u32::MAX));
+        // Earlier grants were decided on the risk of classes, and would fail by the measure.
+        let is_measured = self.had_project_rules(grant.obligations.decided_at)?;
+        let risk_ppm = made.risk_ppm.max(if is_measured { made.found_ppm } else { 0 });
+        let risk_ppm = risk_ppm.min(progress.risk_before_ppm.unwrap_or(u32::MAX));
         let max_risk_ppm = grant.obligations.max_risk_ppm.min(for_case);
         if risk_ppm > max_risk_ppm {
             return Err(Reason::Risk { risk_ppm, max_risk_ppm }.into());

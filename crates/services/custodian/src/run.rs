@@ -10,6 +10,7 @@ use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
+use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Prf;
 use medveil_errors::recall;
@@ -42,7 +43,7 @@ use crate::source::Dataset;
 pub(crate) struct Private {
     /// For each file, the numbers of the source records that the plan was applied to, counted
     /// from 0.
-    pub(crate) given: BTreeMap<String, Vec<u64>>,
+    pub(crate) given: BTreeMap<String, RecordSet>,
     /// For each file, the positions among them of the records that the plan dropped.
     pub(crate) dropped: BTreeMap<String, Vec<u64>>,
     /// For each file, the columns that a search generalised.
@@ -63,6 +64,16 @@ pub(crate) struct Private {
     pub(crate) lookups: Lookups,
 }
 
+impl Private {
+    /// The numbers of a file's source records that the plan has released, in ascending order.
+    pub(crate) fn kept(&self, file: &str) -> impl Iterator<Item = u64> {
+        let given = self.given.get(file).into_iter().flat_map(RecordSet::iter);
+        let dropped = self.dropped.get(file).map_or(&[][..], Vec::as_slice);
+        let kept = (0..).zip(given).filter(|(place, _)| dropped.binary_search(place).is_err());
+        kept.map(|(_, record)| record)
+    }
+}
+
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RunResult {
@@ -72,6 +83,8 @@ pub(crate) struct RunResult {
     pub(crate) records: u64,
     pub(crate) suppressed: u64,
     pub(crate) risk_ppm: u32,
+    /// The share of patients who were found. It exceeds `risk_ppm` where classes understate it.
+    pub(crate) found_ppm: u32,
     pub(crate) utility_ppm: u32,
     pub(crate) epsilon: u64,
     pub(crate) private: Private,
@@ -90,7 +103,7 @@ pub(crate) struct Patients<'a> {
 struct Input {
     settled: BTreeMap<String, Settled>,
     /// For each file, the numbers of its records in the source.
-    given: BTreeMap<String, Arc<[u64]>>,
+    given: BTreeMap<String, Arc<RecordSet>>,
     facts: Facts,
 }
 
@@ -130,15 +143,12 @@ pub(crate) fn run(
     let facts = Facts { identifiers: identifiers.clone(), ..facts };
     let (released, conclusion) = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
-    drop(settled);
     check_read_back(&released, out)?;
     check_selected_numbers(&lookups, purpose.scope)?;
-    let given = given.into_iter().map(|(name, records)| (name, records.to_vec())).collect();
-    // Only a plan with a limit is tightened until its measured risk is within it.
-    let is_tightened = Rules::of_plan(purpose.plan).limits_measured_risk;
-    let conclusion = conclusion.filter(|conclusion| is_tightened && conclusion.limit.is_some());
+    let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
+    let given = given.collect();
     let private = Private { given, lookups, ..Private::default() };
-    let mut result = measure(&released, conclusion.as_ref(), private);
+    let mut result = measure(&released, purpose.plan, conclusion.as_ref(), private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -146,7 +156,7 @@ pub(crate) fn run(
     let counted =
         || dataset.files.iter().filter(|file| file.layout.format().facts().counts_for_suppression);
     let given = counted().filter_map(|file| result.private.given.get(&file.name));
-    let (tables, given) = (counted().count(), given.map(|given| given.len() as u64).sum::<u64>());
+    let (tables, given) = (counted().count(), given.map(RecordSet::len).sum::<u64>());
     let lists = dataset.schema.iter().filter(|file| omits_entries(purpose.plan, file));
     let omitted: usize =
         lists.filter_map(|file| result.private.dropped.get(&file.path)).map(Vec::len).sum();
@@ -184,7 +194,7 @@ fn write_input(
         };
         let covered = scope.records(schema, records)?;
         uncovered += covered.iter().filter(|covered| !**covered).count();
-        let given: Arc<[u64]> = (patients.of.runs(at))
+        let given: RecordSet = (patients.of.runs(at))
             .filter(|(_, patient)| is_member(*patient))
             .flat_map(|(records, _)| records)
             .filter(|record| covered[*record as usize])
@@ -198,13 +208,21 @@ fn write_input(
         add_owners((records, at), patients.of, purpose, &mut input.facts)?;
         let path = to.join(&records.name);
         std::fs::create_dir_all(path.parent().unwrap_or(to)).map_err(failed)?;
-        records.write_part(&given, &path)?;
+        let mut listed = Vec::with_capacity(given.len() as usize);
+        listed.extend(given.iter());
+        records.write_part(&listed, &path)?;
+        let given = Arc::new(given);
+        if !records.layout.format().is_folder() {
+            // The run takes the positions from the set. One of them still marks the file as a part.
+            listed.truncate(1);
+            input.facts.selected.insert(records.name.clone(), Arc::clone(&given));
+        }
         let file = Settled {
             format: Some(records.layout.format()),
             hints: records.layout.hints(),
             kinds: schema.kinds(purpose.plan),
             patient: Some(scope.patient.to_owned()),
-            positions: positions(records.layout, Arc::clone(&given)),
+            positions: positions(records.layout, listed.into()),
         };
         input.settled.insert(records.name.clone(), file);
         input.given.insert(records.name.clone(), given);
@@ -291,14 +309,14 @@ fn check_read_back(released: &Released, out: &Path) -> Result<(), Reason> {
 /// Notes what became of the images. `origins` count those that the plan was given.
 fn note_images(images: &Records, origins: &[u64], private: &mut Private) {
     let Some(given) = private.given.get(&images.name) else { return };
-    private.images = origins.iter().filter_map(|at| given.get(*at as usize).copied()).collect();
+    private.images = origins.iter().filter_map(|at| given.get(*at)).collect();
     let released: BTreeSet<u64> = origins.iter().copied().collect();
-    let dropped: Vec<u64> = (0..given.len() as u64).filter(|at| !released.contains(at)).collect();
+    let dropped: Vec<u64> = (0..given.len()).filter(|at| !released.contains(at)).collect();
     if dropped.is_empty() {
         return;
     }
     tracing::warn!(images = dropped.len(), "images are withheld; the private notes name them");
-    let withheld = dropped.iter().filter_map(|at| images.image(given[*at as usize]));
+    let withheld = dropped.iter().filter_map(|at| images.image(given.get(*at)?));
     private.withheld = withheld.map(|image| image.name.clone()).collect();
     private.dropped.insert(images.name.clone(), dropped);
 }
@@ -307,12 +325,9 @@ fn note_images(images: &Records, origins: &[u64], private: &mut Private) {
 fn released_patients(dataset: &Dataset, patients: &RecordPatients, private: &Private) -> u64 {
     let mut released = BTreeSet::new();
     for (file, records) in dataset.files.iter().enumerate() {
-        let given = private.given.get(&records.name).map_or(&[][..], Vec::as_slice);
-        let dropped = private.dropped.get(&records.name).map_or(&[][..], Vec::as_slice);
-        let mut kept =
-            (0_u64..).zip(given).filter(|(at, _)| dropped.binary_search(at).is_err()).peekable();
+        let mut kept = private.kept(&records.name).peekable();
         for (run, patient) in patients.runs(file) {
-            let in_run = std::iter::from_fn(|| kept.next_if(|(_, record)| run.contains(*record)));
+            let in_run = std::iter::from_fn(|| kept.next_if(|record| run.contains(record)));
             let count = in_run.count();
             released.extend(patient.filter(|_| count > 0));
         }
@@ -381,8 +396,10 @@ fn refusal(reasons: &[String], report: &Report, request: &Request<'_>) -> Reason
 }
 
 /// The share of patients who are found with the knowledge that the plan assumes. Where that was not
-/// measured, it is the risk of the smallest class.
-fn risk(report: &Report, conclusion: Option<&Conclusion>) -> f64 {
+/// measured, or the plan does not bound it, it is the risk of the smallest class.
+fn risk(report: &Report, plan: &Plan, conclusion: Option<&Conclusion>) -> f64 {
+    let is_tightened = Rules::of_plan(plan).limits_measured_risk;
+    let conclusion = conclusion.filter(|conclusion| is_tightened && conclusion.limit.is_some());
     let measured = conclusion.and_then(|all| Some((all.guess?, &all.not_measured)));
     let files = report.files.iter();
     let files = files.filter(|file| measured.is_none_or(|(_, rest)| rest.contains(&file.path)));
@@ -397,6 +414,7 @@ fn risk(report: &Report, conclusion: Option<&Conclusion>) -> f64 {
 /// The figures of a release.
 fn measure(
     released: &Released,
+    plan: &Plan,
     conclusion: Option<&Conclusion>,
     mut private: Private,
 ) -> RunResult {
@@ -441,7 +459,8 @@ fn measure(
         patients: 0,
         records,
         suppressed,
-        risk_ppm: ppm_up(risk(report, conclusion)) as u32,
+        risk_ppm: ppm_up(risk(report, plan, conclusion)) as u32,
+        found_ppm: ppm_up(conclusion.and_then(|all| all.guess).unwrap_or(0.0)) as u32,
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,

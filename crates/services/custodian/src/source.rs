@@ -60,9 +60,9 @@ impl Dataset {
         Ok(root(suite, files))
     }
 
-    /// The patients of the records in each file. [`RecordPatients`] takes far less memory.
+    /// The patients of each file, each once. `None` stands for its records without one.
     pub(crate) fn patients(&self, column: &str) -> Result<Vec<Vec<Option<String>>>, Reason> {
-        Ok(RecordPatients::read(self, column)?.to_lists())
+        Ok(RecordPatients::read(self, column)?.by_file())
     }
 }
 

@@ -21,6 +21,7 @@ use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::settings::{DatasetSettings, Settings};
 use crate::source::{Dataset, live};
 use crate::store::Store;
@@ -141,23 +142,29 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
     let study = dataset_study(&MasterKey::from_bytes([0; 32]), dataset.label, dataset.hashes);
     let found = fingerprint(inputs, &study, &job).map_err(unreadable)?;
     let inferred = found.schema_with_models(inputs, None, &job).map_err(unreadable)?;
-    let inferred = SchemaFile::parse(&inferred).unwrap_or_default();
+    let corrections = Corrections::read(&settings.plans, dataset.label)?;
+    let inferred = SchemaFile::parse(&corrections.apply(&inferred)?).unwrap_or_default();
     let patient = choose_patient(&inferred, &dataset.patient)?;
     let schema = found.schema_with_models(inputs, Some(&patient), &job).map_err(unreadable)?;
-    let schema = Corrections::read(&settings.plans, dataset.label)?.apply(&schema)?;
+    let schema = corrections.apply(&schema)?;
     let folder = input.parent().filter(|_| input.is_file()).unwrap_or(&input);
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;
-    let ids = source.patients(&patient)?;
+    let of_records = RecordPatients::read(&source, &patient)?;
+    let ids = of_records.by_file();
+    let without_patient = |at: usize| {
+        let runs = of_records.runs(at).filter(|(_, id)| id.is_none());
+        runs.map(|(records, _)| (records.end - records.start) as usize).sum()
+    };
     check_joined(&source.schema, &ids, &patient)?;
-    let files = source.schema.iter().zip(&ids).map(|(file, ids)| FileContents {
+    let files = source.schema.iter().enumerate().map(|(at, file)| FileContents {
         path: file.path.clone(),
         patient_column: (is_table(file) && !file.is_reference(&patient)).then(|| {
             let link = file.through(&patient).map(|link| link.name.as_str());
             link.unwrap_or(file.patient_column(&patient)).to_owned()
         }),
-        records: ids.len(),
-        without_patient: ids.iter().filter(|id| id.is_none()).count(),
+        records: source.files[at].len() as usize,
+        without_patient: without_patient(at),
     });
     let patients = ids.iter().flatten().flatten().collect::<BTreeSet<_>>().len();
     if patients == 0 {

@@ -12,8 +12,7 @@ use medveil_schema::table_name;
 use crate::classes::columns::classify;
 use crate::layout::{Layout, SchemaFile};
 
-/// Returns the variables, and the number of columns left out. `ids` has the patient of each record
-/// in each file.
+/// Returns the variables, and the number of columns left out. `ids` has the patients of each file.
 pub(crate) fn draft(
     files: &[SchemaFile],
     ids: &[Vec<Option<String>>],

@@ -106,6 +106,7 @@ fn extract(
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
+        .with_selected(given.selected().clone())
         .with_waived(given.waived().clone())
         .with_open_questions(questions.or(given.open_questions()))
         .with_index(index)
@@ -122,8 +123,9 @@ fn index(
     let sources = &inputs.sources.files;
     let (mut indexer, high_ages) = tables.index(model, Some(inputs.request.plan))?;
     residual::collect(sources, indexer.identifiers(), inputs.job)?;
-    if let Some(cluster) = cluster::of(sources) {
-        share_index(cluster, sources, model).map_err(cluster::failed)?;
+    match cluster::of(sources) {
+        Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
+        None => indexer.identifiers().pack(),
     }
     Ok((indexer.finish(), high_ages))
 }

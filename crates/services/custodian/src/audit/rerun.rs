@@ -122,7 +122,7 @@ fn run(
     let facts = Facts {
         owners: purpose.models.owners((&opened.file.path, opened.layout, header), attributed),
         identifiers: Some(Arc::clone(opened.identifiers)),
-        omitted: Vec::new(),
+        ..Facts::default()
     };
     let (released, _) =
         deidentify(&input, &settled, facts, purpose, &output, &Settings::default())?;

@@ -20,6 +20,7 @@ use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::Ledger;
 use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
 use crate::records::MAX_RECORD;
 use crate::settings::Place;
 use crate::store::Given;
@@ -48,11 +49,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(super) fn copy_records(&mut self, part: &Part) -> Result<(u64, u64), Stop> {
         let id = self.dataset_of(part);
         let (version, dataset) = self.current(id).map_err(|error| part.source_fault(error))?;
-        let patients = self.patients_of(id, &dataset).map_err(|error| part.source_fault(error))?;
+        let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
+        let patients = RecordPatients::read(&dataset, &settings.patient);
+        let patients = patients.map_err(|error| part.source_fault(error))?;
         let tip = self.ledger.tip()?;
         self.review_for_selection()?;
         let members = self
-            .consenting(&patients, &part.grant, tip)
+            .consenting(&patients.distinct(), &part.grant, tip)
             .and_then(|members| self.check_holds(&part.grant, tip, &members).map(|()| members))
             .map_err(|error| part.source_fault(error))?;
         if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
@@ -68,14 +71,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         {
             write(&folder.join(SCHEMA_FILE), &schema)?;
         }
-        for (records, whose) in dataset.files.iter().zip(&patients) {
-            let is_member =
-                |of: &Option<String>| of.as_ref().is_some_and(|of| members.contains(of));
-            let rows = (0..).zip(whose).filter_map(|(row, of)| is_member(of).then_some(row));
-            let rows: Vec<u64> = rows.collect();
+        for (at, records) in dataset.files.iter().enumerate() {
+            let runs =
+                patients.runs(at).filter(|(_, id)| id.is_some_and(|id| members.contains(id)));
+            let rows: Vec<u64> = runs.flat_map(|(rows, _)| rows).collect();
             let is_part = table_of_part(TABLES, &records.name).is_some();
             // A table without consenting patients is empty, not missing.
-            if records.layout.is_table() && (is_part || whose.iter().any(Option::is_some)) {
+            if records.layout.is_table()
+                && (is_part || patients.runs(at).any(|(_, id)| id.is_some()))
+            {
                 let path = folder.join(&records.name);
                 path.parent().map_or(Ok(()), make_private)?;
                 records.write_part(&rows, &path).map_err(|error| part.source_fault(error))?;

@@ -70,7 +70,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     pub(crate) fn has_project_rules(&self) -> Result<bool, LedgerError> {
-        let parameters = latest::<Parameters>(&self.ledger, &())?;
+        self.had_project_rules(u64::MAX)
+    }
+
+    pub(crate) fn had_project_rules(&self, height: u64) -> Result<bool, LedgerError> {
+        let parameters = at::<Parameters>(&self.ledger, &(), height)?;
         Ok(parameters.is_some_and(|found| found.value.rules >= PROJECT_RULES))
     }
 

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use medveil_deid_core::cell::identity;
+use medveil_anonymity::fingerprint::{SEED, push};
+use medveil_deid_core::cell::{identity, same_header};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt, RuleReceipt};
 use medveil_ledger::state::contract::Contract;
@@ -14,7 +15,6 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::state::trail::TrailEntry;
 use medveil_ledger::{Digest, Outcome, ReleaseId};
-use medveil_run::distinct_values;
 use rusqlite::params;
 
 use super::index::{Commitment, Header, Index, Tag, tag};
@@ -26,10 +26,8 @@ use crate::layout::Layout;
 use crate::ledger::{Ledger, latest};
 use crate::reason::Reason;
 use crate::records::Records;
-use crate::settings::Settings;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
-use crate::versions::{reading, unreadable};
 
 /// The deliveries that were looked at. `due` is the height from which the root of an index is put
 /// on the ledger. It is null once that is done, and if there is no index.
@@ -103,9 +101,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // It is derived, so that a restored custodian makes the index whose root is on the ledger.
         let salt = Digest(*self.dataset(dataset)?.1.subkey(&["trace-salt", &id.to_string()]));
         let members = self.store.members(id, version)?;
-        let mut collector = Collector { salt, members, tags: Vec::new(), prefix: 0 };
+        let (tags, tagged) = Default::default();
+        let mut collector = Collector { salt, members, tags, tagged, prefix: 0 };
         for file in &receipt.files {
-            collector.add_file(&folder, file, &self.settings)?;
+            collector.add_file(&folder, file)?;
         }
         let Collector { mut tags, prefix, .. } = collector;
         tags.sort_unstable();
@@ -125,16 +124,13 @@ struct Collector {
     /// the release.
     members: BTreeSet<String>,
     tags: Vec<Tag>,
+    /// The fingerprints of the values that have their tags.
+    tagged: foldhash::HashSet<u64>,
     prefix: usize,
 }
 
 impl Collector {
-    fn add_file(
-        &mut self,
-        folder: &Path,
-        file: &FileReceipt,
-        settings: &Settings,
-    ) -> Result<(), Reason> {
+    fn add_file(&mut self, folder: &Path, file: &FileReceipt) -> Result<(), Reason> {
         let Some(layout) = Layout::of_source(&file.format) else { return Ok(()) };
         let path = folder.join(&file.path);
         if file.output.records == 0 {
@@ -148,21 +144,37 @@ impl Collector {
         if rules.peek().is_none() {
             return Ok(());
         }
+        let records = Records::read(&path, &file.path, layout.released())?;
         if !layout.is_table() {
-            let patients = Records::read(&path, &file.path, layout)?.patients("")?;
-            self.add_values(BTreeSet::from_iter(patients.into_iter().flatten()));
-            return Ok(());
+            return self.add_column(&records, "", usize::MAX);
         }
         let names = rules.filter_map(|rule| {
             let column = rule.matched.split_once(" -> ").map_or(&*rule.matched, |(_, rest)| rest);
-            column.strip_prefix("column ").map(str::to_owned)
+            column.strip_prefix("column ")
         });
-        let names: BTreeSet<String> = names.collect();
-        let (mut job, limit) =
-            (reading(&path, settings)?, MAX_DISTINCT.max(2 * self.members.len()));
-        job.hints = layout.released().hints();
-        let columns = distinct_values(&[path], &names, limit, &job).map_err(unreadable)?;
-        columns.into_values().flatten().for_each(|values| self.add_values(values));
+        // A contract may have withheld a column.
+        let header = records.header().and_then(|header| layout.access().names(layout, header));
+        let is_released = |name: &&str| {
+            header.as_ref().is_none_or(|all| all.iter().any(|own| same_header(own, name)))
+        };
+        let limit = MAX_DISTINCT.max(2 * self.members.len());
+        let names: BTreeSet<&str> = names.filter(is_released).collect();
+        names.into_iter().try_for_each(|name| self.add_column(&records, name, limit))
+    }
+
+    /// Adds a column, unless it has more than `limit` distinct values.
+    fn add_column(&mut self, records: &Records, name: &str, limit: usize) -> Result<(), Reason> {
+        let (mut seen, mut values) = (foldhash::HashSet::default(), Vec::new());
+        records.each_cell(name, |cell| {
+            if let Some(cell) = cell.filter(|_| values.len() <= limit)
+                && seen.insert(fingerprint(cell))
+            {
+                values.push(cell.to_owned());
+            }
+        })?;
+        if values.len() <= limit {
+            self.add_values(values);
+        }
         Ok(())
     }
 
@@ -173,8 +185,10 @@ impl Collector {
             if value.contains('*') || self.members.contains(&*identity(&value)) {
                 continue;
             }
+            // Most values recur in several tables.
+            let is_new = self.tagged.insert(fingerprint(&value));
             for pseudonym in pseudonyms(&value) {
-                self.tags.push(tag(self.salt, &pseudonym));
+                self.tags.extend(is_new.then(|| tag(self.salt, &pseudonym)));
                 let Some(first) = &first else {
                     first = Some(pseudonym);
                     continue;
@@ -186,6 +200,10 @@ impl Collector {
         }
         self.prefix = self.prefix.max(shared.unwrap_or(0));
     }
+}
+
+fn fingerprint(value: &str) -> u64 {
+    push(SEED, value)
 }
 
 impl Store {

@@ -134,6 +134,22 @@ fn the_confirmed_schema_releases_a_column_that_inference_would_remove() {
 }
 
 #[test]
+fn the_patient_column_of_a_new_dataset_follows_the_confirmed_schema() {
+    let rows = |row: fn(u8) -> String| (1..=30).map(row).collect::<String>();
+    let staff = format!("patient_id,name\n{}", rows(|n| format!("S{n:04},Ada Quill{n}\n")));
+    let visits = format!("card,sex\n{}", rows(|n| format!("{},female\n", patient(n))));
+    let files = [("staff.csv".to_owned(), staff), ("visits.csv".to_owned(), visits)];
+    let world = World::new(1).holding(files, builtin::text(PLAN).unwrap());
+    let visits = "[[table]]\nfile = 'visits.csv'\npatient = 'card'";
+    confirm(&world, &format!("[[table]]\nfile = 'staff.csv'\nreference = true\n{visits}"));
+    let settings = world.settings();
+    let mut dataset = settings.datasets[0].clone();
+    dataset.patient.clear();
+    let found = medveil_custodian::source_check::check(&settings, &dataset).unwrap();
+    assert_eq!((found.patient.as_str(), found.patients), ("card", 30));
+}
+
+#[test]
 fn a_changed_schema_is_registered_and_a_misspelt_one_is_refused() {
     let world = hospital(PLAN);
     world.keeper().turn().unwrap();

@@ -358,6 +358,24 @@ fn a_repeated_request_keeps_the_pseudonyms_under_any_rules_and_a_few_newcomers_w
 }
 
 #[test]
+fn the_ledger_gets_the_measured_risk_of_any_plan_that_is_granted_under_the_new_rules() {
+    // All patients form one class, but each date stays within days of the true one.
+    let plan = EXACT.replace("100", "3").replace(r#""result" }"#, r#""sex" }"#);
+    let plan = format!("{plan}privacy = {{ models = ['k=5'], knows = 'one-visit' }}");
+    let row = |n: u8| format!("{},20{:02}-{:02}-01,female\n", patient(n), 10 + n / 12, n % 12 + 1);
+    let table = format!("patient_id,visit_date,sex\n{}", (1..=40).map(row).collect::<String>());
+    for (has_voted, ending) in [(false, "done"), (true, "custodian.risk")] {
+        let files = [("visits.csv".to_owned(), table.clone())];
+        let world = World::new(1).holding(files, &plan).consenting(1..=40);
+        if has_voted {
+            world.chain().adopt_newest_rules();
+        }
+        world.granted();
+        assert_eq!(world.keeper().turn().unwrap().ended[0].3, ending);
+    }
+}
+
+#[test]
 fn a_plan_that_assumes_less_than_its_contract_is_refused() {
     for (knows, ending) in
         [(Knowledge::OneVisit, "custodian.plan_refused"), (Knowledge::Demographics, "done")]
