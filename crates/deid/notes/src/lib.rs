@@ -69,7 +69,7 @@ mod trie;
 pub mod vocabulary;
 
 pub use cleaner::Cleaner;
-pub use context::{is_everyday_label, named_in_label};
+pub use context::{heading_kind, is_everyday_label, named_in_label};
 pub use finding::{Finding, Layer};
 pub use known::Known;
 pub use language::{EnglishModel, LanguageModel};

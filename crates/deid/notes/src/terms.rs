@@ -2,7 +2,7 @@
 //!
 //! In each file, a heading such as `#drug` gives the class of the words below it. `vocabularies.py`
 //! builds `general_en`, `proper_en` and `medical_*` from the vocabularies that NOTICE credits. A
-//! language model wrote `context_*` from general knowledge.
+//! language model wrote `context_*` and `stock_zh` from general knowledge.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
@@ -161,6 +161,13 @@ pub(crate) fn english_words() -> impl Iterator<Item = (&'static [u8], Classes)> 
 pub(crate) fn is_chinese(term: &str) -> bool {
     static TABLE: LazyLock<Table> = LazyLock::new(|| table(&CHINESE, 12_000));
     TABLE.contains_key(term.as_bytes())
+}
+
+/// Whether a whole text is a phrase of Chinese admission records, or of traditional medicine.
+pub(crate) fn is_stock_phrase(phrase: &str) -> bool {
+    static TABLE: LazyLock<Table> =
+        LazyLock::new(|| table(&[include_str!("words/stock_zh.txt")], 1_000));
+    TABLE.contains_key(phrase.as_bytes())
 }
 
 /// Whether a Chinese medical term begins with these two characters.

@@ -87,6 +87,9 @@ impl Cleaner<'_> {
                 {
                     behind -= 1;
                 }
+                if let Some(context) = context.filter(|_| guess.kind == Kind::Address) {
+                    behind = context.end_of_place(first..behind);
+                }
                 let pieces = &tokens[first..behind];
                 let (mut start, mut end) = (pieces[0].start, pieces[pieces.len() - 1].end);
                 let (piece, piece_end) = (&text[start..end], end);

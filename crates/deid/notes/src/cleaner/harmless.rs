@@ -6,9 +6,9 @@ use std::collections::HashMap;
 use foldhash::fast::RandomState;
 use medveil_identifiers::kind_set::KindSet;
 
-/// Everything besides the text on which the built-in model's findings depend: the caution, and the
-/// kinds that are kept.
-pub(super) type Setting = (u8, KindSet);
+/// Everything besides the text on which the built-in model's findings depend: the caution, the
+/// kinds that are kept, and whether the rules are corrected.
+pub(super) type Setting = (u8, KindSet, bool);
 
 /// Together these bound the memory to about two megabytes a thread.
 const MAX_TEXTS: usize = 14_000;

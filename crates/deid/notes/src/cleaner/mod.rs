@@ -28,6 +28,7 @@ pub struct Cleaner<'a> {
     english: Option<&'a EnglishModel>,
     caution: u8,
     kept: KindSet,
+    is_corrected: bool,
 }
 
 impl Default for Cleaner<'_> {
@@ -49,6 +50,7 @@ impl<'a> Cleaner<'a> {
             english: None,
             caution: caution.min(100),
             kept: KindSet::EMPTY,
+            is_corrected: false,
         }
     }
 
@@ -60,6 +62,14 @@ impl<'a> Cleaner<'a> {
     /// Asks a token classifier too about all other lines, if one is given.
     pub fn with_english_model(self, english: Option<&'a EnglishModel>) -> Self {
         Cleaner { english, ..self }
+    }
+
+    /// Adds the corrections of rules 4: cells with their headings, signatures, beds and wrapped
+    /// lines are read, and more medicine stays. Released plans must do without them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_corrections(self, is_corrected: bool) -> Self {
+        Cleaner { is_corrected, ..self }
     }
 
     /// Leaves what is of these kinds where it stands.
@@ -80,7 +90,7 @@ impl<'a> Cleaner<'a> {
             return found;
         }
         if let Some(model) = self.english {
-            let context = Context::new(text);
+            let context = Context::new(text).with_corrections(self.is_corrected);
             found.extend(model.find(text, self.caution).into_iter().filter(|finding| {
                 let word = text[finding.start..finding.end].to_lowercase();
                 match finding.kind {
@@ -122,7 +132,7 @@ impl<'a> Cleaner<'a> {
             && self.language.is_none()
             && self.has_rules()
             && std::ptr::eq(self.model, Model::built_in());
-        let (setting, earlier_terms) = ((self.caution, self.kept), terms.len());
+        let (setting, earlier_terms) = ((self.caution, self.kept, self.is_corrected), terms.len());
         if is_repeatable && harmless::contains(text, setting) {
             return Vec::new();
         }
@@ -140,7 +150,8 @@ impl<'a> Cleaner<'a> {
         mut found: Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
-        let context = self.has_rules().then(|| Context::new(text));
+        let context =
+            self.has_rules().then(|| Context::new(text).with_corrections(self.is_corrected));
         let context = context.as_ref();
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
@@ -163,6 +174,7 @@ impl<'a> Cleaner<'a> {
                 others.get(at).is_none_or(|span| span.start > new.start)
             };
             found.extend(context.findings().into_iter().filter(is_new));
+            found.retain(|finding| !context.is_clinical_number(finding));
         }
         let meant = self.guess(text, context, &mut found, terms);
         found.extend(in_name_fields(text));
@@ -170,6 +182,7 @@ impl<'a> Cleaner<'a> {
             context.complete_places(&mut found);
             context.complete_names(&mut found);
             found.extend(self.across_line_breaks(context, text));
+            context.keep_cells_apart(&mut found);
         }
         let taken = context.map(|_| merged(found.clone())).unwrap_or_default();
         found.retain(|finding| !self.kept.contains(finding.kind));

@@ -3,14 +3,18 @@
 //! The trained model guesses names and places in running text. These rules find what has a fixed
 //! form or a label, and reject guesses that are medical or everyday language.
 
+mod cells;
 mod dates;
 mod labels;
+mod medicine;
 mod names;
 mod numbers;
 mod places;
+mod signatures;
 #[cfg(test)]
 mod tests;
 mod vetting;
+mod wraps;
 
 use std::ops::Range;
 
@@ -20,6 +24,7 @@ use medveil_identifiers::kind::Kind;
 use crate::terms::{self, Classes};
 use crate::token::{Sort, Token, tokens};
 use crate::{Finding, Reason};
+pub use cells::heading_kind;
 pub(crate) use dates::with_year;
 pub use labels::{is_everyday_label, named_in_label};
 
@@ -31,12 +36,18 @@ pub(crate) struct Context<'a> {
     text: &'a str,
     pub(crate) tokens: Vec<Token>,
     pub(crate) classes: Vec<Classes>,
+    /// See [`Cleaner::with_corrections`](crate::Cleaner::with_corrections).
+    pub(crate) is_corrected: bool,
 }
 
 impl<'a> Context<'a> {
     pub(crate) fn new(text: &'a str) -> Self {
         let tokens = tokens(text);
-        Context { text, classes: terms::classify(text, &tokens), tokens }
+        Context { text, classes: terms::classify(text, &tokens), tokens, is_corrected: false }
+    }
+
+    pub(crate) fn with_corrections(self, is_corrected: bool) -> Self {
+        Context { is_corrected, ..self }
     }
 
     /// What the rules find. The findings may overlap.
@@ -62,6 +73,17 @@ impl<'a> Context<'a> {
                 }
                 Sort::Mark | Sort::Line => {}
             }
+            match token.sort {
+                Sort::Digits if self.is_corrected => found.extend(self.bed(at)),
+                Sort::Han if self.is_corrected => self.signatures(at, &mut found),
+                _ => {}
+            }
+        }
+        if self.is_corrected && self.text.contains('\n') {
+            found.extend(self.across_wraps());
+        }
+        if self.is_corrected && self.text.contains('\t') {
+            found.extend(self.cells_with_headings());
         }
         found
     }

@@ -14,7 +14,7 @@ use crate::terms::{
 use crate::token::Sort;
 use crate::{Finding, Reason, lexicon};
 
-const PARTICLES: [&str; 13] =
+pub(super) const PARTICLES: [&str; 13] =
     ["de", "del", "la", "van", "von", "der", "den", "da", "di", "dos", "al", "el", "bin"];
 
 impl Context<'_> {
@@ -210,7 +210,7 @@ impl Context<'_> {
             || self.is(next, &["mrn", "dob"])
     }
 
-    fn is_degree(&self, at: At) -> bool {
+    pub(super) fn is_degree(&self, at: At) -> bool {
         let is_state = self.digits(at + 1) == 5;
         self.has(at, DEGREE) && self.word(at).ends_with(char::is_uppercase) && !is_state
             || ["M.D", "D.O.", "R.N", "Ph.D", "N.P.", "P.A."]

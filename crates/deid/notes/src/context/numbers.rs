@@ -128,6 +128,7 @@ impl Context<'_> {
             && self.is(span.end, &["ml", "cc", "mg", "kcal", "units", "iu", "g", "cgy"]);
         kind == Kind::Phone
             && (is_range
+                || self.is_corrected && self.clear_date(span.start) == Some(span.end)
                 || span.len() <= 2 && self.ends_code(span.end)
                 || self.clear_date(span.start) == Some(span.end - 1)
                     && self.is(span.end, &[":", "："]))

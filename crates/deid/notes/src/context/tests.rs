@@ -7,9 +7,18 @@ use crate::{Cleaner, Model, Tags};
 
 /// Checks that exactly the pieces between `<` and `>` are found.
 fn check(cases: &[&str]) {
+    check_with(Cleaner::default(), cases);
+    check_corrected(cases);
+}
+
+fn check_corrected(cases: &[&str]) {
+    check_with(Cleaner::default().with_corrections(true), cases);
+}
+
+fn check_with(cleaner: Cleaner<'_>, cases: &[&str]) {
     let marked = |case: &&str| {
         let mut text = case.replace(['<', '>'], "");
-        for finding in Cleaner::default().find(&text, &[]).iter().rev() {
+        for finding in cleaner.find(&text, &[]).iter().rev() {
             text.insert(finding.end, '>');
             text.insert(finding.start, '<');
         }
@@ -86,11 +95,11 @@ proptest! {
 
     #[test]
     fn findings_are_in_order_and_within_the_text(
-        text in "(Dr|St|May|Ann|Hospital|MRN|É|2021|3|12|９５|[-/.,:' \n]|\
-                 [年月日岁九十张伟号：、]|医师){0,40}"
+        text in "(Dr|St|May|Ann|Hospital|MRN|É|2021|3|12|９５|[-/.,:' \n\t]|\
+                 [年月日岁九十张伟号床：、]|医师){0,40}"
     ) {
         let mut end = 0;
-        for finding in Cleaner::default().find(&text, &[]) {
+        for finding in Cleaner::default().with_corrections(true).find(&text, &[]) {
             prop_assert!(end <= finding.start && finding.start < finding.end);
             prop_assert!(text.get(finding.start..finding.end).is_some());
             end = finding.end;
@@ -121,5 +130,39 @@ fn shorthand_hides_no_age_name_number_or_day() {
         "Baby Boy <Rivers> was seen with NP <Frost>.",
         "Name:\n<Gregory\nBrown>\n",
         "In hospital <14>-<16 March 2021>.",
+    ]);
+}
+
+#[test]
+fn a_signature_label_decides_over_the_vocabulary() {
+    check_corrected(&[
+        "09:10 <高峰>副主任医师查房记录\n记录者：<安宁>\n助手：<方向>、<江山>",
+        "上级主任医师查房，热峰已过高峰。患者签名：本人",
+        "内科 <27>床，床号：<+6>，床位：<108>床。Moved to Room <412B>. Out of bed 3 times.",
+    ]);
+}
+
+#[test]
+fn a_cell_has_the_kind_of_the_heading_above_or_beside_it() {
+    check_corrected(&[
+        "Surgeon\tAccount\tService\n<Bright>\t<7731>\tUrology\n<Short>, MD\t<7790>\tUrology\n",
+        "Address\t<9 The Old Forge>\tNurse\t<Day>\n",
+        "主管医师\t科室\n<白云>\t心内科\n",
+        "Test\tPatient\tReference\nNitrite\tNegative\tNegative\nSodium\t141\t135-145\n",
+    ]);
+}
+
+#[test]
+fn a_wrapped_line_keeps_its_title_and_its_number() {
+    check_corrected(&["Discussed with Dr.\n<Bright>, who is at <614-555-\n0177>. No ascites."]);
+}
+
+#[test]
+fn ranges_counts_scales_and_stock_phrases_stay() {
+    check_corrected(&[
+        "Leukocytes 13100 (4500-10500). Stage pT2 N1a (1/17). Best corrected acuity is 6/18.",
+        "B. Colon, sigmoid, biopsy: tubular adenoma.",
+        "On discharge Rankin 2, Hunt and Hess 1.",
+        "否认冶游史，适龄婚育，育有2子。悬雍垂居中。发病节气：立夏。",
     ]);
 }

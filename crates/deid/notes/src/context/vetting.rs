@@ -17,23 +17,29 @@ use crate::{Finding, Reason, lexicon, spelling};
 const LONGEST_TERM: At = 9;
 
 /// Characters of anatomy, disease and chemistry, which names hardly have.
-const MEDICAL_CHARACTERS: &str = "肺肝胆胰脾胃肠肾膀胱腺腔膜髂骶椎颈胸腹臀股胫腓肱桡肋颅颞颌咽喉\
+pub(super) const MEDICAL_CHARACTERS: &str = "肺肝胆胰脾胃肠肾膀胱腺腔膜髂骶椎颈胸腹臀股胫腓肱桡\
+    肋颅颞颌咽喉\
     睑瞳肌腱骨髓脉血尿便痰脓癌瘤疮疹疝瘘痛肿溃疡菌酶酸胺酯酮醇唑嗪啶苷肽碱钠钾钙液剂囊灶";
 /// Below this lead, such a character outweighs the model.
-const DOUBTFUL: i32 = 400;
+pub(super) const DOUBTFUL: i32 = 400;
 /// Below this lead, one near the guess does too.
-const WEAK: i32 = 250;
+pub(super) const WEAK: i32 = 250;
 
 impl Context<'_> {
     /// Whether a guess is a medical term, a measurement or everyday language.
     pub(crate) fn is_vocabulary(&self, guess: &Finding) -> bool {
         let span = self.span(guess);
         match guess.kind {
-            Kind::UniqueId => self.is_measurement(span),
+            Kind::UniqueId => self.is_measurement(span) || self.is_clinical_number(guess),
             _ if span.clone().any(|at| self.sort(at) == Sort::Han) => {
-                self.is_chinese_term(guess, span)
+                self.is_chinese_term(guess, span.clone())
+                    || self.is_corrected && self.is_stock_phrase(guess, span)
             }
-            kind => !self.is_titled(span.start) && self.is_english_term(kind, span),
+            _ if self.is_titled(span.start) => false,
+            kind => {
+                self.is_english_term(kind, span.clone())
+                    || self.is_corrected && self.is_english_finding(guess, span)
+            }
         }
     }
 
