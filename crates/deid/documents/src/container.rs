@@ -2,7 +2,9 @@
 
 use memchr::memmem;
 
-use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, json_lines, pdf, rtf};
+use crate::{
+    DocumentError, Fallback, MAX_SIZE, Reading, decode_markup, docx, html, json_lines, pdf, rtf,
+};
 
 /// A format that holds one note.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +27,8 @@ pub enum Container {
 pub struct Extracted {
     /// Line feeds end paragraphs and rows, and tabs separate cells.
     pub text: String,
-    /// The number of images, embedded objects and PDF form fields, which are not in the text.
+    /// The number of images, embedded objects, PDF form fields, struck-out passages and unknown
+    /// symbols, which are not in the text.
     pub omitted: usize,
 }
 
@@ -62,32 +65,49 @@ impl Container {
     /// # Errors
     /// The document cannot be read completely, or is CDA.
     pub fn extract(self, bytes: &[u8], fallback: Fallback<'_>) -> Result<Extracted, DocumentError> {
+        self.read(bytes, fallback, Reading::Current)
+    }
+
+    /// As [`extract`](Self::extract), by one version of the readers.
+    #[doc(hidden)]
+    pub fn read(
+        self,
+        bytes: &[u8],
+        fallback: Fallback<'_>,
+        reading: Reading,
+    ) -> Result<Extracted, DocumentError> {
         if bytes.len() > MAX_SIZE {
             return Err(DocumentError::TooLarge);
         }
-        let extracted = match self {
-            Container::Docx => docx::extract(bytes)?,
-            Container::Rtf => rtf::extract(bytes)?,
-            Container::Html => html::extract(&decode_markup(bytes, fallback)?),
-            Container::Pdf => pdf::extract(bytes)?,
+        let draft = match self {
+            Container::Docx => docx::extract(bytes, reading)?,
+            Container::Rtf => rtf::extract(bytes, reading)?,
+            Container::Html => html::extract(&decode_markup(bytes, fallback)?, reading),
+            Container::Pdf => pdf::extract(bytes, reading)?,
             Container::Cda => return Err(DocumentError::Unsupported("CDA as plain text")),
         };
-        Ok(Extracted { text: tidy(&extracted.text), ..extracted })
+        Ok(draft.finish())
     }
 }
 
 /// The text of a value whose markup would hide names: RTF, or HTML or JSON with escaped letters.
 /// `None` for any other value, including the XHTML of FHIR, which must stay XHTML.
 pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
+    read_embedded(value, Reading::Current)
+}
+
+/// As [`embedded_text`], by one version of the readers.
+#[doc(hidden)]
+pub fn read_embedded(value: &str, reading: Reading) -> Option<Result<String, DocumentError>> {
     memchr::memchr2(b'\\', b'&', value.as_bytes())?;
-    let extracted = if value.contains(rtf::MARK) {
-        rtf::extract(value.as_bytes())
+    let draft = if value.contains(rtf::MARK) {
+        rtf::extract(value.as_bytes(), reading)
     } else if html::hides_letters(value) {
-        Ok(html::extract(value))
+        Ok(html::extract(value, reading))
     } else {
         return json_lines::unescape(value).map(Ok);
     };
-    Some(extracted.map(|extracted| tidy(&extracted.text).trim_end().to_owned()))
+    Some(draft.map(|draft| draft.finish().text.trim_end().to_owned()))
 }
 
 fn has_cda_root(text: &str) -> bool {
@@ -99,36 +119,5 @@ fn has_cda_root(text: &str) -> bool {
             Ok(Event::Eof) | Err(_) => return false,
             Ok(_) => {}
         }
-    }
-}
-
-/// Removes control characters, soft hyphens, trailing spaces and repeated blank lines.
-fn tidy(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for line in text.trim().lines().map(str::trim_end) {
-        if !line.is_empty() || !out.ends_with("\n\n") {
-            let is_visible = |c: &char| !c.is_control() && !matches!(c, '\u{ad}' | '\u{feff}');
-            out.extend(line.chars().filter(|c| *c == '\t' || is_visible(c)));
-            out.push('\n');
-        }
-    }
-    out
-}
-
-impl Extracted {
-    /// Marks the start of a raised number. Otherwise 10⁹/L would become 109/L.
-    pub(crate) fn superscript(&mut self, raised: &str) {
-        if self.text.ends_with("10") && raised.starts_with(|c: char| c.is_numeric() || c == '-') {
-            self.text.push('^');
-        }
-    }
-
-    /// Ends a table cell on the line of its last paragraph, so that a label stays beside its value.
-    pub(crate) fn end_cell(&mut self) {
-        self.text.truncate(self.text.trim_end_matches(' ').len());
-        if self.text.ends_with('\n') && !self.text.ends_with("\t\n") {
-            self.text.pop();
-        }
-        self.text.push('\t');
     }
 }

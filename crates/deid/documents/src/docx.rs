@@ -1,16 +1,19 @@
 //! The text of a Word document (ECMA-376): headers, body, notes and footers.
 
+use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use roxmltree::Node;
 use zip::ZipArchive;
 use zip::result::ZipError;
 
+use crate::draft::{Draft, Style};
 use crate::error::{Budget, DocumentError};
+use crate::symbols::{SymbolFont, field_symbol};
 use crate::xml::{self, child};
-use crate::{Extracted, decode_markup};
+use crate::{Reading, decode_markup};
 
-pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
     if bytes.starts_with(b"\xd0\xcf\x11\xe0") {
         let is_encrypted = memchr::memmem::find(bytes, b"E\0n\0c\0r\0y\0p\0t\0e\0d\0P").is_some();
         let legacy = DocumentError::Unsupported("Word 97-2003 (save it as DOCX)");
@@ -29,17 +32,24 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
         return Err(DAMAGED);
     }
     parts.sort_unstable();
-    let (mut budget, mut out) = (Budget::new("DOCX"), Extracted::default());
-    for (_, index) in parts {
+    parts.retain(|(rank, _)| reading == Reading::Current || PARTS[*rank] != "styles");
+    let mut budget = Budget::new("DOCX");
+    let mut reader = Reader { styles: BTreeMap::new(), out: Draft::new(reading) };
+    for (rank, index) in parts {
         let part = archive.by_index(index).map_err(|error| match error {
             ZipError::UnsupportedArchive(ZipError::PASSWORD_REQUIRED) => DocumentError::Encrypted,
             _ => DAMAGED,
         })?;
         let text = decode_markup(&budget.read(part)?, &|_| None).map_err(|_| DAMAGED)?;
-        walk(xml::parse(&text)?.root_element(), &mut out);
-        out.text.push('\n');
+        let part = xml::parse(&text)?;
+        if PARTS[rank] == "styles" {
+            reader.read_styles(part.root_element());
+        } else {
+            reader.walk(part.root_element(), Format::default());
+            reader.out.text.push('\n');
+        }
     }
-    Ok(out)
+    Ok(reader.out)
 }
 
 /// The position of a part in the text; `None` for comments, properties and everything else.
@@ -48,54 +58,143 @@ fn rank(name: &str) -> Option<usize> {
     PARTS.iter().position(|part| *part == stem.trim_end_matches(char::is_numeric))
 }
 
-fn walk(node: Node<'_, '_>, out: &mut Extracted) {
-    let name = node.tag_name().name();
-    match name {
-        "del" | "moveFrom" | "pPr" | "rPr" | "rt" | "Fallback" => return,
-        "r" if is_hidden(node) => return,
-        "t" => out.text.push_str(node.text().unwrap_or_default()),
-        "tab" | "ptab" => out.text.push('\t'),
-        "br" | "cr" | "txbxContent" => out.text.push('\n'),
-        "noBreakHyphen" => out.text.push('-'),
-        "sym" => out.text.push(symbol(node).unwrap_or(char::REPLACEMENT_CHARACTER)),
-        "checkBox" => {
-            let state = child(node, "checked").or_else(|| child(node, "default"));
-            out.text.push(if state.is_some_and(is_on) { '☒' } else { '☐' });
+struct Reader {
+    /// Each named style with the one that it is based on.
+    styles: BTreeMap<String, (Format, Option<String>)>,
+    out: Draft,
+}
+
+/// The properties of runs that one level sets. `None` leaves a property to the level below.
+#[derive(Clone, Copy, Default)]
+struct Format {
+    font: Option<Option<SymbolFont>>,
+    is_hidden: Option<bool>,
+    is_struck: Option<bool>,
+    is_raised: Option<bool>,
+}
+
+impl Reader {
+    fn read_styles(&mut self, root: Node<'_, '_>) {
+        for style in root.children() {
+            let Some(id) = attribute(style, "styleId") else { continue };
+            let base = setting(style, "basedOn").map(str::to_owned);
+            self.styles.insert(id.to_owned(), (Format::read(style), base));
         }
-        "pic" | "imagedata" | "chart" | "altChunk" | "ddList" => out.omitted += 1,
-        _ => {}
     }
-    let alignment = child(node, "rPr").and_then(|style| child(style, "vertAlign"));
-    if alignment.and_then(|node| attribute(node, "val")) == Some("superscript") {
-        out.superscript(child(node, "t").and_then(|text| text.text()).unwrap_or_default());
+
+    fn named_style(&self, id: Option<&str>) -> Format {
+        let first = id.and_then(|id| self.styles.get(id));
+        let bases = std::iter::successors(first, |(_, base)| self.styles.get(base.as_ref()?));
+        bases.take(MAX_BASES).fold(Format::default(), |format, (base, _)| format.over(*base))
     }
-    node.children().filter(Node::is_element).for_each(|child| walk(child, out));
-    match name {
-        "p" if out.text.ends_with('\t') && child(node, "r").is_none() => {}
-        "p" | "tr" => out.text.push('\n'),
-        "tc" => out.end_cell(),
-        _ => {}
+
+    fn walk(&mut self, node: Node<'_, '_>, outer: Format) {
+        let name = node.tag_name().name();
+        let named = |group, key| self.named_style(child(node, group).and_then(|g| setting(g, key)));
+        let format = match name {
+            "p" => named("pPr", "pStyle"),
+            "r" => Format::read(node).over(named("rPr", "rStyle")).over(outer),
+            _ => outer,
+        };
+        let (out, text) = (&mut self.out, node.text().unwrap_or_default());
+        let (style, is_current) = (format.style(), out.is_current());
+        let decoded = Style { font: None, ..style };
+        match name {
+            "del" | "moveFrom" | "pPr" | "rPr" | "rt" | "Fallback" => return,
+            "r" if format.is_hidden == Some(true) => return,
+            "t" => out.write(text, style),
+            "tab" | "ptab" => out.text.push('\t'),
+            "br" | "cr" | "txbxContent" => out.text.push('\n'),
+            "noBreakHyphen" => out.write("-", decoded),
+            "sym" => {
+                let symbol = symbol(node, is_current).unwrap_or(char::REPLACEMENT_CHARACTER);
+                out.write(&symbol.to_string(), decoded);
+            }
+            "instrText" | "fldSimple" if is_current => {
+                if let Some(symbol) = field_symbol(attribute(node, "instr").unwrap_or(text)) {
+                    return out.write(&symbol.to_string(), decoded);
+                }
+            }
+            "checkBox" => {
+                let state = child(node, "checked").or_else(|| child(node, "default"));
+                out.text.push(if state.is_some_and(is_on) { '☒' } else { '☐' });
+            }
+            "pic" | "imagedata" | "chart" | "altChunk" | "ddList" => out.omitted += 1,
+            "tc" => out.start_cell(),
+            _ => {}
+        }
+        if !is_current && Format::read(node).is_raised == Some(true) {
+            out.power_of_ten(child(node, "t").and_then(|text| text.text()).unwrap_or_default());
+        }
+        node.children().filter(Node::is_element).for_each(|child| self.walk(child, format));
+        match name {
+            "p" if self.out.text.ends_with('\t') && child(node, "r").is_none() => {}
+            "p" | "tr" => self.out.text.push('\n'),
+            "tc" => self.out.end_cell(),
+            "tbl" => self.out.end_table(),
+            _ => {}
+        }
     }
 }
 
-fn is_hidden(run: Node<'_, '_>) -> bool {
-    child(run, "rPr").and_then(|style| child(style, "vanish")).is_some_and(is_on)
+impl Format {
+    /// The properties that a run or a style states.
+    fn read(owner: Node<'_, '_>) -> Format {
+        let Some(properties) = child(owner, "rPr") else { return Format::default() };
+        let flag = |name| child(properties, name).map(is_on);
+        let fonts = child(properties, "rFonts");
+        let font = fonts.and_then(|fonts| attribute(fonts, "ascii").or(attribute(fonts, "hAnsi")));
+        Format {
+            font: font.map(SymbolFont::named),
+            is_hidden: flag("vanish"),
+            is_struck: flag("strike").max(flag("dstrike")),
+            is_raised: setting(properties, "vertAlign").map(|align| align == "superscript"),
+        }
+    }
+
+    fn over(self, below: Format) -> Format {
+        Format {
+            font: self.font.or(below.font),
+            is_hidden: self.is_hidden.or(below.is_hidden),
+            is_struck: self.is_struck.or(below.is_struck),
+            is_raised: self.is_raised.or(below.is_raised),
+        }
+    }
+
+    fn style(self) -> Style {
+        Style {
+            font: self.font.flatten(),
+            is_struck: self.is_struck == Some(true),
+            is_raised: self.is_raised == Some(true),
+        }
+    }
+}
+
+/// The first reading knows only the font Symbol.
+fn symbol(node: Node<'_, '_>, is_current: bool) -> Option<char> {
+    let stored = u16::from_str_radix(attribute(node, "char")?, 16).ok()?;
+    let ([page, code], font) = (stored.to_be_bytes(), attribute(node, "font")?);
+    match SymbolFont::named(font) {
+        _ if !is_current => pdf_encoding::SYMBOL.get(code).filter(|_| font == "Symbol"),
+        Some(font) => Some(font.character(code)),
+        None => char::from_u32(stored.into()).filter(|_| page != 0xf0),
+    }
+}
+
+/// The value of a child such as `<w:basedOn w:val="Normal"/>`.
+fn setting<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
+    attribute(child(node, name)?, "val")
 }
 
 fn is_on(flag: Node<'_, '_>) -> bool {
     !matches!(attribute(flag, "val"), Some("0" | "false" | "off"))
 }
 
-/// A character of the Symbol font, such as the µ of a dose.
-fn symbol(node: Node<'_, '_>) -> Option<char> {
-    let [_, code] = u16::from_str_radix(attribute(node, "char")?, 16).ok()?.to_be_bytes();
-    pdf_encoding::SYMBOL.get(code).filter(|_| attribute(node, "font") == Some("Symbol"))
-}
-
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
     node.attributes().find(|attribute| attribute.name() == name).map(|found| found.value())
 }
 
-const PARTS: [&str; 5] = ["header", "document", "footnotes", "endnotes", "footer"];
+const PARTS: [&str; 6] = ["styles", "header", "document", "footnotes", "endnotes", "footer"];
+const MAX_BASES: usize = 16;
 const MAX_PARTS: usize = 10_000;
 const DAMAGED: DocumentError = DocumentError::Damaged("DOCX");

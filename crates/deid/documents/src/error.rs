@@ -104,6 +104,7 @@ fn in_chinese(subject: &str) -> &str {
         "Word 97-2003 (save it as DOCX)" => " Word 97-2003 文档（请另存为 DOCX）",
         "PDF compression other than Flate and ASCII85" => " Flate 和 ASCII85 以外的 PDF 压缩",
         "XML with a DTD or entity declarations" => "含 DTD 或实体声明的 XML",
+        "a PDF whose lines overlap" => "文字相互重叠的 PDF",
         "parts" => "部件数",
         "levels of nesting" => "嵌套层数",
         "MiB in a line" => "单行大小（MiB）",

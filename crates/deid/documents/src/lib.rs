@@ -18,6 +18,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `container` | recognises a document and extracts its text |
+//! | `draft`, `symbols` | the model that all readers write; symbol fonts |
 //! | `docx`, `rtf`, `html`, `pdf` | the text of each format |
 //! | [`cda`] | C-CDA and WS/T 500 |
 //! | [`json_lines`] | one JSON object a line |
@@ -27,14 +28,17 @@
 pub mod cda;
 mod container;
 mod docx;
+mod draft;
 mod error;
 mod html;
 pub mod json_lines;
 mod pdf;
 mod rtf;
+mod symbols;
 mod xml;
 
-pub use container::{Container, Extracted, embedded_text};
+pub use container::{Container, Extracted, embedded_text, read_embedded};
+pub use draft::Reading;
 pub use error::{DocumentError, MAX_SIZE};
 pub use html::html_page;
 pub use rtf::rtf_document;

@@ -4,17 +4,19 @@ use std::collections::BTreeMap;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, WINDOWS_1252, X_USER_DEFINED};
 
-use crate::Extracted;
+use crate::Reading;
+use crate::draft::{Draft, Style};
 use crate::error::{DocumentError, MAX_DEPTH};
+use crate::symbols::{SymbolFont, field_symbol};
 
 pub(crate) const MARK: &str = "{\\rtf";
 
 /// Reads every RTF document in `bytes`. Text around them stays, as systems append addenda.
-pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
     let find = |bytes: &[u8]| memchr::memmem::find(bytes, MARK.as_bytes());
     find(bytes).ok_or(DAMAGED)?;
     let is_utf8 = std::str::from_utf8(bytes).is_ok();
-    let mut reader = Reader { rest: bytes, is_utf8, ..Reader::default() };
+    let mut reader = Reader { rest: bytes, is_utf8, out: Draft::new(reading), ..Reader::default() };
     while !reader.rest.is_empty() {
         let plain = reader.take(find(reader.rest).unwrap_or(reader.rest.len()))?;
         // After a surplus brace, the remaining escapes would pass as plain text.
@@ -51,12 +53,36 @@ struct Reader<'a> {
     code_page: Option<&'static Encoding>,
     default_font: u16,
     fonts: BTreeMap<u16, &'static Encoding>,
+    /// The fonts whose names are those of symbol fonts, or whose character set is.
+    symbol_fonts: BTreeMap<u16, SymbolFont>,
+    /// The name of a font, or the instruction of a field, while it is read.
+    setting: String,
+    field: Field,
     /// Bytes that are not decoded yet. A character may span several escapes.
     pending: Vec<u8>,
     pending_encoding: Option<&'static Encoding>,
+    pending_style: Style,
     /// How many characters are still to be skipped as the substitute of a `\u`.
     substitutes: u16,
-    out: Extracted,
+    is_in_table: bool,
+    out: Draft,
+}
+
+/// The last field, which may stand for a symbol or a tick box.
+#[derive(Default)]
+struct Field {
+    /// Whether the box is ticked, if the field says so, and otherwise by default.
+    is_ticked: Option<bool>,
+    is_ticked_by_default: bool,
+    /// Whether its character was written, which its result would repeat.
+    is_written: bool,
+}
+
+/// The skipped groups whose text is needed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Setting {
+    FontName,
+    Instruction,
 }
 
 /// The state that ends with a closing brace.
@@ -66,6 +92,10 @@ struct Group {
     is_hidden: bool,
     is_deleted: bool,
     is_raised: bool,
+    /// Raised by a distance, which the first reading ignores.
+    is_moved_up: bool,
+    is_struck: bool,
+    setting: Option<Setting>,
     /// Whether it is a header, footnote or text box, which must not run into its neighbours.
     is_block: bool,
     font: Option<u16>,
@@ -87,7 +117,10 @@ impl<'a> Reader<'a> {
                     if self.group.is_block || outer.len() == 1 {
                         self.push(b"\n", UTF_8);
                     }
-                    self.group = outer.pop().ok_or(DAMAGED)?;
+                    let inner = std::mem::replace(&mut self.group, outer.pop().ok_or(DAMAGED)?);
+                    if inner.setting == Some(Setting::Instruction) && self.group.setting.is_none() {
+                        self.end_instruction();
+                    }
                     if outer.is_empty() {
                         self.flush();
                         return Ok(());
@@ -124,7 +157,10 @@ impl<'a> Reader<'a> {
                 let byte = u8::from_str_radix(&String::from_utf8_lossy(self.take(2)?), 16);
                 self.push(&[byte.map_err(|_| DAMAGED)?], self.encoding());
             }
-            b'*' => self.group.is_skipped |= !self.rest.starts_with(b"\\shpinst"),
+            b'*' => {
+                self.group.is_skipped |= !self.rest.starts_with(b"\\shpinst");
+                self.group.setting = None;
+            }
             b'~' => self.push(b" ", UTF_8),
             b'_' => self.push(b"-", UTF_8),
             b'\r' | b'\n' => self.push(b"\n", UTF_8),
@@ -135,6 +171,9 @@ impl<'a> Reader<'a> {
     }
 
     fn word(&mut self, word: &str, number: u16) {
+        if self.out.is_current() && self.formatting(word, number) {
+            return;
+        }
         let group = &mut self.group;
         match word {
             "ansicpg" => self.code_page = codepage::to_encoding(number),
@@ -175,6 +214,58 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// The words that only the current reading knows. Returns whether that is all of their effect.
+    fn formatting(&mut self, word: &str, number: u16) -> bool {
+        let group = &mut self.group;
+        match word {
+            "fonttbl" => (group.setting, self.setting) = (Some(Setting::FontName), String::new()),
+            "fcharset" if number == 2 => {
+                self.symbol_fonts.extend(group.font.map(|font| (font, SymbolFont::Other)));
+            }
+            "field" => (self.field, self.setting) = Default::default(),
+            "fldinst" => group.setting = Some(Setting::Instruction),
+            "fldrslt" => group.is_skipped |= self.field.is_written,
+            "ffres" => self.field.is_ticked = (number < 2).then_some(number == 1),
+            "ffdefres" => self.field.is_ticked_by_default = number == 1,
+            "strike" | "striked" => group.is_struck = number != 0,
+            "up" => group.is_moved_up = number != 0,
+            "plain" => (group.is_struck, group.is_moved_up) = (false, false),
+            "pard" | "intbl" if !group.is_skipped => self.is_in_table = word == "intbl",
+            "cell" | "nestcell" | "row" | "nestrow" | "par" if !group.is_skipped => {
+                self.flush();
+                match word {
+                    "cell" | "nestcell" => self.out.end_cell(),
+                    _ => self.out.text.push('\n'),
+                }
+                if word != "par" || !self.is_in_table {
+                    self.out.start_cell();
+                }
+                return true;
+            }
+            _ => {}
+        }
+        false
+    }
+
+    fn add_to_setting(&mut self, setting: Setting, bytes: &[u8]) {
+        if setting == Setting::FontName && bytes == b";" {
+            let font = SymbolFont::named(&std::mem::take(&mut self.setting));
+            self.symbol_fonts.extend(self.group.font.zip(font));
+        } else if self.setting.len() < MAX_SETTING {
+            self.setting.extend(bytes.iter().map(|byte| char::from(*byte)));
+        }
+    }
+
+    fn end_instruction(&mut self) {
+        let is_ticked = self.field.is_ticked.unwrap_or(self.field.is_ticked_by_default);
+        let tick =
+            self.setting.contains("FORMCHECKBOX").then_some(if is_ticked { '☒' } else { '☐' });
+        if let Some(symbol) = tick.or_else(|| field_symbol(&self.setting)) {
+            self.push(symbol.to_string().as_bytes(), UTF_8);
+            self.field.is_written = true;
+        }
+    }
+
     fn encoding(&self) -> &'static Encoding {
         let font = self.fonts.get(&self.group.font.unwrap_or(self.default_font));
         font.copied().or(self.code_page).unwrap_or(WINDOWS_1252)
@@ -184,15 +275,23 @@ impl<'a> Reader<'a> {
         let Group { is_skipped, is_hidden, is_deleted, is_raised, .. } = self.group;
         if self.substitutes > 0 {
             self.substitutes -= 1;
+        } else if let Some(setting) = self.group.setting {
+            self.add_to_setting(setting, bytes);
         } else if !(is_skipped || is_hidden || is_deleted) {
             if is_raised && matches!(bytes, [b'0'..=b'9' | b'-']) {
                 self.flush();
-                self.out.superscript(&String::from_utf8_lossy(bytes));
+                self.out.power_of_ten(&String::from_utf8_lossy(bytes));
             }
-            if self.pending_encoding != Some(encoding) {
+            let font = self.symbol_fonts.get(&self.group.font.unwrap_or(self.default_font));
+            let style = Style {
+                font: font.copied().filter(|_| encoding != UTF_8),
+                is_struck: self.group.is_struck && bytes != b"\n",
+                is_raised: self.out.is_current() && (is_raised || self.group.is_moved_up),
+            };
+            if self.pending_encoding != Some(encoding) || self.pending_style != style {
                 self.flush();
             }
-            self.pending_encoding = Some(encoding);
+            (self.pending_encoding, self.pending_style) = (Some(encoding), style);
             self.pending.extend_from_slice(bytes);
         }
     }
@@ -200,6 +299,10 @@ impl<'a> Reader<'a> {
     fn flush(&mut self) {
         let Some(encoding) = self.pending_encoding.take() else { return };
         let bytes = std::mem::take(&mut self.pending);
+        if self.pending_style.font.is_some() && encoding != UTF_16BE {
+            let codes: String = bytes.iter().map(|byte| char::from(*byte)).collect();
+            return self.out.write(&codes, self.pending_style);
+        }
         if encoding == X_USER_DEFINED {
             let symbol = |byte: &u8| pdf_encoding::SYMBOL.get(*byte).unwrap_or(' ');
             return self.out.text.extend(bytes.iter().map(symbol));
@@ -208,7 +311,8 @@ impl<'a> Reader<'a> {
         let has_pair = bytes.windows(2).any(|pair| pair[0] >= 0x81 && pair[1] >= 0x80);
         let eastern = self.code_page.filter(|page| !page.is_single_byte());
         let eastern = eastern.filter(|_| has_pair && encoding == WINDOWS_1252);
-        self.out.text.push_str(&eastern.unwrap_or(encoding).decode_without_bom_handling(&bytes).0);
+        let (text, _) = eastern.unwrap_or(encoding).decode_without_bom_handling(&bytes);
+        self.out.write(&text, self.pending_style);
     }
 
     fn take(&mut self, length: usize) -> Result<&'a [u8], DocumentError> {
@@ -255,4 +359,5 @@ fn charset(number: u16) -> Option<&'static Encoding> {
     })
 }
 
+const MAX_SETTING: usize = 200;
 const DAMAGED: DocumentError = DocumentError::Damaged("RTF");

@@ -162,6 +162,20 @@ fn is_under_two_years(value: &str, unit: Option<&str>) -> bool {
     value.parse::<f64>().is_ok_and(|age| age < limit)
 }
 
+/// An age in a smaller unit as completed years, with their unit in the same language.
+pub(super) fn in_years(value: &str, unit: Option<&str>) -> Option<(String, &'static str)> {
+    let unit = unit?;
+    let per_year = match unit {
+        "mo" | "月" => 12.0,
+        "wk" | "周" => 365.25 / 7.0,
+        "d" | "天" | "日" => 365.25,
+        "h" => 365.25 * 24.0,
+        _ => return None,
+    };
+    let years = (value.parse::<f64>().ok()? / per_year).floor();
+    Some((years.to_string(), if unit.is_ascii() { "a" } else { "岁" }))
+}
+
 fn resembles_time(value: &str) -> bool {
     let day = value.get(..8).filter(|day| day.bytes().all(|byte| byte.is_ascii_digit()));
     day.is_some_and(|day| {

@@ -20,11 +20,12 @@ use medveil_identifiers::kind::{Class, Kind};
 use roxmltree::Document;
 
 use self::writer::Writer;
-use crate::{DocumentError, Extracted, xml};
+use crate::{DocumentError, Extracted, Reading, xml};
 
 /// A parsed document.
 pub struct Cda<'a> {
     document: Document<'a>,
+    reading: Reading,
 }
 
 /// A non-empty value of a document.
@@ -87,13 +88,20 @@ impl<'a> Cda<'a> {
         if kinds::name(root) != "ClinicalDocument" || writer::prefix(root) != Some("") {
             return Err(DocumentError::Unsupported("XML other than CDA Release 2"));
         }
-        Ok(Cda { document })
+        Ok(Cda { document, reading: Reading::Current })
+    }
+
+    /// Chooses the version of the readers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_reading(self, reading: Reading) -> Cda<'a> {
+        Cda { reading, ..self }
     }
 
     /// Writes the document with the value that `decide` returns for each field; `None` removes it.
     /// Unknown elements and unreadable attachments are counted as omitted.
     pub fn rewrite(&self, decide: &mut dyn FnMut(&Field<'_>) -> Option<String>) -> Extracted {
-        Writer::new(decide).document(self.document.root_element())
+        Writer::new(decide, self.reading).document(self.document.root_element())
     }
 
     /// Shows each field.

@@ -6,6 +6,7 @@ use roxmltree::Node;
 use super::kinds::{self, name};
 use super::values::content;
 use super::writer::{Writer, prefix};
+use crate::Reading;
 
 /// The text nodes of a paragraph, line or cell. Inline markup may split a name among them.
 type Run<'a, 'x> = Vec<Node<'a, 'x>>;
@@ -13,7 +14,7 @@ type Run<'a, 'x> = Vec<Node<'a, 'x>>;
 impl Writer<'_> {
     pub(super) fn narrative(&mut self, text: Node<'_, '_>) {
         let mut runs = vec![(Kind::FreeText, Run::new())];
-        collect(text, Kind::FreeText, &mut Vec::new(), &mut runs);
+        collect(text, Kind::FreeText, self.reading, &mut Vec::new(), &mut runs);
         for (kind, run) in runs {
             self.replace_run(text, kind, &run);
         }
@@ -70,9 +71,11 @@ impl Writer<'_> {
 fn collect<'a, 'x>(
     node: Node<'a, 'x>,
     kind: Kind,
+    reading: Reading,
     columns: &mut Vec<Option<Kind>>,
     runs: &mut Vec<(Kind, Run<'a, 'x>)>,
 ) {
+    let heading = |cell| heading(cell, reading);
     let cells = || node.children().filter(Node::is_element);
     if name(node) == "tr" && cells().all(|cell| name(cell) == "th") {
         *columns = cells().flat_map(|cell| vec![heading(cell); span(cell)]).take(100).collect();
@@ -82,7 +85,7 @@ fn collect<'a, 'x>(
         match name(child) {
             _ if child.is_text() => runs.last_mut().into_iter().for_each(|run| run.1.push(child)),
             _ if prefix(child).is_none() => {}
-            "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, columns, runs),
+            "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, reading, columns, runs),
             block => {
                 let above = columns.get(column).copied().flatten();
                 let labelled =
@@ -93,7 +96,13 @@ fn collect<'a, 'x>(
                 column += span(child);
                 let (inner, mut own) = (labelled.unwrap_or(kind), Vec::new());
                 runs.push((inner, Run::new()));
-                collect(child, inner, if block == "table" { &mut own } else { columns }, runs);
+                collect(
+                    child,
+                    inner,
+                    reading,
+                    if block == "table" { &mut own } else { columns },
+                    runs,
+                );
                 runs.push((kind, Run::new()));
             }
         }
@@ -107,10 +116,10 @@ fn is_placeholder(cell: &str) -> bool {
         && medveil_notes::is_everyday_label(cell)
 }
 
-fn heading(cell: Node<'_, '_>) -> Option<Kind> {
-    kinds::label(
-        &cell.descendants().take(10).filter(Node::is_text).map(content).collect::<String>(),
-    )
+fn heading(cell: Node<'_, '_>, reading: Reading) -> Option<Kind> {
+    let text: String = cell.descendants().take(10).filter(Node::is_text).map(content).collect();
+    let shared = || medveil_notes::heading_kind(&text).filter(|_| reading == Reading::Current);
+    kinds::label(&text).or_else(shared)
 }
 
 fn span(cell: Node<'_, '_>) -> usize {

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 
 use super::kinds::{self, data_type, name, parent};
 use super::writer::{Element, Writer};
-use crate::{Container, MAX_SIZE, decode_markup};
+use crate::{Container, MAX_SIZE, Reading, decode_markup};
 
 impl Writer<'_> {
     /// Decides about an element's values. Returns whether that covers its descendants.
@@ -113,6 +113,20 @@ impl Writer<'_> {
         self.copy(node, &["unit"], true, element);
         let Some(whole) = filled(node, "value") else { return };
         let kind = kinds::value(node, whole);
+        if kind == Some(Kind::Age)
+            && self.reading == Reading::Current
+            && let Some((years, unit)) = kinds::in_years(whole, node.attribute("unit"))
+        {
+            // Rules for ages count years.
+            match self.ask(node, kind, &years, false).and_then(|new| number(&new, kind, node)) {
+                Some(new) => {
+                    element.set("value", new);
+                    element.set("unit", unit);
+                }
+                None => element.mask(),
+            }
+            return;
+        }
         let scheme = ["tel:", "fax:", "mailto:"].into_iter().find(|s| whole.starts_with(s));
         let (scheme, old) = whole.split_at(scheme.map_or(0, str::len));
         let is_code = matches!(kind, None | Some(Kind::Measure | Kind::LaboratoryValue));
@@ -188,7 +202,7 @@ impl Writer<'_> {
         if matches!(container, Container::Pdf | Container::Docx) {
             self.budget.spend(MAX_SIZE / MAX_PACKED_ATTACHMENTS).ok()?;
         }
-        let extracted = container.extract(&bytes, &|_| None).ok()?;
+        let extracted = container.read(&bytes, &|_| None, self.reading).ok()?;
         self.budget.spend(extracted.text.len()).ok()?;
         self.out.omitted += extracted.omitted;
         Some(extracted.text)

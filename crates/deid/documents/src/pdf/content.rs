@@ -9,7 +9,10 @@ use hayro_syntax::page::Resources;
 
 use super::font::{self, Font};
 use super::layout::Layout;
+use super::rulings::Rulings;
 use super::{DAMAGED, streams};
+use crate::Reading;
+use crate::draft::Draft;
 use crate::error::{Budget, DocumentError, MAX_DEPTH};
 
 /// An affine map, as PDF writes it.
@@ -17,7 +20,9 @@ pub(super) type Matrix = [f64; 6];
 
 pub(super) struct Interpreter<'a> {
     pub(super) budget: Budget,
-    pub(super) layout: Layout,
+    reading: Reading,
+    layout: Layout,
+    rulings: Rulings,
     pub(super) images: usize,
     pub(super) image_area: f64,
     /// Fonts by the bytes of their dictionaries.
@@ -41,9 +46,16 @@ pub(super) struct State {
 }
 
 impl<'a> Interpreter<'a> {
-    pub(super) fn new(budget: Budget) -> Self {
-        let (layout, images, image_area, fonts) = Default::default();
-        Interpreter { budget, layout, images, image_area, fonts }
+    pub(super) fn new(budget: Budget, reading: Reading) -> Self {
+        let (rulings, images, image_area, fonts) = Default::default();
+        let layout = Layout::new(reading);
+        Interpreter { budget, reading, layout, rulings, images, image_area, fonts }
+    }
+
+    /// The text of the page whose content was run.
+    pub(super) fn finish_page(&mut self) -> Result<Draft, DocumentError> {
+        let layout = std::mem::replace(&mut self.layout, Layout::new(self.reading));
+        layout.into_text(&std::mem::take(&mut self.rulings), &mut self.budget)
     }
 
     pub(super) fn run(
@@ -58,6 +70,7 @@ impl<'a> Interpreter<'a> {
             let number = |operand: &Object<'_>| Some(operand.clone().into_number()?.as_f64());
             let numbers: Vec<f64> = instruction.operands().filter_map(number).collect();
             state.apply(instruction.operator, &numbers);
+            self.rulings.apply(instruction.operator, &numbers, state.page);
             let operand = instruction.operands().find(|operand| number(operand).is_none());
             match (&**instruction.operator, operand) {
                 (b"q", _) if saved.len() == MAX_DEPTH => return Err(DocumentError::TOO_DEEP),
@@ -85,7 +98,7 @@ impl<'a> Interpreter<'a> {
         if let Some(font) = self.fonts.get(dict.data()) {
             return Ok(Rc::clone(font));
         }
-        let font = Rc::new(Font::read(dict, &mut self.budget)?);
+        let font = Rc::new(Font::read(dict, self.reading, &mut self.budget)?);
         self.fonts.insert(dict.data(), Rc::clone(&font));
         Ok(font)
     }

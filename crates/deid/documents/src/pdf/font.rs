@@ -8,11 +8,14 @@ use hayro_syntax::object::{Array, Dict, Name, Object, Stream};
 use pdf_encoding::{ForwardMap, MACROMAN, STANDARD, SYMBOL, WINANSI, ZDINGBAT};
 
 use super::streams;
+use crate::Reading;
 use crate::error::{Budget, DocumentError};
+use crate::symbols::SymbolFont;
 
 pub(super) struct Font {
     codes: Codes,
     to_unicode: Option<CMap>,
+    symbols: Option<SymbolFont>,
     /// The last code and the width of each range, by its first code.
     widths: BTreeMap<u32, (u32, f64)>,
     default_width: Option<f64>,
@@ -30,7 +33,11 @@ enum Codes {
 }
 
 impl Font {
-    pub(super) fn read(dict: &Dict<'_>, budget: &mut Budget) -> Result<Font, DocumentError> {
+    pub(super) fn read(
+        dict: &Dict<'_>,
+        reading: Reading,
+        budget: &mut Budget,
+    ) -> Result<Font, DocumentError> {
         let map = dict.get::<Stream<'_>>("ToUnicode").map(|map| streams::decode(&map, budget));
         let to_unicode = map.transpose()?.and_then(|map| CMap::parse(&map, |_| None));
         let descendant = array(dict, "DescendantFonts").iter::<Dict<'_>>().next();
@@ -45,7 +52,9 @@ impl Font {
         };
         budget.spend(4096)?;
         let unit = array(dict, "FontMatrix").iter::<f64>().next().unwrap_or(0.001);
-        Ok(Font { codes, to_unicode, widths, default_width, unit })
+        let symbols = SymbolFont::named(&name(dict, "BaseFont"));
+        let symbols = symbols.filter(|_| reading == Reading::Current);
+        Ok(Font { codes, to_unicode, symbols, widths, default_width, unit })
     }
 
     /// Calls `show` with the text of each glyph and its width in ems.
@@ -63,10 +72,20 @@ impl Font {
             let code = bytes.iter().fold(0, |code, byte| code << 8 | u32::from(*byte));
             let mapped = self.to_unicode.as_ref().and_then(|map| map.lookup_bf_string(code));
             let text = match (mapped, &self.codes) {
-                (Some(BfString::Char(c)), _) => Some(c.into()),
+                (Some(BfString::Char(c)), _) => Some(match self.symbols {
+                    Some(font)
+                        if c.is_ascii_alphabetic() || ('\u{f000}'..='\u{f0ff}').contains(&c) =>
+                    {
+                        font.decode(&c.to_string())
+                    }
+                    _ => c.into(),
+                }),
                 (Some(BfString::String(text)), _) => Some(text),
                 (None, Codes::Simple(base, differences)) => (differences.get(&bytes[0]).cloned())
-                    .unwrap_or_else(|| base.get(bytes[0]).map(String::from)),
+                    .unwrap_or_else(|| {
+                        let symbol = self.symbols.map(|font| font.character(bytes[0]));
+                        symbol.or_else(|| base.get(bytes[0])).map(String::from)
+                    }),
                 (None, _) => None,
             };
             let text = text.as_deref().unwrap_or("\u{fffd}");

@@ -7,10 +7,16 @@ use medveil_identifiers::name::is_han;
 use unicode_normalization::UnicodeNormalization;
 
 use super::content::Matrix;
-use crate::{DocumentError, Extracted};
+use super::rows::{self, Cell, Row};
+use super::rulings::Rulings;
+use crate::draft::{Draft, Style};
+use crate::error::Budget;
+use crate::{DocumentError, Reading};
 
-#[derive(Default)]
 pub(super) struct Layout {
+    reading: Reading,
+    /// Single glyphs, until the lines that may strike them out are known.
+    glyphs: Vec<Fragment>,
     fragments: Vec<Fragment>,
 }
 
@@ -23,9 +29,15 @@ struct Fragment {
     end: f64,
     baseline: f64,
     size: f64,
+    /// Its place in the order of drawing.
+    order: usize,
 }
 
 impl Layout {
+    pub(super) fn new(reading: Reading) -> Layout {
+        Layout { reading, glyphs: Vec::new(), fragments: Vec::new() }
+    }
+
     pub(super) fn add(&mut self, text: &str, at: Matrix, width: f64) -> Result<(), DocumentError> {
         let [a, b, _, _, x, y] = at;
         // Unlike `hypot`, `sqrt` gives the same bits on every machine.
@@ -35,56 +47,161 @@ impl Layout {
         if !(end + baseline).is_finite() {
             return Ok(());
         }
+        let direction = ((-4.0 * a / size).round() as i8, (4.0 * b / size).round() as i8);
+        let glyph =
+            Fragment { text: text.to_owned(), direction, start, end, baseline, size, order: 0 };
+        if self.reading == Reading::First {
+            return self.add_fragment(glyph);
+        }
+        if self.glyphs.len() == MAX_FRAGMENTS {
+            return Err(TOO_MANY);
+        }
+        // Bold type is sometimes simulated by printing each glyph twice.
+        let is_repeated = self.glyphs.last().is_some_and(|last| {
+            let distance = (last.start - start).abs().max((last.baseline - baseline).abs());
+            last.text == text && distance < size * 0.1 && width > 0.15
+        });
+        self.glyphs.extend((!is_repeated).then_some(glyph));
+        Ok(())
+    }
+
+    fn add_fragment(&mut self, glyph: Fragment) -> Result<(), DocumentError> {
         let continues = |last: &&mut Fragment| {
-            (last.baseline - baseline).abs() < size * 0.1 && (start - last.end).abs() < size * SPACE
+            (last.baseline - glyph.baseline).abs() < glyph.size * 0.1
+                && (glyph.start - last.end).abs() < glyph.size * SPACE
         };
         if let Some(last) = self.fragments.last_mut().filter(continues) {
-            last.text.push_str(text);
-            last.end = end;
+            last.text.push_str(&glyph.text);
+            last.end = glyph.end;
         } else if self.fragments.len() == MAX_FRAGMENTS {
-            return Err(DocumentError::TooMany(MAX_FRAGMENTS, "pieces of text on a page"));
-        } else if !text.trim().is_empty() {
-            let direction = ((-4.0 * a / size).round() as i8, (4.0 * b / size).round() as i8);
-            let text = text.to_owned();
-            self.fragments.push(Fragment { text, direction, start, end, baseline, size });
+            return Err(TOO_MANY);
+        } else if !glyph.text.trim().is_empty() {
+            self.fragments.push(Fragment { order: self.fragments.len(), ..glyph });
         }
         Ok(())
     }
 
-    pub(super) fn into_text(mut self) -> String {
-        let margin = self.fragments.iter().map(|fragment| fragment.end).fold(0.0, f64::max);
-        self.fragments
-            .sort_by(|a, b| a.direction.cmp(&b.direction).then(b.baseline.total_cmp(&a.baseline)));
-        let (mut out, mut rest) = (Extracted::default(), &mut self.fragments[..]);
-        while let [first, others @ ..] = &*rest {
-            let is_beside = |other: &&Fragment| {
-                other.direction == first.direction
-                    && first.baseline - other.baseline < other.size * 0.55
-            };
-            let length = 1 + others.iter().take_while(is_beside).count();
-            let (line, below) = rest.split_at_mut(length);
-            line.sort_by(|a, b| a.start.total_cmp(&b.start));
-            write_line(line, margin, &mut out);
-            rest = below;
+    pub(super) fn into_text(
+        mut self,
+        rulings: &Rulings,
+        budget: &mut Budget,
+    ) -> Result<Draft, DocumentError> {
+        let mut out = Draft::new(self.reading);
+        budget.spend(self.glyphs.len() * rulings.count() / COMPARISONS_PER_BYTE)?;
+        out.omitted = self.strike_out(rulings);
+        for glyph in std::mem::take(&mut self.glyphs) {
+            self.add_fragment(glyph)?;
         }
-        let mut text = String::with_capacity(out.text.len());
-        for c in out.text.chars() {
-            match c {
-                // Fonts map ligatures, and some ideographs, to lookalike characters.
-                '\u{2e80}'..='\u{2fdf}' | '\u{f900}'..='\u{fb06}' | '\u{a0}' => {
-                    text.extend(c.nfkc());
+        let margin = self.fragments.iter().map(|fragment| fragment.end).fold(0.0, f64::max);
+        let lines = lines(&mut self.fragments);
+        let rows = if out.is_current() {
+            check_overlaps(&lines)?;
+            let columns = columns(&lines);
+            let lines = lines.iter().map(|line| row(line, Some((rulings, &columns))));
+            rows::join(lines.collect(), rulings)
+        } else {
+            lines.iter().map(|line| row(line, None)).collect()
+        };
+        for row in rows {
+            let cells: Vec<&str> = row.cells.iter().map(|cell| &*cell.text).collect();
+            let (text, last) = (cells.join("\t"), &row.cells[cells.len() - 1]);
+            // Chinese prose wraps anywhere, even inside a name or a number.
+            let wraps = last.end > margin - 1.5 * row.size
+                && last.end - row.cells[0].start > 25.0 * row.size
+                && text.contains(['，', '。'])
+                && text.ends_with(char::is_alphanumeric)
+                && (cells.len() == 1 || !out.is_current());
+            for c in text.chars() {
+                match c {
+                    // Fonts map ligatures, and some ideographs, to lookalike characters.
+                    '\u{2e80}'..='\u{2fdf}' | '\u{f900}'..='\u{fb06}' | '\u{a0}' => {
+                        out.text.extend(c.nfkc());
+                    }
+                    '\u{ad}' => out.text.push('-'),
+                    _ => out.text.push(c),
                 }
-                '\u{ad}' => text.push('-'),
-                _ => text.push(c),
+            }
+            out.text.extend((!wraps).then_some('\n'));
+        }
+        Ok(out)
+    }
+
+    /// Blanks the glyphs under a line that begins and ends with them. Returns the number of lines.
+    fn strike_out(&mut self, rulings: &Rulings) -> usize {
+        let mut count = 0;
+        for line in &rulings.horizontal {
+            let is_crossed = |glyph: &&mut Fragment| {
+                glyph.direction == UPRIGHT
+                    && (0.15..0.5).contains(&((line.at - glyph.baseline) / glyph.size))
+                    && (line.from..line.to).contains(&glyph.start.midpoint(glyph.end))
+            };
+            let crossed: Vec<_> = self.glyphs.iter_mut().filter(is_crossed).collect();
+            let is_near = |x: f64, end: f64, size: f64| (x - end).abs() < size * 0.6;
+            if crossed.iter().any(|glyph| is_near(glyph.start, line.from, glyph.size))
+                && crossed.iter().any(|glyph| is_near(glyph.end, line.to, glyph.size))
+            {
+                crossed.into_iter().for_each(|glyph| glyph.text.clear());
+                count += 1;
             }
         }
-        text
+        count
     }
 }
 
-fn write_line(line: &[Fragment], margin: f64, out: &mut Extracted) {
-    let [first, ..] = line else { return };
-    let (from, mut last) = (out.text.len(), first);
+/// The lines from top to bottom, each from left to right.
+fn lines(fragments: &mut [Fragment]) -> Vec<&[Fragment]> {
+    fragments.sort_by(|a, b| a.direction.cmp(&b.direction).then(b.baseline.total_cmp(&a.baseline)));
+    let (mut lines, mut rest) = (Vec::new(), fragments);
+    while let [first, others @ ..] = &*rest {
+        let is_beside = |other: &&Fragment| {
+            other.direction == first.direction
+                && first.baseline - other.baseline < other.size * 0.55
+        };
+        let length = 1 + others.iter().take_while(is_beside).count();
+        let (line, below) = rest.split_at_mut(length);
+        line.sort_by(|a, b| a.start.total_cmp(&b.start));
+        lines.push(&*line);
+        rest = below;
+    }
+    lines
+}
+
+/// Refuses a page on which most pieces lie on top of others. Its names would be mixed with other
+/// words, and could not be found.
+fn check_overlaps(lines: &[&[Fragment]]) -> Result<(), DocumentError> {
+    let pairs = || lines.iter().flat_map(|line| line.windows(2));
+    let overlaps = |pair: &&[Fragment]| {
+        pair[0].text != pair[1].text && pair[1].start < pair[0].start.midpoint(pair[0].end)
+    };
+    let (count, all) = (pairs().filter(overlaps).count(), pairs().count() + lines.len());
+    if count >= MIN_OVERLAPS && count * 2 > all {
+        return Err(DocumentError::Unsupported("a PDF whose lines overlap"));
+    }
+    Ok(())
+}
+
+/// The positions at which text begins after a wide gap, in ascending order.
+fn columns(lines: &[&[Fragment]]) -> Vec<f64> {
+    let pairs = lines.iter().flat_map(|line| line.windows(2));
+    let wide = pairs.filter(|pair| pair[1].start - pair[0].end > pair[1].size * WIDE);
+    let mut starts: Vec<f64> = wide.map(|pair| pair[1].start).collect();
+    starts.sort_by(f64::total_cmp);
+    starts
+}
+
+/// Cuts a line into cells at wide gaps, and at the borders and columns of `grid`. The first reading
+/// has no grid.
+fn row(line: &[Fragment], grid: Option<(&Rulings, &[f64])>) -> Row {
+    let (first, reading) = (&line[0], Reading::new(grid.is_some()));
+    let (mut cells, mut out) = (Vec::new(), Draft::new(reading));
+    let (mut start, mut last, mut base) = (first, first, first);
+    let cell = |text: String, start: &Fragment, last: &Fragment| Cell {
+        text,
+        start: start.start,
+        end: last.end,
+        drawn: start.order..last.order + 1,
+        is_drawn_whole: false,
+    };
     out.text.push_str(&first.text);
     for next in &line[1..] {
         // Bold type is sometimes simulated by printing twice.
@@ -93,29 +210,52 @@ fn write_line(line: &[Fragment], margin: f64, out: &mut Extracted) {
         }
         let gap = (next.start - last.end) / next.size;
         let is_chinese = last.text.ends_with(is_han) && next.text.starts_with(is_han);
-        if gap > 2.0 {
-            out.end_cell();
-        } else if next.baseline - last.baseline > last.size * 0.2 && next.size < last.size {
-            out.superscript(&next.text);
+        let begins_cell =
+            grid.map_or(gap > WIDE, |(rulings, columns)| divides(last, next, rulings, columns));
+        let is_raised = !begins_cell
+            && next.baseline - base.baseline > base.size * 0.2
+            && next.size < base.size;
+        if begins_cell {
+            let text = std::mem::replace(&mut out, Draft::new(reading)).text;
+            cells.push(cell(text.trim_end_matches(' ').to_owned(), start, last));
+            start = next;
+        } else if is_raised {
+            out.power_of_ten(&next.text);
         } else if (gap < -1.0 || gap > if is_chinese { 0.45 } else { SPACE })
             && !out.text.ends_with(' ')
         {
             out.text.push(' ');
         }
-        out.text.push_str(&next.text);
+        out.write(&next.text, Style { is_raised, ..Style::default() });
         last = next;
+        if !is_raised || grid.is_none() {
+            base = next;
+        }
     }
-    // Chinese prose wraps anywhere, even inside a name or a number.
-    let text = &out.text[from..];
-    let wraps = last.end > margin - 1.5 * last.size
-        && last.end - first.start > 25.0 * last.size
-        && text.contains(['，', '。'])
-        && text.ends_with(char::is_alphanumeric);
-    if !wraps {
-        out.text.push('\n');
+    cells.push(cell(out.text, start, last));
+    Row { cells, baseline: base.baseline, size: base.size, is_upright: first.direction == UPRIGHT }
+}
+
+/// Whether a new cell begins between two pieces of a line.
+fn divides(last: &Fragment, next: &Fragment, rulings: &Rulings, columns: &[f64]) -> bool {
+    let gap = (next.start - last.end) / next.size;
+    let border = rulings.border_after(last.end - last.size * 0.3, next.baseline);
+    let border = border.filter(|_| next.direction == UPRIGHT);
+    let column = columns.get(columns.partition_point(|x| *x < next.start - 0.2));
+    match border {
+        Some(x) if x < next.start => gap > SPACE,
+        // Justified text has wide spaces in a narrow cell.
+        Some(x) if last.text.ends_with(' ') && x - last.start < last.size * 15.0 => false,
+        _ => gap > WIDE || gap > 0.7 && column.is_some_and(|x| *x < next.start + 0.2),
     }
 }
 
-/// The narrowest gap between words, in ems.
+/// The narrowest gaps between words and between cells, in ems.
 const SPACE: f64 = 0.15;
+const WIDE: f64 = 2.0;
+const UPRIGHT: (i8, i8) = (-4, 0);
+const MIN_OVERLAPS: usize = 20;
+/// Comparing glyphs with rulings counts against the limit of size, which so limits the time too.
+const COMPARISONS_PER_BYTE: usize = 64;
 const MAX_FRAGMENTS: usize = 200_000;
+const TOO_MANY: DocumentError = DocumentError::TooMany(MAX_FRAGMENTS, "pieces of text on a page");

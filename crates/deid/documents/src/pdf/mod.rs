@@ -5,28 +5,32 @@
 //! | `streams` | bounded decompression |
 //! | `font` | the characters and widths of glyphs |
 //! | `content` | the operators that place text |
-//! | `layout` | words and lines from positions |
+//! | `rulings` | borders of cells, and strokes through words |
+//! | `layout`, `rows` | words and lines from positions; cells that wrap |
 
 mod content;
 mod font;
 mod layout;
+mod rows;
+mod rulings;
 mod streams;
 
 use hayro_syntax::object::{Array, Dict, Stream};
 use hayro_syntax::{LoadPdfError, Pdf};
 
 use self::content::{Interpreter, State};
-use crate::Extracted;
+use crate::Reading;
+use crate::draft::Draft;
 use crate::error::{Budget, DocumentError};
 
-pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
     let mut budget = Budget::new("PDF");
     streams::check(bytes, &mut budget)?;
     let pdf = Pdf::new(bytes.to_vec()).map_err(|error| match error {
         LoadPdfError::Decryption(_) => DocumentError::Encrypted,
         LoadPdfError::Invalid => DAMAGED,
     })?;
-    let (mut reader, mut out) = (Interpreter::new(budget), Extracted::default());
+    let (mut reader, mut out) = (Interpreter::new(budget, reading), Draft::new(reading));
     let mut has_text = false;
     for page in pdf.pages().iter() {
         let parts: Vec<Stream<'_>> = match page.raw().get::<Array<'_>>("Contents") {
@@ -40,7 +44,8 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
             content.push(b'\n');
         }
         reader.run(&content, page.resources(), State::default(), 0)?;
-        let text = std::mem::take(&mut reader.layout).into_text();
+        let Draft { text, omitted, .. } = reader.finish_page()?;
+        out.omitted += omitted;
         let (width, height) = page.base_dimensions();
         let is_image = std::mem::take(&mut reader.image_area) > f64::from(width * height) / 2.0;
         has_text |= text.trim().len() > if is_image { MAX_STAMP } else { 0 };

@@ -57,3 +57,42 @@ fn object_streams_are_measured_before_they_are_unpacked() {
     packed.write_all(&vec![0; MAX_SIZE + 1]).unwrap();
     assert_eq!(read("a.pdf", pdf("", &packed.finish().unwrap())), Err(DocumentError::TooLarge));
 }
+
+/// Courier of 10 points, whose characters are 6 points wide.
+fn placed(pieces: &[(u32, u32, &str)]) -> String {
+    pieces.iter().map(|(x, y, text)| format!("BT /A 10 Tf {x} {y} Td ({text}) Tj ET ")).collect()
+}
+
+#[test]
+fn a_wrapped_cell_is_read_to_its_end_but_rows_of_results_stay_apart() {
+    let content = placed(&[
+        (50, 700, "Address:"),
+        (150, 700, "7 Tithe"),
+        (250, 700, "Tel:"),
+        (350, 700, "614-555-"),
+        (150, 688, "Barn Row"),
+        (350, 688, "0177"),
+        (50, 676, "sodium"),
+        (150, 676, "141"),
+        (50, 664, "potassium"),
+        (150, 664, "4.2"),
+    ]);
+    let text = "Address:\t7 Tithe Barn Row\tTel:\t614-555-0177\nsodium\t141\npotassium\t4.2\n";
+    for borders in ["", "45 655 100 60 re 145 655 300 60 re S"] {
+        assert_eq!(read("a", pdf(&(content.clone() + borders), b"")).unwrap(), text);
+    }
+}
+
+#[test]
+fn a_stroke_removes_a_word_and_an_underline_does_not() {
+    let content =
+        placed(&[(50, 700, "is not enlarged")]) + "68 703 m 86 703 l 92 699 m 140 699 l S";
+    let text = read("a", pdf(&content, b"")).unwrap();
+    assert_eq!(text.split_whitespace().collect::<Vec<_>>(), ["is", "enlarged"]);
+}
+
+#[test]
+fn a_page_whose_lines_lie_on_each_other_is_refused() {
+    let content: String = (0..30).map(|n| placed(&[(50, 700, &format!("line {n}"))])).collect();
+    assert!(matches!(read("a", pdf(&content, b"")), Err(DocumentError::Unsupported(_))));
+}

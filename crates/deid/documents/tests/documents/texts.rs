@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write};
 
-use medveil_documents::{DocumentError, embedded_text};
+use medveil_documents::{Container, DocumentError, Reading, embedded_text};
 
 use super::read;
 
@@ -76,5 +76,36 @@ fn values_are_reduced_to_text_only_if_their_markup_hides_letters() {
     assert_eq!(embedded_text(r"['\u5f20\u0022']"), Some(Ok(r"['张\u0022']".into())));
     for value in ["<p>a &lt; b</p>", "<div xmlns='http://www.w3.org/1999/xhtml'>&#252;</div>"] {
         assert_eq!(embedded_text(value), None);
+    }
+}
+
+#[test]
+fn symbols_struck_words_and_raised_digits_keep_their_meaning() {
+    let styles = "<style styleId='Greek'><rPr><rFonts ascii='Symbol'/></rPr></style>\
+        <style styleId='Unit'><basedOn val='Greek'/></style>";
+    let body = "<p><r><t>25 </t></r><r><rPr><rStyle val='Unit'/></rPr><t>m</t></r><r><t>g, </t></r>\
+        <r><rPr><strike/></rPr><t>not </t></r><r><t>taken </t><sym font='Wingdings' char='F0FE'/>\
+        <t> 7.4</t></r><r><rPr><vertAlign val='superscript'/></rPr><t>12</t></r></p>";
+    let rtf = r#"{\rtf1{\fonttbl{\f0 Arial;}{\f1\fcharset2{\*\panose 05}Wingdings;}}25 {\field
+{\*\fldinst SYMBOL 109 \\f "Symbol"}{\fldrslt}}g, {\strike not }taken {\f1\'fe} 7.4{\super 12}}"#;
+    let html = "<title/><style>.old{text-decoration:line-through}</style>25 <font face=Symbol>m\
+        </font>g, <b class=old>not </b>taken <i style='font-family:Wingdings'>þ</i> 7.4<sup>12";
+    let word = docx(&[("document", body), ("styles", styles)]);
+    for (container, file) in [
+        (Container::Docx, &word[..]),
+        (Container::Rtf, rtf.as_bytes()),
+        (Container::Html, html.as_bytes()),
+    ] {
+        let read = container.extract(file, &|_| None).unwrap();
+        assert_eq!((&*read.text, read.omitted), ("25 μg, taken ☑ 7.4^12\n", 1), "{container:?}");
+    }
+    let first = Container::Docx.read(&word, &|_| None, Reading::First).unwrap();
+    assert_eq!(first.text, "25 mg, not taken \u{fffd} 7.412\n");
+}
+
+#[test]
+fn unknown_symbols_and_unclosed_elements_are_counted() {
+    for page in ["a <font face='Wingdings 3'>p</font>", "a <script> b"] {
+        assert_eq!(Container::Html.extract(page.as_bytes(), &|_| None).unwrap().omitted, 1);
     }
 }

@@ -1,8 +1,14 @@
 //! The text of a web page, without its title, scripts, comments and attributes.
 
+mod styles;
+
+use std::borrow::Cow;
+
 use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
 
-use crate::{Extracted, xml};
+use self::styles::Styles;
+use crate::draft::Draft;
+use crate::{Reading, xml};
 
 /// A web page that shows a plain text.
 pub fn html_page(text: &str) -> String {
@@ -12,21 +18,27 @@ pub fn html_page(text: &str) -> String {
     page + "</pre>\n"
 }
 
-pub(crate) fn extract(html: &str) -> Extracted {
+pub(crate) fn extract(html: &str, reading: Reading) -> Draft {
+    let html = if reading == Reading::Current { without_empty(html) } else { html.into() };
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
-    let (mut out, mut skipped) = (Extracted::default(), None);
+    let (mut out, mut skipped) = (Draft::new(reading), None);
+    let mut styles = Styles::default();
     let (mut is_preformatted, mut is_raised, mut is_in_cell) = (false, false, false);
-    for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
+    for Ok(token) in Tokenizer::new_with_emitter(&*html, emitter) {
         let (name, start) = match &token {
             Token::StartTag(tag) => (String::from_utf8_lossy(&tag.name), Some(tag)),
             Token::EndTag(tag) => (String::from_utf8_lossy(&tag.name), None),
             Token::String(text) if skipped.is_none() => {
                 let text = String::from_utf8_lossy(text);
                 if is_raised {
-                    out.superscript(&text);
+                    out.power_of_ten(&text);
                 }
-                push_text(&text, is_preformatted, &mut out.text);
+                out.write(&shown(&text, is_preformatted, &out.text), styles.current());
+                continue;
+            }
+            Token::String(sheet) if skipped == Some("style") => {
+                styles.add_sheet(&String::from_utf8_lossy(sheet));
                 continue;
             }
             _ => continue,
@@ -41,6 +53,13 @@ pub(crate) fn extract(html: &str) -> Extracted {
                 out.end_cell();
             }
             is_in_cell = start.is_some() && matches!(&*name, "td" | "th");
+            if is_in_cell {
+                out.start_cell();
+            }
+        }
+        match start {
+            Some(tag) => styles.open(&name, tag),
+            None => styles.close(&name),
         }
         match (&*name, start) {
             ("tr" | "table", _) if out.text.ends_with('\t') => out.text.push('\n'),
@@ -55,15 +74,41 @@ pub(crate) fn extract(html: &str) -> Extracted {
         if BLOCKS.split(' ').any(|tag| tag == name) && !out.text.ends_with(['\n', '\t']) {
             out.text.push('\n');
         }
+        if name == "table" && start.is_none() {
+            out.end_table();
+        }
     }
+    // An element that is never closed has taken the rest of the page with it.
+    out.omitted += usize::from(out.is_current() && skipped.is_some());
     out
+}
+
+/// Removes XHTML's empty elements, such as `<title/>`, after which HTML expects an end tag.
+fn without_empty(html: &str) -> Cow<'_, str> {
+    let is_empty = |tag: &str| {
+        let name = tag.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default();
+        tag.ends_with('/') && SKIPPED.split(' ').chain(["textarea"]).any(|known| known == name)
+    };
+    if !html.contains("/>") {
+        return html.into();
+    }
+    let mut pieces = html.split('<');
+    let mut out = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        match piece.split_once('>').filter(|(tag, _)| is_empty(tag)) {
+            Some((_, text)) => out.push_str(text),
+            None => out.extend(["<", piece]),
+        }
+    }
+    out.into()
 }
 
 /// Whether a value is HTML that writes letters or digits as character references.
 pub(crate) fn hides_letters(value: &str) -> bool {
     let is_letter = |(at, _)| {
         let length = value[at..].bytes().take(12).position(|byte| byte == b';');
-        length.is_some_and(|n| extract(&value[at..=at + n]).text.starts_with(char::is_alphanumeric))
+        let text = length.map(|length| extract(&value[at..=at + length], Reading::First).text);
+        text.is_some_and(|text| text.starts_with(char::is_alphanumeric))
     };
     let start = value.trim_start();
     start.starts_with('<')
@@ -72,14 +117,17 @@ pub(crate) fn hides_letters(value: &str) -> bool {
         && value.match_indices('&').any(is_letter)
 }
 
-fn push_text(text: &str, is_preformatted: bool, out: &mut String) {
+/// A text with its white space as a browser shows it after `before`.
+fn shown(text: &str, is_preformatted: bool, before: &str) -> String {
+    let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         if is_preformatted || !c.is_ascii_whitespace() {
             out.push(if c == '\u{a0}' { ' ' } else { c });
-        } else if !out.ends_with([' ', '\n', '\t']) {
+        } else if !(if out.is_empty() { before } else { &out }).ends_with([' ', '\n', '\t']) {
             out.push(' ');
         }
     }
+    out
 }
 
 /// What a form field shows.
