@@ -86,6 +86,7 @@ pub use crate::linkage::{Tie, fingerprint_in};
 #[doc(hidden)]
 pub use crate::local::Tightening;
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
+pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::description::ParquetDescription;
 pub use crate::parquet::format::Parquet;

@@ -52,6 +52,19 @@ pub(super) fn fate(
     wrapped(&*action, site, key)
 }
 
+/// The transform of a table's patient column, for the names of that patient's notes.
+#[doc(hidden)]
+pub fn patient_pseudonyms(
+    column: &Column,
+    action: &dyn Action,
+    site: &Site<'_>,
+) -> Result<Box<dyn Transform>, ParameterError> {
+    match fate(column, true, action, site)? {
+        Fate::Apply { transform, .. } => Ok(transform),
+        Fate::Keep | Fate::Drop => action.prepare(site),
+    }
+}
+
 /// Restores lost zeros, and gives null markers no pseudonym.
 struct Key {
     inner: Box<dyn Transform>,

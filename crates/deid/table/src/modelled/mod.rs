@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 
 pub(super) use self::ages::{OLDEST, bounds};
 pub(super) use self::keys::IntegerPseudonyms;
+pub use self::keys::patient_pseudonyms;
 pub(super) use self::screen::Screen;
 use crate::bind::Fate;
 use crate::execute::Rows;
