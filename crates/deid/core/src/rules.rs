@@ -61,6 +61,9 @@ pub struct Rules {
     /// Whether comment lines above a header, cut characters and ranges of doses are recognised, and
     /// an unreadable data dictionary stops the run.
     pub corrects_reading: bool,
+    /// Whether documents and wrapped reports are read by their layout, with the corrected rules for
+    /// text, and whether notes find their patients in the other files.
+    pub corrects_documents: bool,
     /// Whether an age is removed if a later date shows its patient to be among the oldest.
     pub removes_implied_ages: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
@@ -122,6 +125,7 @@ impl Rules {
             resolves_conditional_references: version >= 3,
             reports_table_notes: version >= 3,
             corrects_reading: version >= 4,
+            corrects_documents: version >= 4,
             removes_implied_ages: version >= 4,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.

@@ -15,6 +15,7 @@ use medveil_deid_core::plan::{Invalid, Match, Plan};
 use medveil_deid_core::study::{Record, Study};
 
 use self::repeats::{Repeats, Replaced};
+use self::reports::Report;
 use crate::fault::{Fault, MessageError, PlanFault};
 use crate::letters::Letters;
 use crate::message::{Line, MARK, Message, is_of_batch};
@@ -30,6 +31,7 @@ use crate::{identity, kept};
 
 mod fields;
 mod repeats;
+mod reports;
 mod results;
 mod values;
 
@@ -42,6 +44,8 @@ pub struct Executor {
     recoder: Option<Recoder>,
     patients: Option<Arc<PatientIndex>>,
     repeats: Option<Repeats>,
+    /// Whether the lines of a report are cleaned as one text.
+    joins_lines: bool,
     /// Whether the lines around messages are written. They are only if no message is dropped or
     /// moved.
     keeps_batches: bool,
@@ -106,6 +110,7 @@ impl Executor {
             repeats: medveil_deid_core::rules::Rules::of_run(plan, study)
                 .resolves_identity
                 .then(|| Repeats::new(plan)),
+            joins_lines: medveil_deid_core::rules::Rules::of_run(plan, study).corrects_documents,
             keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
             letters,
         })
@@ -233,6 +238,7 @@ impl Executor {
             misplaced: 0,
             lines,
             own: OnceCell::new(),
+            report: Report::default(),
         };
         let (mut patients, mut segments) = (0, Vec::new());
         for (number, line) in lines.iter().enumerate() {
@@ -366,6 +372,8 @@ struct Walk<'a, 'b> {
     lines: &'a [Line],
     /// The message's own identifiers, which results must not repeat.
     own: OnceCell<OwnIdentifiers>,
+    /// The run of segments that was looked at last.
+    report: Report,
 }
 
 /// The remainder of a value.

@@ -13,6 +13,7 @@ use medveil_table::ParquetDescription;
 
 use crate::error::DatasetError;
 use crate::formats::{Format, documents, sheets, text_names};
+use crate::identity::notes;
 use crate::intake::Scope;
 use crate::request::Request;
 use crate::source::{Sources, read_error};
@@ -58,8 +59,10 @@ pub(super) fn for_receipt(
     as_stored: bool,
     job: &Job<'_>,
 ) -> Result<Sources, DatasetError> {
-    let files: BTreeMap<&str, _> =
-        receipt.files.iter().map(|file| (file.path.as_str(), file)).collect();
+    let by_path = receipt.files.iter().map(|file| (file.path.as_str(), file));
+    // Notes move into the folders of their patients only during the run.
+    let unmoved = receipt.files.iter().map(|file| (notes::unmoved(file), file));
+    let files: BTreeMap<&str, _> = unmoved.chain(by_path).collect();
     let rules = Rules::of_run(plan, study);
     let mut sources = intake::list_as(inputs, scope(rules), as_stored)?;
     if rules.corrects_reading && !as_stored {

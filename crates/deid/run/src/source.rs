@@ -81,6 +81,8 @@ pub struct Source {
     pub(super) is_converted: bool,
     /// The container of a note, unless it is plain text.
     pub(super) container: Option<Container>,
+    /// The patient of a note, if the other files of the run know them.
+    pub(super) patient: Option<Arc<crate::identity::notes::NotePatient>>,
     pub(super) labels: BTreeMap<String, String>,
     /// The columns of a sheet that hold numbers or dates.
     pub(super) typed_columns: Vec<usize>,
@@ -151,6 +153,7 @@ impl Source {
             encoding: None,
             is_converted: false,
             container: None,
+            patient: None,
             labels: BTreeMap::new(),
             typed_columns: Vec::new(),
             typed_names: Vec::new(),

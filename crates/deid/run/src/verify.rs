@@ -293,14 +293,15 @@ fn check_inputs(
 ) -> Result<(), DatasetError> {
     let as_stored = prepare::read_as_stored(receipt, study).unwrap_or(true);
     let sources = prepare::for_receipt(receipt, inputs, plan, study, as_stored, job)?.files;
-    let sources: BTreeMap<_, _> = sources.iter().map(|source| (&source.name, source)).collect();
+    let sources: BTreeMap<_, _> = sources.iter().map(|source| (&*source.name, source)).collect();
     for file in &receipt.files {
+        let unmoved = crate::identity::notes::unmoved(file);
         let leaves = study.prf(&["input-leaves", &file.path]);
         let side = |source: &Source| match source.binds_as_registered {
             true if let Some(side) = crate::registered::side(source, study, job)? => Ok(Ok(side)),
             _ => side_of(source, &file.format, &leaves, receipt.suite, job),
         };
-        let differences = match sources.get(&file.path) {
+        let differences = match sources.get(&*file.path).or(sources.get(unmoved)) {
             Some(source) => match side(source)? {
                 Ok(side) => side_differences(
                     &file.input,

@@ -6,9 +6,11 @@
 //! is called the same in all notes of a study.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use medveil_documents::Reading;
 use medveil_errors::Coded;
 use medveil_notes::{
     Cleaner, EnglishModel, Key, Known, LanguageModel, Model, StandIns, Surrogates, Tags,
@@ -36,9 +38,31 @@ pub struct CleanText {
     caution: u8,
     #[serde(skip)]
     rules: TextRules,
+    #[serde(skip)]
+    shifted_dates: Option<ShiftedDates>,
     keep: Vec<Kind>,
     language_model: bool,
     english_model: String,
+}
+
+/// How the dates in a patient's notes follow those of the tables.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShiftedDates {
+    /// Those of the plan's `shift-date`.
+    pub parameters: Value,
+    /// The [days](ShiftedDates::day) that a recipient may know, such as that of the export. They
+    /// become tags, since their shift would show.
+    pub common: Arc<BTreeSet<String>>,
+}
+
+impl ShiftedDates {
+    /// A date without its time, in ISO 8601 if it is clear.
+    pub fn day(date: &str) -> String {
+        let before_time = date.split_once(':').and_then(|(hour, _)| hour.rsplit_once([' ', 'T']));
+        let day = before_time.map_or(date, |(day, _)| day).trim();
+        medveil_schema::dates::day(day).map_or_else(|| day.to_owned(), |day| day.to_iso())
+    }
 }
 
 /// The kind of replacement for the identifiers in a text.
@@ -55,6 +79,7 @@ impl Default for CleanText {
             stand_ins: StandInStyle::Tags,
             caution: Cleaner::CAUTION,
             rules: TextRules::default(),
+            shifted_dates: None,
             keep: Vec::new(),
             language_model: false,
             english_model: String::new(),
@@ -168,6 +193,10 @@ impl Action for CleanText {
         Some(Box::new(CleanText { rules, ..self.clone() }))
     }
 
+    fn with_shifted_dates(&self, dates: &ShiftedDates) -> Option<Box<dyn Action>> {
+        Some(Box::new(CleanText { shifted_dates: Some(dates.clone()), ..self.clone() }))
+    }
+
     fn text_model(&self) -> Option<u8> {
         Some(if self.rules.first_model { 1 } else { 2 })
     }
@@ -186,11 +215,16 @@ impl Action for CleanText {
         let mut kept = self.keep.clone();
         kept.extend(self.rules.keeps_ages.then_some(Kind::Age));
         let cleaner = Cleaner::new(model, self.caution).with_language_model(language);
+        let cleaner = cleaner.with_corrections(self.rules.is_corrected);
+        let shifted = self.shifted_dates.as_ref();
+        let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
         Ok(Box::new(TextCleaner {
             cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
-            dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,
+            reading: Reading::new(self.rules.is_corrected),
+            common_days: shifted.map(|dates| Arc::clone(&dates.common)),
+            dates: (super::shift_date::METHOD.parse)(shift)?.prepare(site)?,
             list: site.study.known().cloned(),
             decisions: site.study.decisions().cloned(),
             label: site.label.into(),
@@ -204,6 +238,9 @@ struct TextCleaner {
     cleaner: Cleaner<'static>,
     surrogates: bool,
     prf: Prf,
+    reading: Reading,
+    /// `Some` if dates are shifted even where other identifiers become tags.
+    common_days: Option<Arc<BTreeSet<String>>>,
     dates: Box<dyn Transform>,
     list: Option<Arc<KnownList>>,
     decisions: Option<Arc<Decisions>>,
@@ -215,7 +252,7 @@ struct TextCleaner {
 impl TextCleaner {
     /// Reduces RTF and escaped HTML to their text first. What cannot be read is removed.
     fn clean_formatted(&self, value: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
-        let text = match medveil_documents::embedded_text(value) {
+        let text = match medveil_documents::read_embedded(value, self.reading) {
             None => return self.clean(value, cell, out),
             Some(Ok(text)) if !text.is_empty() => text,
             Some(_) => return Effect::Removed,
@@ -255,6 +292,9 @@ impl TextCleaner {
                 text.contains(medveil_identifiers::name::is_han),
                 &mut checked,
             );
+            if self.reading == Reading::Current {
+                checked.extend(rest[hit.span.clone()].matches(['\n', '\t']));
+            }
             rest = &rest[hit.span.end..];
             let (file, record) = cell.record.origin();
             extract.notice(&file, &self.label, Notice::Residual(hit.kind), record);
@@ -272,8 +312,7 @@ impl TextCleaner {
         let known: Vec<&Known> =
             [&*own].into_iter().chain(self.list.as_deref().map(KnownList::known)).collect();
         let key = InStudy { cleaner: self, cell };
-        let surrogates = Surrogates(&key);
-        let stand_ins: &dyn StandIns = if self.surrogates { &surrogates } else { &Tags };
+        let stand_ins: &dyn StandIns = &key;
         let found = match &self.decisions {
             None => self.cleaner.clean(text, &known, stand_ins, out),
             Some(decisions) => {
@@ -337,6 +376,20 @@ impl Transform for TextCleaner {
 struct InStudy<'a> {
     cleaner: &'a TextCleaner,
     cell: &'a Cell<'a>,
+}
+
+impl StandIns for InStudy<'_> {
+    fn write(&self, kind: Kind, piece: &str, chinese: bool, out: &mut String) {
+        let has_surrogate = match &self.cleaner.common_days {
+            Some(common) if kind == Kind::EventDate => !common.contains(&ShiftedDates::day(piece)),
+            _ => self.cleaner.surrogates,
+        };
+        if has_surrogate {
+            Surrogates(self).write(kind, piece, chinese, out);
+        } else {
+            Tags.write(kind, piece, chinese, out);
+        }
+    }
 }
 
 impl Key for InStudy<'_> {

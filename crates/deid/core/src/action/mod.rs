@@ -60,6 +60,7 @@ mod substitute;
 mod truncate;
 
 pub use clean_pixels::PixelMask;
+pub use clean_text::ShiftedDates;
 pub use document::Document;
 pub use encrypt::Decryptor;
 pub use generalize::CLASSES;
@@ -311,6 +312,12 @@ pub trait Action: fmt::Debug + Send + Sync {
     /// The same action with the settings that follow from its plan, if it cleans text.
     #[doc(hidden)]
     fn with_text_rules(&self, _rules: crate::plan::TextRules) -> Option<Box<dyn Action>> {
+        None
+    }
+
+    /// For an action that cleans text: the same, but it shifts dates in place of hiding them.
+    #[doc(hidden)]
+    fn with_shifted_dates(&self, _dates: &ShiftedDates) -> Option<Box<dyn Action>> {
         None
     }
 

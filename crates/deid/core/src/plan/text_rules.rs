@@ -11,6 +11,8 @@ pub struct TextRules {
     pub(crate) first_model: bool,
     /// Whether ages over 89 stay.
     pub(crate) keeps_ages: bool,
+    /// See [`Rules::corrects_documents`](crate::rules::Rules::corrects_documents).
+    pub(crate) is_corrected: bool,
 }
 
 impl Plan {
@@ -29,9 +31,10 @@ impl Plan {
         let age = self.rule_for_column("", Some(Kind::Age)).map(|rule| &self.rules[rule]);
         let keeps_ages =
             age.is_some_and(|rule| rule.action.method().change == Change::Kept && !rule.infers());
+        let is_corrected = crate::rules::Rules::of_plan(&self).corrects_documents;
+        let text_rules = TextRules { first_model, keeps_ages, is_corrected };
         for rule in &mut self.rules {
-            if let Some(action) = rule.action.with_text_rules(TextRules { first_model, keeps_ages })
-            {
+            if let Some(action) = rule.action.with_text_rules(text_rules) {
                 rule.action = action;
             }
         }

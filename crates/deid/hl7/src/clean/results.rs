@@ -41,6 +41,9 @@ impl Walk<'_, '_> {
             return self.field(declared, value).map(|()| None);
         }
         let kind = asked.or_else(|| self.judge(typed, code, value.clone(), unit));
+        // The last line of a report may be half a telephone number.
+        let is_result = typed.is_text && kind == Some(Kind::LaboratoryValue);
+        let kind = kind.filter(|_| !(is_result && self.is_in_prose(value.start)));
         match (kind, kind.and_then(|kind| typed.for_kind(kind))) {
             (Some(Kind::LaboratoryValue), Some(rule)) => self.field(field(rule), value)?,
             (Some(kind), rule)

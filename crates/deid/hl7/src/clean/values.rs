@@ -112,6 +112,9 @@ impl Walk<'_, '_> {
 
     /// Applies an action. If the value is replaced, the new text is `scratch.value`.
     fn apply(&mut self, action: u16, form: Form, at: Range<usize>) -> Result<Effect, Refusal> {
+        if let Some(effect) = self.line_of_report(action, at.start)? {
+            return Ok(effect);
+        }
         let Walk { executor, message, record, scratch, subject, separators, .. } = self;
         let prepared = &executor.rules.actions[usize::from(action)];
         let raw = &message.bytes[at.clone()];

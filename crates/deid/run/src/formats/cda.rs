@@ -10,8 +10,8 @@ use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle;
-use medveil_documents::Container;
 use medveil_documents::cda::{ATTRIBUTES, Cda, People, number_rank};
+use medveil_documents::{Container, Reading};
 use medveil_fhir::recode::Recoder;
 
 use super::cda_rules::{Outcome, Rules};
@@ -34,6 +34,8 @@ pub(super) struct CdaDocuments {
     /// For a number, the better one that some document has beside it. In WS/T 500 only the front
     /// page has the record number, and all documents of a stay must shift by the same offset.
     better: BTreeMap<Number, Number>,
+    /// For a best number, the patient whom other files know by a number of one of its documents.
+    known: BTreeMap<Number, String>,
     patients: Assessor,
     identified: Vec<String>,
     count: u64,
@@ -51,8 +53,12 @@ impl CdaDocuments {
         }
         let mut better: BTreeMap<Number, Number> = BTreeMap::new();
         let sources = sources.iter().take_while(|_| job.check().is_ok());
-        for people in sources.filter_map(|source| people(source, job)) {
+        let (reading, mut linked) = (documents::reading(request), Vec::new());
+        for source in sources {
+            let Some(people) = people(source, reading, job) else { continue };
             let Some((best, others)) = people.numbers.split_first() else { continue };
+            linked
+                .extend(source.patient.as_ref().map(|found| (best.clone(), found.number.clone())));
             for number in others.iter().filter(|other| other.0 != best.0 && is_link(other)) {
                 let known = better.entry(number.clone()).or_insert_with(|| best.clone());
                 if (number_rank(best.0), &best.1) < (number_rank(known.0), &known.1) {
@@ -60,8 +66,19 @@ impl CdaDocuments {
                 }
             }
         }
+        let best =
+            |(number, patient): (Number, String)| (best_number(&better, &number).clone(), patient);
+        let known = linked.into_iter().filter(|(number, _)| is_link(number)).map(best).collect();
         let (rules, patients) = (Rules::new(request)?, Assessor::new(spec()));
-        Ok(Some(Self { rules, recoder: None, better, patients, identified: Vec::new(), count: 0 }))
+        Ok(Some(Self {
+            rules,
+            recoder: None,
+            better,
+            known,
+            patients,
+            identified: Vec::new(),
+            count: 0,
+        }))
     }
 
     pub(super) fn release(
@@ -81,7 +98,9 @@ impl CdaDocuments {
         Ok(Changes {
             rules: outcome.counts.into_iter().collect(),
             loss: outcome.loss,
-            warnings: documents::omission(outcome.omitted).into_iter().collect(),
+            warnings: documents::omission(outcome.omitted, documents::reading(task.request))
+                .into_iter()
+                .collect(),
             ..texts::write(task, FORMAT, &bytes, outcome.xml.as_bytes(), job)?
         })
     }
@@ -100,17 +119,21 @@ impl CdaDocuments {
     ) -> Result<(Vec<u8>, Outcome), DatasetError> {
         let unreadable =
             |error| DatasetError::File { file: source.path.display().to_string(), error };
-        let opened = documents::open(source, Container::Cda, job).map_err(unreadable)?;
+        let reading = documents::reading(request);
+        let opened = documents::open(source, Container::Cda, reading, job).map_err(unreadable)?;
         let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
+        let document = document.with_reading(reading);
         let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
-        // INVARIANT: each step leads to a better kind, so the chain ends.
-        let number = std::iter::successors(people.numbers.first(), |n| self.better.get(n)).last();
+        let number = people.numbers.first().map(|number| best_number(&self.better, number));
+        let found = source.patient.as_deref();
+        let known = found.map(|found| &found.number).or_else(|| self.known.get(number?));
         let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));
         // A document without a number counts as a patient of its own.
         let patient = by_path.as_ref().or(number).map_or(&source.name, |(_, number)| number);
-        let patient = request.study.patient(patient);
+        let patient = request.study.patient(known.unwrap_or(patient));
         let record = keys.noise.record(0, leaf);
-        record.tell(|| people.everybody.iter().chain(&by_path).cloned().collect());
+        let elsewhere = found.into_iter().flat_map(|found| &found.identifiers);
+        record.tell(|| people.everybody.iter().chain(&by_path).chain(elsewhere).cloned().collect());
         let outcome = self.rules.apply(&document, &people, patient, &record, self.recoder.as_ref());
         let outcome =
             outcome.map_err(|refusal| texts::fault(source, Trouble::Undecided(refusal)))?;
@@ -138,20 +161,26 @@ impl Recodable for CdaDocuments {
     }
 }
 
-pub(super) fn is_cda(source: &Source) -> bool {
+pub(crate) fn is_cda(source: &Source) -> bool {
     source.container == Some(Container::Cda)
 }
 
+fn best_number<'a>(better: &'a BTreeMap<Number, Number>, number: &'a Number) -> &'a Number {
+    // INVARIANT: each step leads to a better kind, so the chain ends.
+    std::iter::successors(Some(number), |number| better.get(number)).last().unwrap_or(number)
+}
+
 /// Whether a number ties documents together. Placeholders such as `000000` would tie strangers.
-fn is_link((_, number): &Number) -> bool {
+pub(crate) fn is_link((_, number): &Number) -> bool {
     let mut digits = number.bytes().filter(u8::is_ascii_digit);
     number.len() >= 4 && digits.next().is_some_and(|first| digits.any(|digit| digit != first))
 }
 
 /// The people of a CDA source. Faults are left to the release, which reports them.
-pub(crate) fn people(source: &Source, job: &Job<'_>) -> Option<People> {
-    let opened = is_cda(source).then(|| documents::open(source, Container::Cda, job))?.ok()?;
-    Some(Cda::parse(&opened.text).ok()?.people())
+pub(crate) fn people(source: &Source, reading: Reading, job: &Job<'_>) -> Option<People> {
+    let opened =
+        is_cda(source).then(|| documents::open(source, Container::Cda, reading, job))?.ok()?;
+    Some(Cda::parse(&opened.text).ok()?.with_reading(reading).people())
 }
 
 /// The places of a document, as if they were columns.

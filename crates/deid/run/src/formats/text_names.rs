@@ -10,6 +10,7 @@ use medveil_deid_core::action::{
 };
 use medveil_deid_core::cell;
 use medveil_deid_core::identity::{NumberColumn, PatientIndex};
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Notes, PathPart, Plan};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
@@ -69,7 +70,7 @@ pub(crate) fn rename(
     texts.sort_by_key(|(rank, ..)| *rank);
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     let Some((.., first)) = texts.first() else { return Ok(()) };
-    let action = naming(notes, plan, study).map_err(|error| fault(first, error))?;
+    let action = naming(notes.kind, plan, study).map_err(|error| fault(first, error))?;
     for (_, patient, source) in texts {
         let folder = match action.as_deref() {
             Some(action) => folder(action, &patient, study)
@@ -93,14 +94,14 @@ pub(crate) fn rename(
 }
 
 /// The action for the patients' numbers; `None` if the plan releases nothing that stands for them.
-fn naming(
-    notes: Notes,
+pub(crate) fn naming(
+    kind: Kind,
     plan: &Plan,
     study: &Study,
 ) -> Result<Option<Box<dyn Transform>>, ParameterError> {
-    let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(notes.kind));
+    let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(kind));
     let stands = |change: Change| change.is_token() || change == Change::Kept;
-    let site = Site { study, kind: Some(notes.kind), label: FOLDER };
+    let site = Site { study, kind: Some(kind), label: FOLDER };
     let rule = rule.filter(|rule| stands(rule.action.method().change));
     rule.map(|rule| prepare(&*rule.action, &site)).transpose()
 }
@@ -117,18 +118,28 @@ pub(super) fn prepare(
 
 /// The folder of a patient's texts; `None` if the patient is excluded.
 fn folder(action: &dyn Transform, patient: &str, study: &Study) -> Result<Option<String>, Refusal> {
+    let in_folder = |name: String| format!("{FOLDER}/{name}").trim_end_matches('/').to_owned();
+    Ok(pseudonym(action, patient, study)?.map(in_folder))
+}
+
+/// What stands for a patient in a path. It is empty if nothing does, and `None` if the patient is
+/// excluded.
+pub(crate) fn pseudonym(
+    action: &dyn Transform,
+    patient: &str,
+    study: &Study,
+) -> Result<Option<String>, Refusal> {
     let (noise, mut token) = (study.noise(FOLDER), String::new());
     let (value, record) = (Secret(patient), noise.record(0, [0; 32]));
     let cell = Cell { value, subject: Some(value), record: &record, occurrence: 0 };
     let name = match action.apply(&cell, &mut token)? {
         Effect::Kept => patient,
         Effect::Replaced => &token,
-        Effect::Removed => return Ok(Some(FOLDER.to_owned())),
+        Effect::Removed => "",
         Effect::DropRecord => return Ok(None),
     };
     // Other characters may mean something to a file system.
-    let name = name.replace(|c: char| !c.is_alphanumeric() && !"-_=+~".contains(c), "_");
-    Ok(Some(format!("{FOLDER}/{name}")))
+    Ok(Some(name.replace(|c: char| !c.is_alphanumeric() && !"-_=+~".contains(c), "_")))
 }
 
 fn fault(source: &Source, reason: impl Coded) -> DatasetError {

@@ -1,7 +1,7 @@
 //! Notes in a run, as plain text or in a container. Each file is one record.
 //!
-//! The first rule for `free-text` decides about it. A text names no patient by itself, so dates in
-//! it move with those of the tables only if the plan's `[notes]` tells the patient.
+//! The first rule for `free-text` decides about it. Its patient comes from the plan's `[notes]`, or
+//! from the other files of the run. Only then can its dates move with those of the tables.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -19,7 +19,7 @@ use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::plan::{Invalid, Match, Unmatched};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, merkle};
-use medveil_documents::{Container, MAX_SIZE};
+use medveil_documents::{Container, MAX_SIZE, Reading};
 use medveil_notes::Cleaner;
 use medveil_table::Written;
 use medveil_table::csv::are_column_names;
@@ -76,7 +76,7 @@ impl FileFormat for TextFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        let Opened { bytes, text, .. } = open(source, job)?;
+        let Opened { bytes, text, .. } = open(source, Reading::Current, job)?;
         let findings =
             if cda::is_cda(source) { cda::scan(&text, options)? } else { scan(&text, options) };
         (job.progress)(bytes.len() as u64);
@@ -109,6 +109,8 @@ impl FileFormat for TextFiles {
 struct Texts {
     /// The rule for free text.
     rule: Option<BoundRule>,
+    /// Its action for the notes of known patients, if their dates are shifted.
+    shifting: Option<Box<dyn Transform>>,
     cda: Option<CdaDocuments>,
     /// Whether each rule decided about something.
     met: Vec<bool>,
@@ -150,27 +152,34 @@ impl BoundRule {
 impl Texts {
     fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
         let rule = BoundRule::new(request, Kind::FreeText, COLUMN)?;
-        Ok(Texts { rule, cda: None, met: vec![false; request.plan.rules.len()] })
+        Ok(Texts { rule, shifting: None, cda: None, met: vec![false; request.plan.rules.len()] })
     }
 
     fn release_text(&self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
         let (source, plan) = (task.source, task.request.plan);
-        let Opened { bytes, text, omitted } =
-            open(source, job).map_err(|error| error.in_file(source.path.display().to_string()))?;
+        let reading = documents::reading(task.request);
+        let Opened { bytes, text, omitted } = open(source, reading, job)
+            .map_err(|error| error.in_file(source.path.display().to_string()))?;
         if bytes.is_empty() {
             return Err(fault(source, Trouble::Empty));
         }
         let record = task.keys.noise.record(0, merkle::leaf(&task.keys.input_leaves, &bytes));
         let patient = plan.notes.map(|notes| (notes.kind, text_names::patient(notes, source)));
-        record.tell(|| patient.iter().cloned().collect());
+        let found = source.patient.as_deref();
+        let identifiers = found.into_iter().flat_map(|found| &found.identifiers);
+        record.tell(|| patient.iter().chain(identifiers).cloned().collect());
+        let number =
+            patient.as_ref().map(|(_, number)| number).or(found.map(|found| &found.number));
         let (mut cleaned, mut counts) = (String::new(), Counts::default());
         let effect = match &self.rule {
+            _ if found.is_some_and(|found| found.is_excluded) => Effect::DropRecord,
             Some(rule) => {
                 let value = Secret(&text);
-                let subject =
-                    patient.as_ref().map(|(_, number)| Secret(task.request.study.patient(number)));
+                let subject = number.map(|number| Secret(task.request.study.patient(number)));
+                let shifts = found.is_some_and(|found| found.dates.is_some());
+                let action = self.shifting.as_ref().filter(|_| shifts).unwrap_or(&rule.action);
                 let cell = Cell { value, subject, record: &record, occurrence: 0 };
-                match rule.action.apply(&cell, &mut cleaned) {
+                match action.apply(&cell, &mut cleaned) {
                     Ok(effect) => effect,
                     Err(refusal) if plan.head.invalid == Invalid::Redact && !refusal.stops() => {
                         counts.invalid += 1;
@@ -196,7 +205,7 @@ impl Texts {
         Ok(Changes {
             rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
             loss: self.rule.as_ref().and_then(|rule| rule.loss),
-            warnings: documents::omission(omitted).into_iter().collect(),
+            warnings: documents::omission(omitted, reading).into_iter().collect(),
             ..write(task, description(source), &bytes, released, job)?
         })
     }
@@ -210,6 +219,13 @@ impl RecordFormat for Texts {
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
         self.cda = CdaDocuments::new(request, sources, job)?;
+        let dates = sources.iter().find_map(|source| source.patient.as_ref()?.dates.as_ref());
+        let action = self.rule.as_ref().zip(dates).and_then(|(rule, dates)| {
+            request.plan.rules[rule.index].action.with_shifted_dates(dates)
+        });
+        // The same parameters were accepted for `rule`.
+        let site = Site { study: request.study, kind: Some(Kind::FreeText), label: COLUMN };
+        self.shifting = action.and_then(|action| action.prepare(&site).ok());
         Ok(())
     }
 
@@ -289,9 +305,14 @@ fn description(source: &Source) -> &'static str {
     }
 }
 
-fn open(source: &Source, job: &Job<'_>) -> Result<Opened, FormatError> {
+/// The text of a note; `None` if it cannot be read, which its release reports.
+pub(crate) fn text(source: &Source, job: &Job<'_>) -> Option<String> {
+    open(source, Reading::Current, job).ok().map(|opened| opened.text)
+}
+
+fn open(source: &Source, reading: Reading, job: &Job<'_>) -> Result<Opened, FormatError> {
     if let Some(container) = source.container {
-        return Ok(documents::open(source, container, job)?);
+        return Ok(documents::open(source, container, reading, job)?);
     }
     let bytes = read(source.open()?, job.max_record).map_err(TableError::new)?;
     Ok(Opened { text: note_text(&bytes, job.hints.encoding)?, bytes, omitted: 0 })

@@ -1,6 +1,8 @@
 //! The identity stage: reads the patients of all sources before any is changed, and links them.
 
 pub(super) mod files;
+pub(super) mod notes;
+mod registry;
 mod tables;
 
 use std::fs::File;

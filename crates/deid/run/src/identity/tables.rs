@@ -73,11 +73,12 @@ pub(super) fn link(
 }
 
 /// Whether a column is the patient's own by its name. `mother_mrn` has the same kind as `mrn`.
-fn is_listed(name: &str, names: &str) -> bool {
+pub(super) fn is_listed(name: &str, names: &str) -> bool {
     let name = name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
     let bare = ["patient", "pat", "患者"].iter().find_map(|prefix| name.strip_prefix(prefix));
     names.split(' ').any(|listed| listed == bare.unwrap_or(&name))
 }
 
-const RECORD_NUMBERS: &str = "mrn mrnid medicalrecordnumber medicalrecordno 病案号 病历号";
+pub(super) const RECORD_NUMBERS: &str =
+    "mrn mrnid medicalrecordnumber medicalrecordno 病案号 病历号";
 const BIRTH_DATES: &str = "birthdate dateofbirth dob birthday 出生日期";

@@ -43,7 +43,7 @@ impl<'a> Schema<'a> {
         let (extract, high_ages) = extract(&inputs, model, &findings)?;
         let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
-        let (study, identity_warnings) =
+        let (study, mut identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
         let study = study
             .for_receipt()
@@ -53,6 +53,8 @@ impl<'a> Schema<'a> {
             // The folders of notes are named after pseudonyms, which links may have changed.
             text_names::rename(sources, request.plan, &study)?;
         }
+        let linked = &Request { study: &study, ..*request };
+        identity_warnings.extend(identity::notes::link(linked, sources, job)?);
         Ok(Schema { request, study, sources, job, extract, identity_warnings, findings, high_ages })
     }
 

@@ -23,7 +23,7 @@ use medveil_report::Report;
 use medveil_schema::Identifiers;
 use medveil_words::Words;
 
-pub(super) use self::people::collect;
+pub(super) use self::people::{collect, visit};
 use self::pieces::{is_separator, long_pieces};
 use crate::cluster;
 use crate::error::DatasetError;

@@ -6,6 +6,7 @@ use std::io::{self, BufRead, BufReader, Read};
 
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_documents::Reading;
 use medveil_fhir::named::patients;
 use medveil_schema::Identifiers;
 use memchr::memmem;
@@ -28,13 +29,22 @@ pub(crate) fn collect(
         let values = values.iter().filter(|(kind, _)| is_personal(*kind));
         identifiers.add(patient, &values.map(|(kind, text)| (*kind, &**text)).collect::<Vec<_>>());
     };
-    for source in sources.iter().take_while(|_| job.check().is_ok()) {
+    visit(sources.iter(), job, &mut add)
+}
+
+/// Shows each patient's number with the identifiers of a record.
+pub(crate) fn visit<'a>(
+    sources: impl Iterator<Item = &'a Source>,
+    job: &Job<'_>,
+    add: &mut impl FnMut(&str, &[(Kind, String)]),
+) -> Result<(), DatasetError> {
+    for source in sources.take_while(|_| job.check().is_ok()) {
         let read = match source.format {
-            Format::FhirJson | Format::FhirNdjson => resources(source, job, &mut add),
-            Format::Hl7 => source.open().map(|file| medveil_hl7::people(file, job, &mut add)),
-            Format::Dicom => images(source, job, &mut add),
+            Format::FhirJson | Format::FhirNdjson => resources(source, job, add),
+            Format::Hl7 => source.open().map(|file| medveil_hl7::people(file, job, add)),
+            Format::Dicom => images(source, job, add),
             Format::Text => {
-                if let Some(people) = cda::people(source, job) {
+                if let Some(people) = cda::people(source, Reading::First, job) {
                     add(people.numbers.first().map_or("", |(_, number)| number), &people.patient);
                 }
                 Ok(())

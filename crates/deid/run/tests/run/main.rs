@@ -13,6 +13,7 @@ mod fhir_rules;
 mod fhir_values;
 mod folders;
 mod later_years;
+mod letters;
 mod limits;
 mod local_recoding;
 mod many_files;

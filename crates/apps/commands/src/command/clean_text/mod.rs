@@ -118,8 +118,8 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
     let reason = console.text("not a note, skipped", "不是文书，已跳过");
     super::left_out::print_skipped(&summary.skipped, reason, console);
     let reason = console.text(
-        "images, attachments, form fields or unknown elements were left out",
-        "图像、附件、表单域或未知元素未予保留",
+        "images, attachments, form fields, struck-out text or unknown content were left out",
+        "图像、附件、表单域、划去的文字或未知内容未予保留",
     );
     super::left_out::print_skipped(&summary.incomplete, reason, console);
     let counts: Vec<String> =
@@ -171,5 +171,7 @@ pub fn english_model(source: Option<&str>) -> Result<Option<&'static EnglishMode
 pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Failure> {
     let language = language_model.then(LanguageModel::installed).transpose();
     let language = language.map_err(Failure::unusable)?;
-    Ok(Cleaner::new(Model::built_in(), caution).with_language_model(language))
+    Ok(Cleaner::new(Model::built_in(), caution)
+        .with_language_model(language)
+        .with_corrections(true))
 }
