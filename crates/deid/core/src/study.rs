@@ -609,6 +609,7 @@ impl NoiseKey {
             leaf,
             key: OnceCell::new(),
             told: OnceCell::new(),
+            known: OnceCell::new(),
         }
     }
 
@@ -643,6 +644,8 @@ pub struct Record<'a> {
     leaf: [u8; 32],
     key: OnceCell<[u8; 32]>,
     told: OnceCell<Vec<(Kind, String)>>,
+    /// `told`, ready for searching.
+    pub(crate) known: OnceCell<Arc<medveil_notes::Known>>,
 }
 
 impl Record<'_> {

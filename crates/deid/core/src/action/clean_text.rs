@@ -7,7 +7,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use medveil_documents::Reading;
@@ -308,7 +307,11 @@ impl TextCleaner {
     }
 
     fn replace_findings(&self, text: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
-        let own = known(cell.record.told());
+        // A Bundle may name thousands, whom `known` would compare again for each of its texts.
+        let own = match cell.record.told() {
+            [] => known(&[]),
+            told => Arc::clone(cell.record.known.get_or_init(|| known(told))),
+        };
         let known: Vec<&Known> =
             [&*own].into_iter().chain(self.list.as_deref().map(KnownList::known)).collect();
         let key = InStudy { cleaner: self, cell };
@@ -332,18 +335,18 @@ impl TextCleaner {
 
 /// A record's identifiers of people, ready for searching. All texts of a Bundle need the same, and
 /// so do the rows of one patient.
-fn known(told: &[(Kind, String)]) -> Rc<Known> {
+fn known(told: &[(Kind, String)]) -> Arc<Known> {
     type Told = Vec<(Kind, String)>;
     thread_local! {
-        static LAST: RefCell<(Told, Rc<Known>)> =
-            RefCell::new((Vec::new(), Rc::new(Known::new([]))));
+        static LAST: RefCell<(Told, Arc<Known>)> =
+            RefCell::new((Vec::new(), Arc::new(Known::new([]))));
     }
     LAST.with_borrow_mut(|(names, known)| {
         if names.as_slice() != told {
-            *known = Rc::new(Known::new(told.iter().map(|(kind, text)| (*kind, text.as_str()))));
+            *known = Arc::new(Known::new(told.iter().map(|(kind, text)| (*kind, text.as_str()))));
             *names = told.to_vec();
         }
-        Rc::clone(known)
+        Arc::clone(known)
     })
 }
 
