@@ -20,6 +20,7 @@ pub(crate) fn correct_reading(sources: &mut Sources) -> Result<(), SourceError> 
     if let Some(at) = sources.unreadable.iter().position(|(name, _)| names_dictionary(name)) {
         return Err(sources.unreadable.remove(at).1);
     }
+    super::unsupported::withhold(sources)?;
     if sources.misread_names != MisreadNames::default() {
         sources.files.iter_mut().for_each(|source| sources.misread_names.correct(&mut source.name));
         sources.sort()?;

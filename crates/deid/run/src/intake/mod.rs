@@ -5,6 +5,7 @@
 //! | `entry` | one file: its container, its format, its sources |
 //! | `archive` | zip archives and their limits |
 //! | `side_files` | files that lie beside data and hold none |
+//! | `unsupported` | formats that are named and withheld |
 //! | `discs` | viewers and cover pages on DICOM CDs |
 //! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
 //! | `parts` | folders that hold one table |
@@ -41,6 +42,7 @@ pub(super) mod known;
 pub(super) mod parts;
 mod side_files;
 mod table_logs;
+mod unsupported;
 
 /// The files that count as data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -275,7 +277,12 @@ impl Intake<'_> {
             }
             _ if self.scope < Scope::ByName => false,
             _ if by_content && entry.ends_in(&["zip"]) => return self.add_found_archive(entry),
-            _ if !entry.ends_in(&["zip"]) && !side_files::shows_data(entry, &head) => false,
+            _ if !entry.ends_in(&["zip"]) && !side_files::shows_data(entry, &head) => {
+                if let Some(reason) = unsupported::explanation(&head) {
+                    self.sources.explain(&entry.name, reason);
+                }
+                false
+            }
             _ if by_content => true,
             _ if self.scope == Scope::Media && medveil_dicom::is_image(&head) => true,
             _ => {
