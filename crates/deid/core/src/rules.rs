@@ -56,6 +56,13 @@ pub struct Rules {
     pub escapes_formulas: bool,
     /// Whether conditional FHIR references are resolved across files.
     pub resolves_conditional_references: bool,
+    /// Whether FHIR is judged by content too: codes are searched for identifiers, required elements
+    /// are masked, and a resource that would lose its meaning is withheld.
+    pub judges_fhir_content: bool,
+    /// Whether a DICOM object is withheld if the plan would empty the document in it.
+    pub withholds_emptied_documents: bool,
+    /// Whether `pseudonymize` gives a UID the new UID that it has in images.
+    pub renumbers_uids: bool,
     /// Whether the report repeats the steward's notes on tables.
     pub reports_table_notes: bool,
     /// Whether comment lines above a header, cut characters and ranges of doses are recognised, and
@@ -123,6 +130,9 @@ impl Rules {
             keeps_sheet_types: version >= 3,
             escapes_formulas: version >= 3,
             resolves_conditional_references: version >= 3,
+            judges_fhir_content: version >= 4,
+            withholds_emptied_documents: version >= 4,
+            renumbers_uids: version >= 4,
             reports_table_notes: version >= 3,
             corrects_reading: version >= 4,
             corrects_documents: version >= 4,
@@ -239,6 +249,17 @@ pub fn stating_rules(text: &str) -> String {
 pub(crate) fn without_implied_rules(mut plan: Plan) -> Plan {
     if is_builtin_of_0_2(&plan) {
         plan.rules.retain(|rule| rule.action.rules_version() != Some(OLDEST));
+    }
+    plan
+}
+
+/// Lets the actions of a plan follow its rules.
+pub(crate) fn with_versioned_actions(mut plan: Plan) -> Plan {
+    let rules = Rules::of_plan(&plan);
+    for rule in &mut plan.rules {
+        if let Some(action) = rule.action.under(rules) {
+            rule.action = action;
+        }
     }
     plan
 }

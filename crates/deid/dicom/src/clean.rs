@@ -2,8 +2,10 @@
 //! values where the object requires them.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use dicom_dictionary_std::tags::ENCAPSULATED_DOCUMENT;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::known_list::KnownList;
@@ -40,6 +42,9 @@ pub struct Executor {
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
     kept: KeptIdentifiers,
+    withholds_documents: bool,
+    /// The number of objects with a PDF or another document that the plan does not keep.
+    lost_documents: AtomicU64,
     pub(crate) pixel_counts: Mutex<PixelCounts>,
 }
 
@@ -123,6 +128,9 @@ impl Executor {
     pub fn new(plan: &Plan, study: &Study, limit: usize) -> Result<Executor, PlanFault> {
         Ok(Executor {
             kept: KeptIdentifiers::default(),
+            withholds_documents: medveil_deid_core::rules::Rules::of_plan(plan)
+                .withholds_emptied_documents,
+            lost_documents: AtomicU64::new(0),
             pixel_counts: Mutex::default(),
             rules: Rules::new(plan, study)?,
             invalid: plan.head.invalid,
@@ -137,6 +145,12 @@ impl Executor {
     /// The attributes in which a patient's direct identifier has been released unchanged.
     pub fn kept_identifiers(&self) -> Vec<String> {
         self.kept.names()
+    }
+
+    /// The number of encapsulated documents that were withheld or emptied since the last call.
+    #[doc(hidden)]
+    pub fn take_lost_documents(&self) -> u64 {
+        self.lost_documents.swap(0, Ordering::Relaxed)
     }
 
     /// What the last call of [`deidentify`](crate::deidentify) did with pixels.
@@ -205,6 +219,14 @@ impl Executor {
         if pixels::is_directory(&set) {
             scratch.tally.withheld += 1;
             return Ok(Outcome::Withheld(Withheld::Directory));
+        }
+        if set.element(ENCAPSULATED_DOCUMENT).is_some() && !self.rules.keeps(ENCAPSULATED_DOCUMENT)
+        {
+            self.lost_documents.fetch_add(1, Ordering::Relaxed);
+            if self.withholds_documents {
+                scratch.tally.dropped += 1;
+                return Ok(Outcome::Dropped);
+            }
         }
         if let Some(reason) = self.rules.claims.no_faces.then(|| faces::judge(&set)).flatten() {
             scratch.tally.withheld += 1;

@@ -25,7 +25,9 @@ use std::sync::Arc;
 pub(super) use self::meaning::form;
 use self::meaning::role;
 use self::program::{Instruction, Node, ReachedPositions};
+use crate::content::Content;
 use crate::decided::CriteriaCache;
+use crate::masking::STATUS_ELEMENTS;
 use crate::model::{Category, TypeId};
 use crate::name::Name;
 use crate::path::{Criteria, Step};
@@ -47,6 +49,7 @@ struct Key {
     part: Part,
     role: Role,
     form: Form,
+    content: Content,
     live: Box<[u32]>,
     pending: Box<[u32]>,
     govern: Option<RuleId>,
@@ -240,7 +243,7 @@ impl Automaton {
         for start in &self.program.starts {
             self.program.enter(*start, &node, &mut reached);
         }
-        let state = self.intern(ty, Part::Value, Role::None, Form::Plain, reached);
+        let state = self.intern(ty, Part::Value, Role::None, Form::Plain, Content::Other, reached);
         match inside {
             None => self.tops[ty.index()] = Some(state),
             Some(inside) => {
@@ -270,6 +273,17 @@ impl Automaton {
     /// The kind of a value's text.
     pub fn form(&self, state: StateId) -> Form {
         self.key(state).form
+    }
+
+    /// What the node holds. It is [`Content::Other`] unless the program judges content.
+    #[inline]
+    pub(crate) fn content(&self, state: StateId) -> Content {
+        self.key(state).content
+    }
+
+    #[inline]
+    pub(crate) fn judges_content(&self) -> bool {
+        self.program.judges_content
     }
 
     /// The node's type.
@@ -410,16 +424,26 @@ impl Automaton {
                 reached.pending.clear();
             }
             let role = if part == Part::Value { role(model, &parent, element) } else { Role::None };
-            let form = form(of_name, element.name, model.instance_name(element.ty));
-            let child = self.intern(element.ty, part, role, form, reached);
+            let type_name = model.instance_name(element.ty);
+            let form = form(of_name, element.name, type_name);
+            let content = match part {
+                Part::Value if self.judges_content() => {
+                    Content::new(of_name, element.name, type_name)
+                }
+                _ => Content::Other,
+            };
+            let is_masked = self.judges_content()
+                && (model.is_required(of, element) || STATUS_ELEMENTS.contains(&element.name));
+            let child = self.intern(element.ty, part, role, form, content, reached);
             Edge {
                 child,
                 verdict: self.verdict(child),
                 role,
                 target,
-                required: part == Part::Value
-                    && (element.required
-                        || target == Target::Resource && of_name == "Bundle.entry"),
+                required: is_masked
+                    || part == Part::Value
+                        && (element.required
+                            || target == Target::Resource && of_name == "Bundle.entry"),
                 inert: match element.name {
                     "id" => !is_resource || parent.part == Part::Sibling,
                     "url" => of_name == "Extension",
@@ -442,7 +466,7 @@ impl Automaton {
             matches!(self.program.steps[*at as usize], Instruction::Step(Step::NodesByType(_)))
         };
         reached.live.retain(|at| !typed(at));
-        self.intern(TypeId::UNKNOWN, Part::Value, Role::None, Form::Plain, reached)
+        self.intern(TypeId::UNKNOWN, Part::Value, Role::None, Form::Plain, Content::Other, reached)
     }
 
     /// The state of the node at `at`, whose criteria are decided by its content.
@@ -479,7 +503,7 @@ impl Automaton {
                 waiting.append(&mut reached.pending);
             }
         }
-        self.intern(key.ty, key.part, key.role, key.form, reached)
+        self.intern(key.ty, key.part, key.role, key.form, key.content, reached)
     }
 
     /// Whether each rule has governed an element.
@@ -525,6 +549,7 @@ impl Automaton {
         part: Part,
         role: Role,
         form: Form,
+        content: Content,
         reached: ReachedPositions,
     ) -> StateId {
         let ReachedPositions { mut live, mut pending, govern } = reached;
@@ -539,7 +564,16 @@ impl Automaton {
             positions.sort_unstable();
             positions.dedup();
         }
-        let key = Key { ty, part, role, form, live: live.into(), pending: pending.into(), govern };
+        let key = Key {
+            ty,
+            part,
+            role,
+            form,
+            content,
+            live: live.into(),
+            pending: pending.into(),
+            govern,
+        };
         if let Some(state) = self.by_key.get(&key) {
             return *state;
         }

@@ -219,6 +219,7 @@ pub fn deidentify_to(
     let mut tally = Tally::default();
     while let Some((scratch, _)) = scratches.take() {
         tally.add(&executor.tally(&scratch));
+        executor.add_content(&scratch);
     }
     let records_in = tree.count();
     if records_in == 0 {
@@ -434,6 +435,10 @@ impl<R: Read> Lines<R> {
     }
 }
 
+/// Stands for a withheld resource that was a file of its own.
+const WITHHELD: &str =
+    r#"{"resourceType":"OperationOutcome","issue":[{"severity":"warning","code":"suppressed"}]}"#;
+
 /// The results for one block.
 struct BlockResult {
     out: Vec<u8>,
@@ -507,7 +512,12 @@ fn process(
                 &mut done.part,
             );
         }
-        if is_written {
+        // An empty file is not JSON. A custodian's part of a dataset leaves the record out instead.
+        let has_notice = !block.lines && keys.kinds.is_none() && scratch.has_withheld(outcome);
+        if has_notice {
+            done.out.extend_from_slice(WITHHELD.as_bytes());
+        }
+        if is_written || has_notice {
             done.out.extend_from_slice(end);
             if let Some(order) = order {
                 if end.is_empty() {

@@ -142,7 +142,7 @@ impl Splicer<'_> {
     }
 
     /// Whether a resource is a Patient that is not contained in another resource.
-    fn is_patient(&self, resource: u32) -> bool {
+    pub(super) fn is_patient(&self, resource: u32) -> bool {
         let parent = self.tape.resources[resource as usize].parent;
         self.type_name(resource) == Some("Patient")
             && matches!(self.type_name(parent), None | Some("Bundle"))

@@ -16,9 +16,11 @@
 //!   have. A resource type that FHIR R4 does not have is refused under any plan.
 //! - **Links survive**: an action on ids replaces the id in
 //!   `Resource.id`, in references and in `fullUrl` by one function ([reference](mod@reference)).
-//! - **Valid stays valid**: the output is FHIR wherever the input was. The exception is elements
-//!   that a resource must have and a rule removes ([splice]). Changed resources carry [security
-//!   labels](security).
+//! - **Valid stays valid**: the output is FHIR wherever the input was. A required element that a
+//!   rule empties is marked as masked; rules before version 4 leave it out ([splice]). Changed
+//!   resources carry [security labels](security).
+//! - **Meaning stays**, from rules 4 on: a resource that would lose a modifier, or elements of
+//!   another FHIR version, is withheld. Kept codes are searched for identifiers.
 //! - **Untouched bytes stay**: a part that no rule changes is copied byte for byte, with its
 //!   spacing and the spelling of its numbers.
 //! - Errors name a byte and a path, never a value.
@@ -34,6 +36,9 @@
 //! | `path`, `criteria`, `decided` | the paths of rules; their criteria; remembered results |
 //! | `model`, `primitive`, `name` | the elements of FHIR R4; the texts of values; property names |
 //! | `automaton`, `walk`, `splice` | the rule for each element; reading a record; writing it |
+//! | `content`, `versions` | counts of results and texts, and withheld resources; STU3 and R5 |
+//! | `screen`, `masking` | identifiers in kept codes; emptied required elements |
+//! | `texts`, `labels` | cleaning results and attachments; cleaning the names of concepts |
 //! | `scan`, `recurring`, `place` | JSON tokens; objects that recur; the path of a byte |
 //! | `reference`, `rename`, `pattern` | ids in references; replacing identifiers; their format |
 //! | `people`, `demographics` | the patients of a Bundle; the patients as a table |
@@ -43,17 +48,19 @@
 //! | `security`, `survey`, `kinds` | security labels; the scan; the kind at a path |
 //! | `conditional`, `kept`, `node` | references by identifier; kept identifiers; quick look-ups |
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_deid_core::action::{Change, Effect, Method, ParameterError, Refusal, Site, Takes};
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Invalid, Match, Plan, Unmatched};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
 use medveil_errors::Coded;
 
 pub mod automaton;
 mod conditional;
+mod content;
 mod criteria;
 mod decided;
 pub mod demographics;
@@ -61,6 +68,8 @@ mod file;
 mod identity;
 mod kept;
 mod kinds;
+mod labels;
+mod masking;
 pub mod model;
 mod name;
 #[doc(hidden)]
@@ -80,14 +89,20 @@ mod recurring;
 pub mod reference;
 mod rename;
 pub mod scan;
+mod screen;
 pub mod security;
 pub mod splice;
 mod survey;
+mod texts;
+mod versions;
 pub mod walk;
 
 use automaton::{Automaton, Form, Policy, Program, RuleEffect, Scope};
 #[doc(hidden)]
 pub use conditional::ConditionalReferences;
+use content::Review;
+#[doc(hidden)]
+pub use content::{ContentCounts, Count};
 #[doc(hidden)]
 pub use file::dry_run;
 pub use file::{
@@ -118,6 +133,9 @@ pub struct FhirExecutor {
     references: Arc<ConditionalReferences>,
     patients: Option<Arc<PatientIndex>>,
     kept: kept::KeptIdentifiers,
+    /// The state with which each thread begins, if the rules judge content.
+    review: Option<Box<Review>>,
+    content: Mutex<ContentCounts>,
     /// Recodes the patients of files after the rules.
     #[doc(hidden)]
     pub recoder: Option<recode::Recoder>,
@@ -180,7 +198,7 @@ pub enum RecordFault {
 pub enum RecordOutcome {
     /// It was written.
     Written,
-    /// A rule drops it.
+    /// A rule drops it, or it would lose its meaning.
     Dropped,
     /// FHIR R4 does not have its resource type. The plan says `invalid = "redact"`, so the record
     /// is left out.
@@ -254,6 +272,12 @@ impl Scratch {
         demographics::looks_into(Model::r4().get(record.ty).name) || self.tape.unknown_property
     }
 
+    /// Whether the last record was withheld, as opposed to written or dropped by a rule.
+    fn has_withheld(&self, outcome: RecordOutcome) -> bool {
+        let review = self.work.review.as_ref();
+        review.is_some_and(|review| review.is_withheld || outcome == RecordOutcome::UnknownType)
+    }
+
     /// The approximate length of the opening of the last written record: bytes that other records
     /// of its kind share.
     fn opening(&self) -> usize {
@@ -308,9 +332,12 @@ impl FhirExecutor {
             Unmatched::Drop => Policy::Drop,
             Unmatched::Keep => Policy::Keep,
         };
-        let program = Arc::new(Program::new(&paths, unmatched, unmatched));
+        let mut program = Program::new(&paths, unmatched, unmatched);
+        program.judges_content = Rules::of_plan(plan).judges_fhir_content;
         Ok(FhirExecutor {
-            program,
+            review: program.judges_content.then(|| Box::new(Review::new(plan, study))),
+            content: Mutex::default(),
+            program: Arc::new(program),
             rules,
             numbers,
             plan_rules: plan.rules.len(),
@@ -334,6 +361,19 @@ impl FhirExecutor {
         self.kept.paths()
     }
 
+    /// The content of the files that were released so far. `None` if the rules do not count it.
+    #[doc(hidden)]
+    pub fn content(&self) -> Option<ContentCounts> {
+        let counts = self.content.lock().unwrap_or_else(PoisonError::into_inner);
+        self.review.is_some().then(|| counts.clone())
+    }
+
+    fn add_content(&self, scratch: &Scratch) {
+        if let Some(review) = &scratch.work.review {
+            self.content.lock().unwrap_or_else(PoisonError::into_inner).add(&review.counts);
+        }
+    }
+
     /// Whether the plan removes an identifier of this system from resources of a type, or a part of
     /// it. The counts of `scratch` are meaningless afterwards.
     fn removes_identifier(&self, ty: &str, system: &str, scratch: &mut Scratch) -> bool {
@@ -354,7 +394,11 @@ impl FhirExecutor {
             automaton: Automaton::new(Arc::clone(&self.program)),
             tape: Tape { counts, ..Tape::default() },
             skimmer: Skimmer::default(),
-            work: Workspace::new(Arc::clone(&self.references), self.patients.clone()),
+            work: Workspace::new(
+                Arc::clone(&self.references),
+                self.patients.clone(),
+                self.review.clone(),
+            ),
             written: 0,
             dropped: 0,
             unknown_types: 0,
@@ -395,7 +439,9 @@ impl FhirExecutor {
         scratch.skimmer.clear();
         let strict = self.invalid == Invalid::Fail;
         let Scratch { automaton, tape, skimmer, work, .. } = scratch;
-        match Walker::new(text, automaton, tape, skimmer, strict).record() {
+        work.review.iter_mut().for_each(|review| review.begin_record());
+        let review = work.review.as_deref_mut();
+        match Walker::new(text, automaton, tape, skimmer, strict).with_review(review).record() {
             Ok(()) => {}
             Err(Fault { kind: FaultKind::UnknownResource, .. }) if !strict => {
                 scratch.unknown_types += 1;

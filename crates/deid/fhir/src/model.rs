@@ -77,6 +77,8 @@ pub struct Model {
     choices: HashMap<&'static str, &'static str>,
     /// The resource types by the hash of their names, with open addressing.
     resources: Vec<Option<(Name, TypeId)>>,
+    /// The elements that the table marks with `+`.
+    required_objects: HashSet<(TypeId, &'static str)>,
     resource: TypeId,
     element: TypeId,
 }
@@ -134,6 +136,12 @@ impl Model {
         }
         let elements = &self.get(ty).elements;
         elements.binary_search_by(|e| e.property.as_str().cmp(property)).ok().map(|i| &elements[i])
+    }
+
+    /// Whether an object of this type is invalid without the element. [`Element::required`] says so
+    /// only of primitives and choices.
+    pub(crate) fn is_required(&self, ty: TypeId, element: &Element) -> bool {
+        element.required || self.required_objects.contains(&(ty, element.name))
     }
 
     /// Whether `ty` is `ancestor` or specialises it.
@@ -205,12 +213,16 @@ impl Model {
                 holds_resources: false,
             });
         }
+        let mut required_objects = HashSet::new();
         for (at, definition) in definitions[1..].iter().enumerate() {
             // INVARIANT: the table lists a base before the types that specialise it, unless the
             // base has no further elements of its own.
             types[at].base = head(definition[0]).1.map(|base| by_name[base]);
-            for token in &definition[1..] {
-                add(token, &any, at, &mut types, &mut by_name);
+            for &token in &definition[1..] {
+                if let Some((name, _)) = token.split_once('=').filter(|_| token.ends_with('+')) {
+                    required_objects.insert((id(at), name));
+                }
+                add(token.trim_end_matches('+'), &any, at, &mut types, &mut by_name);
             }
         }
         let mut model = Model {
@@ -219,6 +231,7 @@ impl Model {
             names: HashSet::new(),
             choices: HashMap::new(),
             resources: vec![None; RESOURCE_SLOTS],
+            required_objects,
             types,
             by_name,
         };
@@ -283,7 +296,7 @@ fn id(index: usize) -> TypeId {
 }
 
 /// The definitions of the table, each as its words. An indented line continues a definition.
-fn definitions(text: &'static str) -> Vec<Vec<&'static str>> {
+pub(crate) fn definitions(text: &'static str) -> Vec<Vec<&'static str>> {
     let mut all: Vec<Vec<&str>> = Vec::new();
     for line in text.lines().filter(|line| !line.starts_with('#')) {
         match all.last_mut() {

@@ -3,6 +3,9 @@
 use medveil_deid_core::kind::Kind;
 use serde_json::Value;
 
+use crate::node::Node;
+use crate::scan;
+
 /// The names, numbers and addresses in a resource or Bundle.
 pub(super) fn named(record: &str) -> Vec<(Kind, String)> {
     let mut found = Vec::new();
@@ -14,6 +17,30 @@ pub(super) fn named(record: &str) -> Vec<(Kind, String)> {
     found.dedup();
     found
 }
+
+/// Like [`named`], but holds one resource in memory at a time. Of a Bundle's many numbers, only
+/// those of people, their visits and their insurance are collected.
+pub(super) fn named_by_resource(record: &str) -> Vec<(Kind, String)> {
+    let (bytes, mut found) = (record.as_bytes(), Vec::new());
+    Node::resources(bytes, &mut |ty, resource| {
+        let end = scan::pass(bytes, resource.at).unwrap_or(bytes.len());
+        let Ok(mut value) = serde_json::from_slice::<Value>(&bytes[resource.at..end]) else {
+            return;
+        };
+        let is_entry = resource.at > scan::space(bytes, 0);
+        if is_entry && !NUMBERED.contains(&ty) {
+            value["identifier"] = Value::Null;
+        }
+        look(&value, "", &mut found);
+    });
+    found.sort_unstable();
+    found.dedup();
+    found
+}
+
+/// The resources whose identifiers the texts of other resources may repeat.
+const NUMBERED: [&str; 7] =
+    ["Account", "Coverage", "Encounter", "Patient", "Person", "Practitioner", "RelatedPerson"];
 
 /// The id and the identifiers of each Patient in a record. `mentions` are the offsets of the string
 /// `"Patient"`. Where `resourceType` comes first, as it mostly does, only that resource is parsed.

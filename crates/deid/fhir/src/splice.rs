@@ -9,6 +9,7 @@
 //! - Lists of primitives and their `_` siblings are kept aligned with `null`. A position that is
 //!   removed on both sides disappears.
 //! - A resource keeps its `resourceType`, whatever else is removed.
+//! - Under rules of version 4, a required part is masked instead, and its object stays.
 //! - A value that is not valid for its FHIR type is removed.
 
 use std::sync::Arc;
@@ -20,8 +21,9 @@ use medveil_deid_core::study::Record;
 
 use crate::automaton::{Automaton, Form, RuleId, StateId};
 use crate::conditional::ConditionalReferences;
+use crate::content::{Content, Review};
 use crate::model::Model;
-use crate::named::named;
+use crate::named::{named, named_by_resource};
 use crate::pattern::Pattern;
 use crate::people::People;
 use crate::reference::Search;
@@ -88,6 +90,8 @@ pub struct Workspace {
     labels: Vec<Labels>,
     /// The id of the patient of the resource that was looked up last.
     pub(super) subject: String,
+    /// That id as the record has it, before the patient index is asked. Only a review needs it.
+    pub(super) raw_subject: String,
     pub(super) has_subject: bool,
     pub(super) subject_of: Option<u32>,
     /// The patients behind the references of the record; made at the first reference that needs it.
@@ -103,6 +107,8 @@ pub struct Workspace {
     /// Recent replacements. The same patient, encounter and day recur in line after line.
     replaced: Vec<Replaced>,
     inserts: Vec<(u32, u32, u32)>,
+    /// `None` under rules that do not judge content.
+    pub(super) review: Option<Box<Review>>,
     /// The number of bytes of the last written record up to the end of the first labels, if nothing
     /// else changes before them.
     pub opening: usize,
@@ -126,8 +132,9 @@ impl Workspace {
     pub(super) fn new(
         references: Arc<ConditionalReferences>,
         patients: Option<Arc<PatientIndex>>,
+        review: Option<Box<Review>>,
     ) -> Workspace {
-        Workspace { references, patients, ..Workspace::default() }
+        Workspace { references, patients, review, ..Workspace::default() }
     }
 
     /// The number of values of the current record that each rule was applied to, without remembered
@@ -222,7 +229,11 @@ impl Splicer<'_> {
             }
             self.remove(entry);
         }
+        if !self.account() {
+            return Ok(false);
+        }
         self.align_pairs();
+        self.mask_required();
         self.find_leading();
         self.insert_labels();
         self.work.opening = self.opening();
@@ -246,7 +257,16 @@ impl Splicer<'_> {
 
     /// Applies a rule to an entry's value, and notes the replacement if there is one.
     fn replace(&mut self, at: usize, rule: RuleId, state: StateId) -> Result<Effect, Refused> {
-        let entry = self.tape.entries[at];
+        let (entry, content) = (self.tape.entries[at], self.automaton.content(state));
+        if content.is_screened() && self.rules[rule as usize].transform.is_none() {
+            return Ok(self.screen(&entry, content));
+        }
+        if content == Content::Result
+            && Model::r4().instance_name(self.automaton.ty(state)) == "string"
+            && self.answers_with_identifier(&entry)
+        {
+            return Ok(Effect::Removed);
+        }
         let token = &self.text.as_bytes()[entry.value as usize..entry.end as usize];
         let Prepared { by_value, identity, .. } = self.rules[rule as usize];
         // With a patient index, a pseudonym also depends on the resource around it.
@@ -269,7 +289,27 @@ impl Splicer<'_> {
         }
         self.tape.entries[at].fate =
             Fate::Replace(offset(from), offset(self.work.replacements.len()));
+        if content == Content::Document && self.asks_who(rule) {
+            self.declare_plain_text(&entry);
+        }
         Ok(Effect::Replaced)
+    }
+
+    /// Replaces the value of an entry by this JSON.
+    pub(super) fn set_replacement(&mut self, at: usize, json: &str) {
+        let replacements = &mut self.work.replacements;
+        let from = offset(replacements.len());
+        replacements.extend_from_slice(json.as_bytes());
+        self.tape.entries[at].fate = Fate::Replace(from, offset(replacements.len()));
+    }
+
+    /// The entry of the member with this key, in the object with the entry `object`.
+    pub(super) fn member_entry(&self, object: u32, key: &str) -> Option<usize> {
+        let entries = &self.tape.entries;
+        let next = |at: &usize| entries.get(*at).map(|entry| entry.after as usize);
+        std::iter::successors(Some(object as usize + 1), next)
+            .take_while(|at| *at < entries[object as usize].after as usize)
+            .find(|at| self.key(&entries[*at]) == key)
     }
 
     /// Applies a rule to a value. If it is replaced, the new text is `work.value`.
@@ -298,6 +338,14 @@ impl Splicer<'_> {
             },
             (true, _) => {
                 self.rename_value(&at, &text, if ty == "id" { Pattern::Id } else { Pattern::Any })?
+            }
+            (false, _) if self.automaton.judges_content() && self.asks_who(rule) => {
+                match self.automaton.content(state) {
+                    label @ (Content::Display | Content::ConceptText) => {
+                        self.clean_label(&at, label, &text)?
+                    }
+                    _ => self.clean(&at, ty, &text)?,
+                }
             }
             (false, _) if ty == "base64Binary" && self.asks_who(rule) => {
                 self.clean_document(&at, &text)?
@@ -342,7 +390,8 @@ impl Splicer<'_> {
             self.find_subject(at.entry.resource);
         }
         if by_kind.plain.asks_who() {
-            self.record.tell(|| named(self.text));
+            let collect = if self.automaton.judges_content() { named_by_resource } else { named };
+            self.record.tell(|| collect(self.text));
         }
         let work = &mut *self.work;
         let subject = (!prepared.by_value && work.has_subject).then_some(Secret(&work.subject));
@@ -367,7 +416,7 @@ impl Splicer<'_> {
     }
 
     /// Removes an entry, and everything that would be empty or invalid without it.
-    fn remove(&mut self, at: usize) {
+    pub(super) fn remove(&mut self, at: usize) {
         self.label(self.tape.entries[at].resource, Labels::REDACTED);
         let mut at = at;
         loop {
@@ -375,7 +424,9 @@ impl Splicer<'_> {
             if std::mem::replace(&mut entry.fate, Fate::Cut) == Fate::Cut || entry.parent == NONE {
                 return;
             }
-            let (inert, required, parent) = (entry.inert, entry.required, entry.parent as usize);
+            let entry = *entry;
+            let (inert, parent) = (entry.inert, entry.parent as usize);
+            let required = entry.required && !self.can_mask(&entry);
             let What::Container { left, content, resource } = &mut self.tape.entries[parent].what
             else {
                 return;

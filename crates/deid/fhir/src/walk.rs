@@ -5,12 +5,14 @@
 //! [`crate::splice`], since the patient may be named after the first date.
 
 use crate::automaton::{Automaton, Edge, NO_EDGE, Policy, Role, RuleId, StateId, Target, Verdict};
+use crate::content::{Content, Review};
 use crate::criteria::members;
 use crate::model::{Model, TypeId};
 use crate::reference::Reference;
 use crate::scan;
 use crate::scan::{Fault, FaultKind, MAX_DEPTH, Skimmer, Token, fault, space};
 
+mod review;
 mod tape;
 
 pub use self::tape::{ABSENT, Area, Entry, Fate, NONE, Resource, Subject, Tape, What};
@@ -38,6 +40,7 @@ pub struct Walker<'a> {
     resource: u32,
     contained: u32,
     siblings: Vec<(Token, u32)>,
+    review: Option<&'a mut Review>,
 }
 
 impl<'a> Walker<'a> {
@@ -59,6 +62,7 @@ impl<'a> Walker<'a> {
             resource: NONE,
             contained: 0,
             siblings: Vec::new(),
+            review: None,
         }
     }
 
@@ -106,6 +110,7 @@ impl<'a> Walker<'a> {
             (Verdict::Value, Some(b'"')) => {
                 let token = scan::string(self.bytes, at)?;
                 self.note(self.automaton.role(state), token);
+                self.screen(place, state, token);
                 Ok(token.end + 1)
             }
             (
@@ -160,7 +165,7 @@ impl<'a> Walker<'a> {
             (Verdict::Walk | Verdict::Value | Verdict::Apply(_) | Verdict::Replace(_), _) => {
                 match self.automaton.mismatch(state) {
                     Policy::Keep => self.skimmer.value(self.bytes, at, depth),
-                    Policy::Drop => self.remove(place, state, at, depth),
+                    Policy::Drop => self.remove_misshapen(place, state, at, depth),
                 }
             }
         }
@@ -225,14 +230,15 @@ impl<'a> Walker<'a> {
                         previous = edge.number;
                         member.required = edge.required;
                         member.inert = edge.inert;
-                        self.member(member, edge, key, value, depth + 1)?
+                        match self.automaton.content(edge.child) {
+                            Content::Other => self.member(member, edge, key, value, depth + 1)?,
+                            _ => self.member_with_content(member, edge, key, value, depth + 1)?,
+                        }
                     }
                     None => {
                         self.skimmer.push(key);
                         self.tape.unknown_property |= depth == 0;
-                        let name = key.of(self.text);
-                        let child = self.automaton.unknown(state, &name);
-                        self.value(member, child, value, depth + 1)?
+                        self.unknown_member(member, state, key, value, depth + 1)?
                     }
                 };
                 ordinal += 1;
@@ -343,11 +349,11 @@ impl<'a> Walker<'a> {
         if let Some(end) = self.automaton.recurs(state, self.bytes, at, depth) {
             return Ok(end);
         }
-        let before = self.tape.mark();
+        let before = self.mark();
         let end = self.value(place, state, at, depth)?;
         // INVARIANT: apart from its end, the reading of a value without a role leaves traces only
-        // on the tape.
-        if self.tape.mark() == before {
+        // on the tape and among the items of the review.
+        if self.mark() == before {
             self.automaton.remember(state, self.bytes, at, end, depth);
         }
         Ok(end)

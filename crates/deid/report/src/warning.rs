@@ -103,6 +103,9 @@ impl Warning {
                 | "files-grouped"
                 | "pseudonyms-changed"
                 | "references-unresolved"
+                | "resources-withheld"
+                | "content-lost"
+                | "documents-lost"
                 | "duplicate-instances"
                 | Self::STUDY_DIFFERS
                 | Self::STUDY_RECORD
@@ -118,7 +121,7 @@ impl Warning {
             "residual" | "stray-cells" | "formulas" | "join-orphans" | "zeros-restored" | "note"
         ) || [Self::CHANGED_BY_CHECK, Self::GUESSED, Self::LOOSE_KEY, Self::QUESTION]
             .contains(&self.code)
-            || matches!(self.code, "merged-patients" | "implied-ages")
+            || matches!(self.code, "merged-patients" | "implied-ages" | "content-lost")
             || [Self::STUDY_DIFFERS, Self::STUDY_RECORD, Self::STUDY_FOLLOWED].contains(&self.code)
     }
 

@@ -38,6 +38,11 @@ pub(super) trait RecordFormat {
     /// Applies the plan to one source, and adds its patients to those of the run.
     fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError>;
 
+    /// Warnings about all sources together, once they are released.
+    fn warnings(&self) -> Vec<Warning> {
+        Vec::new()
+    }
+
     /// The patients of all sources.
     fn finish(self: Box<Self>) -> Patients;
 }
@@ -194,6 +199,18 @@ impl RecordFormats {
     /// The formats that have attributes of patients, with their names.
     pub(super) fn recodable(&mut self) -> Vec<(&'static str, &mut dyn Recodable)> {
         self.0.iter_mut().filter_map(|(name, format)| Some((*name, format.recodable()?))).collect()
+    }
+
+    /// Adds the warnings of each format to the report on its first file.
+    pub(super) fn add_warnings(&self, reports: &mut [FileReport]) {
+        for (name, format) in &self.0 {
+            let is_own = |report: &&mut FileReport| {
+                Format::described(&report.format).is_some_and(|own| own.facts().name == *name)
+            };
+            if let Some(first) = reports.iter_mut().find(is_own) {
+                first.warnings.extend(format.warnings());
+            }
+        }
     }
 
     /// The patients of each format.

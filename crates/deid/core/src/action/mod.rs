@@ -321,6 +321,12 @@ pub trait Action: fmt::Debug + Send + Sync {
         None
     }
 
+    /// The same action under a plan with these rules, if they change it.
+    #[doc(hidden)]
+    fn under(&self, _rules: crate::rules::Rules) -> Option<Box<dyn Action>> {
+        None
+    }
+
     /// The version of the rules that it selects for its plan, if it does.
     #[doc(hidden)]
     fn rules_version(&self) -> Option<u32> {

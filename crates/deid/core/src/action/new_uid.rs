@@ -90,6 +90,17 @@ impl Transform for Renumber {
 /// The root of the identifiers that the standard assigns (PS3.6, Annex A).
 const DICOM: &str = "1.2.840.10008.";
 
+/// Whether a value of any column is the UID of a study, a series or an image. Shorter texts of this
+/// form are mostly IP addresses and catalogue numbers.
+#[inline]
+pub(super) fn is_instance_uid(text: &str) -> bool {
+    text.len() >= 16
+        && matches!(text.as_bytes(), [b'1' | b'2', b'.', ..])
+        && text.matches('.').count() >= 2
+        && is_oid(text.trim_end_matches([' ', '\0']))
+        && !text.starts_with(DICOM)
+}
+
 /// Whether the text consists of at least two groups of digits with points between them.
 fn is_oid(text: &str) -> bool {
     text.contains('.')

@@ -28,6 +28,7 @@ use serde_json::Value;
 use self::spelling::{HEX, UUID, is_uuid, write_base32, write_digits, write_uuid};
 use super::format_preserving::FormatPreserving;
 use super::merged::Merged;
+use super::new_uid::{NewUid, is_instance_uid};
 use super::{
     Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Pseudonyms, Reads,
     Refusal, Shape, Site, Tagged, Takes, Transform,
@@ -35,6 +36,7 @@ use super::{
 use crate::codes::{CodeTable, stretch};
 use crate::kind::{Kind, Text};
 use crate::linked_codes::{UsedCodes, digests};
+use crate::rules::Rules;
 use crate::study::{Prf, RecentPrf};
 
 mod reversible;
@@ -55,6 +57,9 @@ pub struct Pseudonymize {
     namespace: Option<String>,
     codes: Codes,
     linkage: Linkage,
+    /// Whether a UID gets the new UID that it has in images, so that tables still refer to them.
+    #[serde(skip)]
+    renumbers_uids: bool,
 }
 
 /// The hospitals in which a patient has the same pseudonym.
@@ -102,6 +107,7 @@ impl Default for Pseudonymize {
             namespace: None,
             codes: Codes::Keyed,
             linkage: Linkage::Local,
+            renumbers_uids: false,
         }
     }
 }
@@ -268,6 +274,14 @@ impl Action for Pseudonymize {
         self.reversible
     }
 
+    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
+        // A plan that sets parameters has chosen the form of its pseudonyms.
+        if !rules.renumbers_uids || *self != Pseudonymize::default() {
+            return None;
+        }
+        Some(Box::new(Pseudonymize { renumbers_uids: true, ..self.clone() }))
+    }
+
     fn pseudonyms(&self) -> Option<Pseudonyms> {
         Some(Pseudonyms {
             random: self.codes == Codes::Random,
@@ -322,6 +336,7 @@ impl Action for Pseudonymize {
             length: self.length,
             prefix: self.prefix.clone(),
             merged: (self.bits() < Merged::BITS).then(Merged::default),
+            uids: self.renumbers_uids.then(|| NewUid {}.prepare(site)).transpose()?,
         }))
     }
 
@@ -353,6 +368,7 @@ struct Pseudonymizer {
     prefix: String,
     /// Counts shared pseudonyms. `None` if they are too long for that.
     merged: Option<Merged>,
+    uids: Option<Box<dyn Transform>>,
 }
 
 impl Transform for Pseudonymizer {
@@ -388,6 +404,9 @@ impl Tagged for Pseudonymizer {
         identity: &[u8; 32],
         out: &mut String,
     ) -> Result<Effect, Refusal> {
+        if let Some(uids) = self.uids.as_ref().filter(|_| is_instance_uid(cell.value.0)) {
+            return uids.apply(cell, out);
+        }
         let drawn = match &self.origin {
             Origin::Keyed => None,
             Origin::Drawn(table) => Some(table.code(identity)),

@@ -370,12 +370,18 @@ impl Plan {
 
     /// Reads the TOML form.
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        parse::from_toml(text).map(rules::without_implied_rules).map(Plan::with_own_text_model)
+        parse::from_toml(text)
+            .map(rules::without_implied_rules)
+            .map(Plan::with_own_text_model)
+            .map(rules::with_versioned_actions)
     }
 
     /// Reads the JSON form.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
-        parse::from_json(text).map(rules::without_implied_rules).map(Plan::with_own_text_model)
+        parse::from_json(text)
+            .map(rules::without_implied_rules)
+            .map(Plan::with_own_text_model)
+            .map(rules::with_versioned_actions)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.

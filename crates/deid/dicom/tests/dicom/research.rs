@@ -143,3 +143,22 @@ fn an_infant_keeps_its_age_and_the_oldest_share_one() {
         |age: &str| value(&release(&[element(0x0010_1010, "AS", age.as_bytes())]), 0x0010_1010);
     assert_eq!(["018M", "045Y", "097Y"].map(|raw| age(raw).unwrap()), ["018M", "045Y", "090Y"]);
 }
+
+#[test]
+fn controlled_plans_keep_the_coded_findings_of_reports() {
+    let finding = sequence(0x0040_a168, &[element(0x0008_0100, "SH", b"4147007")]);
+    let item = [report(["121071", "DCM", "Finding"], finding)];
+    for name in [RESEARCH, LIMITED, "gbt-37964-controlled", "research-cohort"] {
+        assert!(holds(&under(name)(&item), "4147007"), "{name}");
+    }
+}
+
+#[test]
+fn an_object_whose_document_would_be_emptied_is_withheld_and_counted() {
+    let study = study();
+    let executor = Executor::new(&builtin::find(LIMITED).unwrap().plan(), &study, 1 << 20).unwrap();
+    let (noise, file) = (study.noise("images"), with(&[element(0x0042_0011, "OB", b"%PDF-1.4")]));
+    let outcome = executor.image(file, &noise.record(0, [0; 32]), &mut executor.scratch());
+    assert!(matches!(outcome, Ok(Outcome::Dropped)));
+    assert_eq!(executor.take_lost_documents(), 1);
+}

@@ -53,6 +53,8 @@ pub struct Program {
     pub(super) effects: Vec<RuleEffect>,
     unmatched: Policy,
     pub(super) unknown: Policy,
+    /// Whether states tell the content of their elements.
+    pub(crate) judges_content: bool,
 }
 
 #[derive(Debug)]
@@ -72,6 +74,7 @@ impl Program {
             effects: rules.iter().map(|(_, effect)| *effect).collect(),
             unmatched,
             unknown,
+            judges_content: false,
         };
         for (rule, (path, _)) in (0..).zip(rules) {
             for steps in &path.alternatives {

@@ -17,6 +17,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
 use medveil_errors::{Coded, Message};
+use medveil_report::Warning;
 use medveil_table::Written;
 use medveil_words::Words;
 
@@ -234,6 +235,8 @@ impl RecordFormat for Images {
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
         let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
+        // A dry run has counted them too.
+        self.executor.take_lost_documents();
         let done =
             medveil_dicom::deidentify(&source.images, &folder, &terms, &mut self.patients, job)?;
         self.met.clone_from(&done.tally.met);
@@ -255,6 +258,7 @@ impl RecordFormat for Images {
             dropped_records: Vec::new(),
             origins: Some(done.origins),
         };
+        changes.warnings.extend(lost_documents(self.executor.take_lost_documents(), request));
         crate::studies::completeness::check(&source.images, &folder, &mut changes)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
         Ok(changes)
@@ -272,6 +276,23 @@ impl RecordFormat for Images {
             met: self.met,
         }
     }
+}
+
+fn lost_documents(count: u64, request: &Request<'_>) -> Option<Warning> {
+    let (en, zh) = match request.rules().withholds_emptied_documents {
+        true => ("withheld", "未发布"),
+        false => ("released without it", "发布时已清空其中的文档"),
+    };
+    let words = Words {
+        en: format!(
+            "DICOM objects that hold a PDF or another document, {en}: {count}; export the \
+             documents as files to release their text"
+        ),
+        zh: format!(
+            "{count} 个 DICOM 对象封装了 PDF 等文档，{zh}；如需发布其文字，请将文档导出为文件"
+        ),
+    };
+    (count > 0).then_some(Warning { code: "documents-lost", words })
 }
 
 /// The note for the steward on a withheld image, with the reason.

@@ -8,6 +8,7 @@
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
 //! | `documents`, `cda`, `cda_rules` | notes in containers; CDA by its structure |
 //! | `text_names` | the patients of texts, and the names under which texts are released |
+//! | `pixel_report`, `resource_report` | warnings about what images and FHIR have lost |
 //! | `sheets` | workbooks, whose sheets become CSV |
 //! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
 
@@ -34,6 +35,7 @@ pub(super) mod messages;
 mod parquet;
 mod pixel_report;
 pub(super) mod recognise;
+mod resource_report;
 mod resources;
 pub(super) mod sheets;
 pub(super) mod statistical;

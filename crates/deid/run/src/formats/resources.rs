@@ -23,10 +23,10 @@ use medveil_report::Warning;
 use medveil_table::Written;
 use medveil_words::Words;
 
-use super::FormatError;
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::Unknown;
+use super::{FormatError, resource_report};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
@@ -350,6 +350,11 @@ impl RecordFormat for Resources {
             warnings: std::mem::take(&mut self.warnings),
             notes: Vec::new(),
         })
+    }
+
+    fn warnings(&self) -> Vec<Warning> {
+        let warn = |counts| resource_report::warnings(&counts, self.tally.unknown_types);
+        self.executor.content().map(warn).unwrap_or_default()
     }
 
     fn finish(self: Box<Self>) -> Patients {

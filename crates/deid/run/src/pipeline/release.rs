@@ -253,6 +253,7 @@ impl<'a> Writer<'a> {
         earlier.warn_of_changed_pseudonyms(request, &mut reports);
         let assessed = |file: &FileReport| Some((file.path.clone(), file.assessment.clone()?));
         let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();
+        formats.add_warnings(&mut reports);
         let mut others = formats.finish();
         for (name, patients) in &mut others {
             let is_blank = of_formats.get(name).is_some_and(|recoded| recoded.is_blank);

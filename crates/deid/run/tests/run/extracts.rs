@@ -395,14 +395,14 @@ fn residual_check_removes_names_that_only_another_table_knows() {
 #[test]
 fn residual_check_refuses_what_it_cannot_remove_without_quoting_it() {
     let resources = r#"{"id":"a","name":[{"family":"Vrabec","given":["Ysolde"]}],"resourceType":"Patient"}
-{"resourceType":"Condition","id":"b","code":{"coding":[{"code":"Ysolde Vrabec"}]}}
+{"resourceType":"Location","id":"b","address":{"city":"Ysolde Vrabec"}}
 "#;
     for (folder, place) in [
         (
             register().table("t", "patient_id,ysolde_vrabec", |n| format!("{n},1")),
             "t.csv, column 2",
         ),
-        (Folder::new().file("Condition.ndjson", resources), "Condition.ndjson, code"),
+        (Folder::new().file("Location.ndjson", resources), "Location.ndjson, city"),
     ] {
         let error = folder.run(LIMITED, "", Schema::default()).err().unwrap().to_string();
         assert!(error.contains(place) && !error.contains("rabec"), "{error}");

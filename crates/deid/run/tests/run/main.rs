@@ -6,6 +6,7 @@ mod check;
 mod common;
 mod differences;
 mod extracts;
+mod fhir_content;
 mod fhir_exports;
 mod fhir_plans;
 mod fhir_properties;

@@ -25,13 +25,15 @@ pub(super) fn fate(
     let (name, mut parameters) = (action.method().name, action.parameters());
     let is_keyed = action.pseudonyms().is_some_and(|pseudonyms| !pseudonyms.linked);
     let is_default = parameters.as_object().is_some_and(serde_json::Map::is_empty);
+    let mut in_space = None;
     if let Some(space) = &column.space
         && is_keyed
         && parameters["namespace"].is_null()
     {
         parameters["namespace"] = format!("key:{space}").into();
+        in_space = Some(parsed(name, parameters)?);
     }
-    let action = parsed(name, parameters)?;
+    let action = in_space.as_deref().unwrap_or(action);
     let role = if name == "lookup" {
         NumberColumn::in_table(column.kind, is_subject)
     } else if column.integer {
@@ -49,7 +51,7 @@ pub(super) fn fate(
         let transform = Box::new(key(inner));
         return Ok(Fate::Apply { action: name, output: Output::Same, transform });
     }
-    wrapped(&*action, site, key)
+    wrapped(action, site, key)
 }
 
 /// The transform of a table's patient column, for the names of that patient's notes.

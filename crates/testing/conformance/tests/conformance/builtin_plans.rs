@@ -21,7 +21,7 @@ const MARKS: [&str; 18] = [
     "2020-03-04",
     "obs-222",
     "seen by Dr. Li",
-    "conclusion-text",
+    "555-0173",
     "prof-ext",
     "Zhangsan-display",
     "div-text",
@@ -49,7 +49,7 @@ const OBSERVATION: &str = r#"{
     "device": {"display": "serial-9"},
     "effectiveDateTime": "2020-03-04T11:12:13Z",
     "valueQuantity": {"value": 13.5, "unit": "g/dL", "system": "http://unitsofmeasure.org", "code": "g/dL"},
-    "interpretation": [{"text": "conclusion-text"}]
+    "interpretation": [{"text": "call 617-555-0173"}]
 }"#;
 
 fn release(plan: &Builtin, resource: &str) -> Value {

@@ -1,0 +1,272 @@
+//! Accounts for the medicine in a record, under rules of version 4.
+//!
+//! The walk notes each result, concept, text and modifier. Once the rules have been applied, a
+//! resource that would say something else than its source is withheld, and all losses are counted.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
+use medveil_notes::Known;
+
+use crate::screen::Screen;
+use crate::splice::Splicer;
+use crate::walk::{Fate, NONE};
+
+/// What an element holds, whatever its rule is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Content {
+    Other,
+    /// An element that may reverse the meaning of the object around it.
+    Modifier,
+    /// The value of an observation, or an answer.
+    Result,
+    /// What a resource is about: its diagnosis, test or drug.
+    Concept,
+    /// A comment or a conclusion.
+    Text,
+    /// The data of an attachment.
+    Document,
+    /// The media type of an attachment.
+    MediaType,
+    /// The code of a `Coding`.
+    Code,
+    /// The display of a `Coding`.
+    Display,
+    /// The text of a `CodeableConcept`.
+    ConceptText,
+    /// Any other code, or a unit.
+    Label,
+    /// The name or version of a code system, a profile or a questionnaire. It may have a date.
+    Uri,
+    /// An element of FHIR STU3 or R5.
+    OtherVersion,
+    /// Any other JSON that FHIR R4 does not allow.
+    Unknown,
+}
+
+impl Content {
+    /// The content of the `element` of type `ty` in an object of type `owner`.
+    pub(crate) fn new(owner: &str, element: &str, ty: &str) -> Content {
+        match (owner, element, ty) {
+            (_, "modifierExtension" | "implicitRules", _) => Content::Modifier,
+            ("Observation" | "Observation.component", "value", _)
+            | ("QuestionnaireResponse.item.answer", "value", _) => Content::Result,
+            (_, "code" | "medication" | "vaccineCode", "CodeableConcept")
+                if !matches!(owner, "Timing" | "Practitioner.qualification") =>
+            {
+                Content::Concept
+            }
+            ("Annotation", "text", _) | ("DiagnosticReport", "conclusion", _) => Content::Text,
+            ("Attachment" | "Binary", "data", _) => Content::Document,
+            ("Attachment" | "Binary", "contentType", _) => Content::MediaType,
+            ("CodeableConcept", "text", _) => Content::ConceptText,
+            ("Coding", "code", _) => Content::Code,
+            ("Coding", "display", _) => Content::Display,
+            (_, "unit" | "linkId" | "status", "string") | (_, _, "code") => Content::Label,
+            (_, "system" | "type", "uri") | ("Coding", "version", _) | (_, _, "canonical") => {
+                Content::Uri
+            }
+            _ => Content::Other,
+        }
+    }
+
+    /// Whether a rule that keeps it keeps only values without an identifier.
+    #[inline]
+    pub(crate) fn is_screened(self) -> bool {
+        use Content::{Code, ConceptText, Display, Label, MediaType, Uri};
+        matches!(self, MediaType | Code | Display | ConceptText | Label | Uri)
+    }
+}
+
+/// How much content of one kind a run has read, and how much of it is not in the release.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Count {
+    pub read: u64,
+    pub lost: u64,
+}
+
+/// The content of the records of a run.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ContentCounts {
+    pub results: Count,
+    pub concepts: Count,
+    pub texts: Count,
+    pub attachments: Count,
+    /// Images and embedded objects in attachments that were released as text.
+    pub omitted_objects: u64,
+    /// Codes that were removed because they hold an identifier.
+    pub identifying_codes: u64,
+    /// Elements that were removed because FHIR R4 does not allow them.
+    pub unknown_elements: u64,
+    /// Resources that were withheld because they would lose a modifier.
+    pub modified_resources: u64,
+    /// Resources that were withheld because they would lose elements of FHIR STU3 or R5.
+    pub other_versions: u64,
+}
+
+impl ContentCounts {
+    pub(crate) fn add(&mut self, other: &ContentCounts) {
+        for (sum, more) in [
+            (&mut self.results, other.results),
+            (&mut self.concepts, other.concepts),
+            (&mut self.texts, other.texts),
+            (&mut self.attachments, other.attachments),
+        ] {
+            sum.read += more.read;
+            sum.lost += more.lost;
+        }
+        self.omitted_objects += other.omitted_objects;
+        self.identifying_codes += other.identifying_codes;
+        self.unknown_elements += other.unknown_elements;
+        self.modified_resources += other.modified_resources;
+        self.other_versions += other.other_versions;
+    }
+}
+
+/// An element that is accounted for.
+#[derive(Clone, Copy)]
+pub(crate) struct Item {
+    pub(crate) content: Content,
+    /// Its entry on the tape, or [`NONE`] if nothing in it changes.
+    pub(crate) entry: u32,
+    pub(crate) resource: u32,
+}
+
+/// One thread's state for judging content.
+#[derive(Clone)]
+pub(crate) struct Review {
+    /// The elements of the current record.
+    pub(crate) items: Vec<Item>,
+    /// Whether the current record is withheld as a whole.
+    pub(crate) is_withheld: bool,
+    pub(crate) screen: Screen,
+    /// The identifying kinds that the plan does not keep.
+    pub(crate) hidden_kinds: Vec<Kind>,
+    /// Whether the plan leaves `clean-text` at its defaults, so that weak guesses can be undone.
+    pub(crate) restores_labels: bool,
+    /// The people whom the organisation knows.
+    pub(crate) list: Option<Arc<KnownList>>,
+    /// The people whom the current record names, once a label has needed them.
+    pub(crate) people: Option<Arc<Known>>,
+    pub(crate) counts: ContentCounts,
+}
+
+impl Review {
+    pub(crate) fn new(plan: &Plan, study: &Study) -> Review {
+        use Kind::{Age, BirthDate, Employer, Occupation, Postcode};
+        // The "ID" in the name of a test is mostly that of a gene or a variant.
+        let identifies = |kind: &Kind| {
+            kind.class() == Class::DirectIdentifier && *kind != Kind::UniqueId
+                || matches!(kind, Age | BirthDate | Employer | Occupation | Postcode)
+        };
+        let is_hidden = |kind: &Kind| {
+            let rule = plan.rule_for_column("", Some(*kind));
+            rule.is_some_and(|rule| plan.rules[rule].action.method().name != "keep")
+        };
+        Review {
+            items: Vec::new(),
+            is_withheld: false,
+            screen: Screen::new(study.extract().cloned()),
+            hidden_kinds: Kind::ALL.iter().copied().filter(identifies).filter(is_hidden).collect(),
+            restores_labels: plan.rules.iter().all(|rule| {
+                !rule.action.is_heuristic() || rule.action.parameters() == serde_json::json!({})
+            }),
+            list: study.known().cloned(),
+            people: None,
+            counts: ContentCounts::default(),
+        }
+    }
+
+    pub(crate) fn begin_record(&mut self) {
+        self.items.clear();
+        self.people = None;
+        self.is_withheld = false;
+    }
+}
+
+impl Splicer<'_> {
+    /// Withholds the resources that have lost their meaning, and counts the content. Returns
+    /// `false` if the whole record is withheld.
+    pub(crate) fn account(&mut self) -> bool {
+        let Some(mut review) = self.work.review.take() else { return true };
+        let withheld = self.withhold(&mut review);
+        let counts = &mut review.counts;
+        for item in &review.items {
+            let is_withheld = withheld.contains(&item.resource);
+            // A rule has dropped the resource on purpose.
+            if !is_withheld && self.is_removed(self.tape.resources[item.resource as usize].entry) {
+                continue;
+            }
+            let is_lost = is_withheld || self.is_removed(item.entry);
+            let count = match item.content {
+                Content::Result => &mut counts.results,
+                Content::Concept => &mut counts.concepts,
+                Content::Text => &mut counts.texts,
+                Content::Document => &mut counts.attachments,
+                Content::Unknown => {
+                    counts.unknown_elements += u64::from(is_lost && !is_withheld);
+                    continue;
+                }
+                _ => continue,
+            };
+            count.read += 1;
+            count.lost += u64::from(is_lost);
+        }
+        review.is_withheld = withheld.contains(&0);
+        let is_written = !review.is_withheld;
+        self.work.review = Some(review);
+        is_written
+    }
+
+    /// Returns the numbers of the withheld resources.
+    fn withhold(&mut self, review: &mut Review) -> BTreeSet<u32> {
+        let mut withheld = BTreeSet::new();
+        for item in &review.items {
+            let count = match item.content {
+                Content::Modifier if self.loses_modifier(item.entry) => {
+                    &mut review.counts.modified_resources
+                }
+                Content::OtherVersion if self.is_removed(item.entry) => {
+                    &mut review.counts.other_versions
+                }
+                _ => continue,
+            };
+            let root = self.tape.resources[item.resource as usize].entry;
+            if !self.is_removed(root) {
+                *count += 1;
+                self.remove(root as usize);
+                withheld.insert(item.resource);
+            }
+        }
+        withheld
+    }
+
+    /// Whether a part of a modifier is removed, while the object that it modifies stays.
+    fn loses_modifier(&self, at: u32) -> bool {
+        let entries = &self.tape.entries;
+        entries.get(at as usize).is_some_and(|modifier| {
+            let parts = &entries[at as usize..modifier.after as usize];
+            parts.iter().any(|part| part.fate == Fate::Cut) && !self.is_removed(modifier.parent)
+        })
+    }
+
+    /// Whether an entry is removed, by itself or with an object around it.
+    fn is_removed(&self, mut at: u32) -> bool {
+        while at != NONE {
+            let entry = &self.tape.entries[at as usize];
+            if entry.fate == Fate::Cut {
+                return true;
+            }
+            at = entry.parent;
+        }
+        false
+    }
+}
