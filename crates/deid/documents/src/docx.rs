@@ -90,7 +90,8 @@ impl Reader {
 
     fn walk(&mut self, node: Node<'_, '_>, outer: Format) {
         let name = node.tag_name().name();
-        let named = |group, key| self.named_style(child(node, group).and_then(|g| setting(g, key)));
+        let named =
+            |group, key| self.named_style(child(node, group).and_then(|group| setting(group, key)));
         let format = match name {
             "p" => named("pPr", "pStyle"),
             "r" => Format::read(node).over(named("rPr", "rStyle")).over(outer),
@@ -110,10 +111,12 @@ impl Reader {
                 let symbol = symbol(node, is_current).unwrap_or(char::REPLACEMENT_CHARACTER);
                 out.write(&symbol.to_string(), decoded);
             }
-            "instrText" | "fldSimple" if is_current => {
-                if let Some(symbol) = field_symbol(attribute(node, "instr").unwrap_or(text)) {
-                    return out.write(&symbol.to_string(), decoded);
-                }
+            "instrText" | "fldSimple"
+                if is_current
+                    && let Some(symbol) =
+                        field_symbol(attribute(node, "instr").unwrap_or(text)) =>
+            {
+                return out.write(&symbol.to_string(), decoded);
             }
             "checkBox" => {
                 let state = child(node, "checked").or_else(|| child(node, "default"));

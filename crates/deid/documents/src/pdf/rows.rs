@@ -159,9 +159,8 @@ impl Row {
             || is_shorter && pairs.iter().all(|(upper, _)| has_heading(upper))
     }
 
-    fn overlapping<'a>(&'a self, other: &Cell) -> impl Iterator<Item = &'a Cell> + use<'a> {
-        let (start, end) = (other.start, other.end);
-        self.cells.iter().filter(move |cell| cell.start < end && start < cell.end)
+    fn overlapping(&self, other: &Cell) -> impl Iterator<Item = &Cell> {
+        self.cells.iter().filter(move |cell| cell.overlaps(other))
     }
 
     fn absorb(&mut self, line: Row) {

@@ -35,7 +35,9 @@ impl Context<'_> {
         let text = self.text[finding.start..finding.end].rsplit('(').next().unwrap_or_default();
         let text = text.replace([' ', ',', ')'], "");
         let bound = |text: &str| {
-            text.parse::<u32>().ok().filter(|value| value % 100 == 0 && !text.starts_with('0'))
+            text.parse::<u32>()
+                .ok()
+                .filter(|value| value.is_multiple_of(100) && !text.starts_with('0'))
         };
         let bounds =
             text.split_once(['-', '–']).and_then(|(low, high)| bound(low).zip(bound(high)));

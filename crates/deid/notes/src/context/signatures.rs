@@ -5,6 +5,7 @@ use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 
 use super::{At, Context};
+use crate::terms::FUNCTION;
 use crate::token::Sort;
 use crate::{Finding, lexicon};
 
@@ -88,9 +89,10 @@ impl Context<'_> {
                     && !self.is(end + 1, &["旁", "边", "上", "头", "位", "号", "栏", "档", "日"])
                     && !self.is(start - 1, &[":", ".", "/"]);
         let is_english = self.is(label, &["bed", "room", "rm"])
+            && !self.is(label - 1, &["or", "operating", "procedure", "exam"])
             && (self.is_capitalised(label) || label < start - 1 || self.digits(at) > 2)
             && (self.sort(end) != Sort::Word
-                || self.has(end, crate::terms::FUNCTION)
+                || self.has(end, FUNCTION)
                 || self.is_capitalised(end))
             && !self.is_unit(end)
             && !(self.is(end, &["/", ":", "."])

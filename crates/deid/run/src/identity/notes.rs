@@ -186,11 +186,9 @@ impl Clues {
         for (part, is_header) in [(header, true), (footer, false)] {
             for found in Cleaner::default().with_corrections(true).find(part, &[]) {
                 let piece = &part[found.start..found.end];
-                let label = part[..found.start].rsplit(['\n', '。']).next().unwrap_or_default();
-                let is_number = found.kind == Kind::UniqueId || number_rank(found.kind).is_some();
                 if found.kind == Kind::EventDate {
                     clues.days.insert(ShiftedDates::day(piece));
-                } else if is_header && is_number && !names_relative(label) {
+                } else if is_header && is_patient_number(found.kind, piece, &part[..found.start]) {
                     clues.in_header.extend(numbers(piece).map(key));
                 }
             }
@@ -238,10 +236,19 @@ fn numbers(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether the words before a number give it to somebody else: `Mother's MRN`.
-fn names_relative(before: &str) -> bool {
-    let near = before[before.floor_char_boundary(before.len().saturating_sub(24))..].to_lowercase();
-    RELATIVES.split(' ').any(|relative| near.contains(relative))
+/// Whether a finding may be the patient's own number, by the text before it. A short number of an
+/// account or a job would equal some patient's by chance.
+fn is_patient_number(kind: Kind, number: &str, before: &str) -> bool {
+    let last = |bytes| &before[before.floor_char_boundary(before.len().saturating_sub(bytes))..];
+    let has = |text: &str, words: &str| {
+        let text = text.to_lowercase();
+        words.split(' ').any(|word| text.contains(word))
+    };
+    let label = last(24).rsplit(['\n', '。']).next().unwrap_or_default();
+    // The heading of a cell may be in the row above.
+    let reach = if before.ends_with('\t') { last(200) } else { label };
+    let is_labelled = number.len() > MIN_LONG || has(reach, LABELS);
+    (number_rank(kind).is_some() || kind == Kind::UniqueId && is_labelled) && !has(label, RELATIVES)
 }
 
 /// How dates in notes are shifted; `None` if the plan shifts none.
@@ -280,4 +287,6 @@ const MIN_LONG: usize = 6;
 const MAX_NUMBERS: usize = 128;
 /// A day in the notes of so many patients is that of an export or a form, and not of their care.
 const MIN_SHARING: usize = 10;
+const LABELS: &str = "mr record chart patient hospital encounter visit admission \
+    病案 病历 住院 门诊 患者 病人 就诊";
 const RELATIVES: &str = "mother maternal father spouse donor twin sibling 母 父 配偶 供者";
