@@ -48,6 +48,20 @@ fn cda_shares_pseudonyms_and_date_shifts_with_tables() {
 }
 
 #[test]
+fn cda_ages_count_years_and_lost_content_is_reported() {
+    let home = home();
+    home.write(
+        "raw/summary.xml",
+        "<ClinicalDocument xmlns='urn:hl7-org:v3'><section><text>Seen for cough.</text>\
+         <observation><code code='445518008'/><value value='108' unit='mo'/></observation>\
+         </section></ClinicalDocument>",
+    );
+    let said = release(&home, "hipaa-safe-harbor", &[]).all();
+    assert!(said.contains("CDA content removed from all files: 1 of 1 texts"), "{said}");
+    assert!(home.text("out/summary.xml").contains("unit=\"a\" value=\"9\""));
+}
+
+#[test]
 fn documents_of_a_chinese_stay_shift_together_and_their_patients_are_recoded() {
     let home = home();
     for (name, n) in (0..10).flat_map(|n| [("record", n), ("note", n)]) {

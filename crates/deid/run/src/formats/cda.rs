@@ -14,6 +14,7 @@ use medveil_documents::cda::{ATTRIBUTES, Cda, People, number_rank};
 use medveil_documents::{Container, Reading};
 use medveil_fhir::recode::Recoder;
 
+use super::cda_content::Content;
 use super::cda_rules::{Outcome, Rules};
 use super::{documents, text_names, texts};
 use crate::error::DatasetError;
@@ -37,6 +38,7 @@ pub(super) struct CdaDocuments {
     /// For a best number, the patient whom other files know by a number of one of its documents.
     known: BTreeMap<Number, String>,
     patients: Assessor,
+    pub(super) content: Content,
     identified: Vec<String>,
     count: u64,
 }
@@ -76,6 +78,7 @@ impl CdaDocuments {
             better,
             known,
             patients,
+            content: Content::default(),
             identified: Vec::new(),
             count: 0,
         }))
@@ -92,6 +95,7 @@ impl CdaDocuments {
         part.row_of(&outcome.patient, self.count, |at| outcome.before[at].as_str(), released);
         self.patients.absorb(part);
         self.count += 1;
+        self.content.absorb(outcome.content);
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();

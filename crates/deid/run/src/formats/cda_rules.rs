@@ -18,6 +18,7 @@ use medveil_fhir::recode::Recoder;
 use medveil_identifiers::find_spans;
 use medveil_notes::Known;
 
+use super::cda_content::Content;
 use super::texts::BoundRule;
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -37,6 +38,7 @@ pub(super) struct Outcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
+    pub(super) content: Content,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
     /// The patient's attributes in the input and in the release.
@@ -102,7 +104,11 @@ impl Rules {
         let written = document.rewrite(&mut |field| match (field.attribute, field.kind) {
             (Some(at), _) => Some(after[at].clone()),
             (_, Some(kind)) if repeats(kind) => pass.remove(),
-            _ => pass.decide(field),
+            _ => {
+                let new = pass.decide(field);
+                pass.outcome.content.count(field.kind, new.is_some());
+                new
+            }
         });
         let outcome = Outcome {
             xml: if pass.is_dropped { String::new() } else { written.text },

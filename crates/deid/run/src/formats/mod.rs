@@ -6,7 +6,7 @@
 //! | `layout` | those that it answers for a custodian and an auditor, about single records |
 //! | `recognise` | finds the format of a file, and refuses files that only look like data |
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
-//! | `documents`, `cda`, `cda_rules` | notes in containers; CDA by its structure |
+//! | `documents`, `cda`, `cda_*` | notes in containers; CDA, its rules and its losses |
 //! | `text_names` | the patients of texts, and the names under which texts are released |
 //! | `pixel_report`, `resource_report` | warnings about what images and FHIR have lost |
 //! | `sheets` | workbooks, whose sheets become CSV |
@@ -25,6 +25,7 @@ use crate::error::DatasetError;
 use crate::records::Patients;
 
 pub(super) mod cda;
+mod cda_content;
 mod cda_rules;
 mod contract;
 mod csv;

@@ -21,6 +21,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, merkle};
 use medveil_documents::{Container, MAX_SIZE, Reading};
 use medveil_notes::Cleaner;
+use medveil_report::Warning;
 use medveil_table::Written;
 use medveil_table::csv::are_column_names;
 
@@ -112,6 +113,8 @@ struct Texts {
     /// Its action for the notes of known patients, if their dates are shifted.
     shifting: Option<Box<dyn Transform>>,
     cda: Option<CdaDocuments>,
+    /// Whether losses of content are reported. Earlier rules must give the same report.
+    reports_losses: bool,
     /// Whether each rule decided about something.
     met: Vec<bool>,
 }
@@ -152,7 +155,14 @@ impl BoundRule {
 impl Texts {
     fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
         let rule = BoundRule::new(request, Kind::FreeText, COLUMN)?;
-        Ok(Texts { rule, shifting: None, cda: None, met: vec![false; request.plan.rules.len()] })
+        let reports_losses = request.rules().checks_release;
+        Ok(Texts {
+            rule,
+            shifting: None,
+            cda: None,
+            reports_losses,
+            met: vec![false; request.plan.rules.len()],
+        })
     }
 
     fn release_text(&self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
@@ -240,6 +250,11 @@ impl RecordFormat for Texts {
         };
         changes.rules.iter().filter_map(|(rule, _)| *rule).for_each(|rule| self.met[rule] = true);
         Ok(changes)
+    }
+
+    fn warnings(&self) -> Vec<Warning> {
+        let documents = self.cda.iter().filter(|_| self.reports_losses);
+        documents.filter_map(|documents| documents.content.warning()).collect()
     }
 
     fn finish(self: Box<Self>) -> Patients {
