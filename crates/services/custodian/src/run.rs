@@ -138,7 +138,7 @@ pub(crate) fn run(
     let is_tightened = Rules::of_plan(purpose.plan).limits_measured_risk;
     let conclusion = conclusion.filter(|conclusion| is_tightened && conclusion.limit.is_some());
     let private = Private { given, lookups, ..Private::default() };
-    let mut result = measure(&released, conclusion.as_ref(), private);
+    let mut result = measure(&released, purpose.plan, conclusion.as_ref(), private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -397,6 +397,7 @@ fn risk(report: &Report, conclusion: Option<&Conclusion>) -> f64 {
 /// The figures of a release.
 fn measure(
     released: &Released,
+    plan: &Plan,
     conclusion: Option<&Conclusion>,
     mut private: Private,
 ) -> RunResult {
@@ -411,11 +412,17 @@ fn measure(
         .collect();
     let records: u64 = receipt.files.iter().map(|file| file.output.records).sum();
     let dropped: u64 = receipt.files.iter().map(|file| file.dropped).sum();
-    // An auditor finds for each image whether it had to be withheld, so they need no limit.
+    // An auditor finds for each image or resource whether it had to be withheld, so they need no
+    // limit.
+    let withholds_resources = Rules::of_plan(plan).judges_fhir_content;
+    let is_withheld = |format: Format| {
+        format.is_folder()
+            || withholds_resources && matches!(format, Format::FhirJson | Format::FhirNdjson)
+    };
     let others = receipt
         .files
         .iter()
-        .filter(|file| !Format::described(&file.format).is_some_and(Format::is_folder));
+        .filter(|file| !Format::described(&file.format).is_some_and(is_withheld));
     let suppressed: u64 = others.map(|file| file.dropped).sum();
     let utility = match kept.len() {
         // No table was measured, so the utility is the share of remaining records.

@@ -164,6 +164,37 @@ fn the_patients_of_fhir_resources_are_recoded_and_pass_an_audit() {
 }
 
 #[test]
+fn cleaned_screened_and_withheld_resources_pass_an_audit() {
+    let (mut patients, mut results) = (String::new(), String::new());
+    for number in 1..=30_u8 {
+        let person = serde_json::json!({
+            "resourceType": "Patient", "id": patient(number),
+            "identifier": [{ "value": record_number(number) }],
+        });
+        let code = if number == 3 { record_number(9) } else { "CX".to_owned() };
+        let mut result = serde_json::json!({
+            "resourceType": "Observation", "id": format!("o{number}"),
+            "subject": { "reference": format!("Patient/{}", patient(number)) },
+            "code": { "coding": [{ "system": "urn:x", "code": code }] },
+            "valueString": "No growth",
+        });
+        if number == 5 {
+            result["modifierExtension"] = serde_json::json!([{ "url": "urn:x", "valueCode": "n" }]);
+        }
+        patients += &format!("{person}\n");
+        results += &format!("{result}\n");
+    }
+    let files = [("Patient.ndjson", patients), ("Observation.ndjson", results)];
+    let files = files.map(|(name, text)| (name.to_owned(), text));
+    let world = World::new(1).holding(files, builtin::text(PLAN).unwrap());
+    let request = release(&world, DataClass::ALL, ConsentMode::OptOut);
+    let results = text(&world, request, "Observation.ndjson");
+    assert_eq!(results.matches("No growth").count(), 29);
+    assert!(!results.contains(&record_number(9)));
+    passes(&world, request, 60);
+}
+
+#[test]
 fn a_number_that_two_tables_share_gets_the_same_noise_and_passes_an_audit() {
     let mut visits = "visit_id,patient_id,glucose\n".to_owned();
     let mut labs = "visit_id,patient_id,result\n".to_owned();
