@@ -429,11 +429,17 @@ fn measure(
         .collect();
     let records: u64 = receipt.files.iter().map(|file| file.output.records).sum();
     let dropped: u64 = receipt.files.iter().map(|file| file.dropped).sum();
-    // An auditor finds for each image whether it had to be withheld, so they need no limit.
+    // An auditor finds for each image or resource whether it had to be withheld, so they need no
+    // limit.
+    let withholds_resources = Rules::of_plan(plan).judges_fhir_content;
+    let is_withheld = |format: Format| {
+        format.is_folder()
+            || withholds_resources && matches!(format, Format::FhirJson | Format::FhirNdjson)
+    };
     let others = receipt
         .files
         .iter()
-        .filter(|file| !Format::described(&file.format).is_some_and(Format::is_folder));
+        .filter(|file| !Format::described(&file.format).is_some_and(is_withheld));
     let suppressed: u64 = others.map(|file| file.dropped).sum();
     let utility = match kept.len() {
         // No table was measured, so the utility is the share of remaining records.
