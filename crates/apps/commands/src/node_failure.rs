@@ -82,7 +82,11 @@ impl IntoFailure for ClientError {
 
 impl IntoFailure for SignerError {
     fn failure(self, console: &Console) -> Failure {
-        Failure::Refused(match (self, console.lang()) {
+        let advice = match &self {
+            SignerError::Refused(refusal) => advice(&refusal.name, console),
+            _ => "",
+        };
+        let text = match (self, console.lang()) {
             (SignerError::Client(error), _) => return error.failure(console),
             (SignerError::UnknownAccount(account), Lang::Zh) => {
                 format!("账本上没有此密钥对应的账户 account/{account}")
@@ -100,7 +104,25 @@ impl IntoFailure for SignerError {
                 format!("被规则拒绝：{title}（{name}：{facts}）；已记录于高度 {height}，交易 {id}")
             }
             (error, _) => error.to_string(),
-        })
+        };
+        Failure::Refused(text + advice)
+    }
+}
+
+/// What a recipient can do about a refusal, on a line of its own.
+fn advice(refusal: &str, console: &Console) -> &'static str {
+    match refusal {
+        "release.stale" => console.text(
+            "\nConsents have changed. Try again when the hospital has made the next delivery.",
+            "\n患者授权已有变更，请待医院生成下一次交付后重试。",
+        ),
+        "access.not_yours" => console.text(
+            "\nThe account that is named here has applied for the data. For a project, it can add \
+             you with `medveil project team`.",
+            "\n此处所列账户为数据的申请人。若属项目，可请其用 `medveil project team` \
+             将您加入项目组。",
+        ),
+        _ => "",
     }
 }
 

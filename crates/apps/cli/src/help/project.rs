@@ -17,7 +17,7 @@ pub(super) const TEXTS: &[Texts] = &[
                 "示例：\n  medveil project show \
                  9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
             ),
-            ("project", "项目的申请标识"),
+            PROJECT,
         ],
     ),
     (

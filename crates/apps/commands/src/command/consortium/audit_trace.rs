@@ -75,8 +75,8 @@ pub(super) fn release_of(file: &Path, dir: &Path, console: &Console) -> Result<R
         [] => Err(cannot_tell(&found, console)),
         [first, others @ ..] if is_certain(first.recipient) => {
             let advice = console.text(
-                "warning: the recipient got these patients in another release too; run this command \
-                 for it as well",
+                "warning: the recipient got these patients in another release too; run this \
+                 command for it as well",
                 "警告：该接收方还在另一个发布中获得了这些患者的数据，请对其再次运行本命令",
             );
             for other in others {

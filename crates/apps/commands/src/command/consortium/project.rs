@@ -22,7 +22,7 @@ use super::request_lookup::IdOrContract;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
-use crate::signer::{Signer, done};
+use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil project`.
 #[derive(Args, Debug)]
@@ -39,9 +39,10 @@ pub enum ProjectCommand {
     #[command(after_help = "Example:\n  medveil project show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
-        /// The id of the project's request
-        #[arg(value_parser = super::references::request_id)]
-        project: RequestId,
+        /// The id of the project's request, or the contract (OWNER/LABEL) of your only granted
+        /// request
+        #[arg(value_parser = IdOrContract::parse_request)]
+        project: IdOrContract<RequestId>,
         /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
@@ -135,7 +136,14 @@ impl Target {
 pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
         ProjectCommand::Show { project, node, json } => {
-            show(&node.client()?, *project, *json, console)
+            let project = match *project {
+                IdOrContract::Id(id) => id,
+                contract => {
+                    let args = SignArgs { node: node.clone(), genesis: None, no_wait: false };
+                    contract.granted(&Signer::new(&args, console)?, console)?
+                }
+            };
+            show(&node.client()?, project, *json, console)
         }
         ProjectCommand::Order(target) => {
             let (signer, project) = target.open(console)?;
