@@ -194,8 +194,10 @@ fn is_note(field: &Field) -> bool {
 /// Tells each column of results what the codes beside it stand for, where a lookup table names an
 /// identifying item.
 pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
-    let lookups: Vec<usize> =
-        (0..tables.len()).filter(|at| !tables[*at].items.is_empty()).collect();
+    // The number of a visit is no item's code, whatever the visit's diagnosis says.
+    let names_patient = |field: &Field| field.verdict.column.kind == Some(Kind::PatientId);
+    let is_lookup = |list: &Draft| !list.items.is_empty() && !list.fields.iter().any(names_patient);
+    let lookups: Vec<usize> = (0..tables.len()).filter(|at| is_lookup(&tables[*at])).collect();
     for table in 0..tables.len() {
         let is_open = |field: &Field| {
             let column = &field.verdict.column;
