@@ -17,6 +17,12 @@ use crate::reader::{ANY_AGE, STAY};
 /// A term must be this many standard deviations more common with a value than chance makes it.
 const SIGNIFICANT: f64 = 4.0;
 
+/// Below so many other patients with both a term and a value, the normal approximation fails.
+const FEW: f64 = 6.0;
+
+/// The chance that a column may have of sharing a term with a rare demographic by accident.
+const ACCIDENT: f64 = 0.05;
+
 /// The number of terms that are kept for each value.
 const MOST_TERMS: usize = 24;
 
@@ -162,6 +168,8 @@ struct Learner<'a> {
     /// By term: the patients who have it, and those who have it with the current value.
     with_term: Vec<Count>,
     with_both: Vec<Count>,
+    /// By column: the mean number of different terms of a patient.
+    terms_per_patient: HashMap<ColumnId, f64>,
 }
 
 impl<'a> Learner<'a> {
@@ -202,7 +210,12 @@ impl<'a> Learner<'a> {
             patients += 1;
         }
         let with_both = vec![Count::default(); with_term.len()];
-        Learner { population, hints, patients: patients.into(), with_term, with_both }
+        let (patients, mut terms_per_patient) = (f64::from(patients), HashMap::default());
+        for (term, count) in hints.terms.iter().zip(&with_term) {
+            *terms_per_patient.entry(term.column).or_default() +=
+                f64::from(count.patients) / patients;
+        }
+        Learner { population, hints, patients, with_term, with_both, terms_per_patient }
     }
 
     /// `all` is sorted by value, and then by patient.
@@ -296,6 +309,17 @@ impl<'a> Learner<'a> {
         columns
     }
 
+    /// Whether chance explains that a few other patients have a term, where `expected` would.
+    ///
+    /// Two patients of one birth year share some of their hundred drugs. A recipient cannot tell
+    /// which, unless it already knows the patient's. Text that spells a value out is no accident.
+    fn may_be_accident(&self, term: u32, hits: f64, expected: f64) -> bool {
+        let terms = self.terms_per_patient[&self.hints.terms[term as usize].column];
+        // A bound on the tail of the binomial distribution.
+        let chance = || (1..=hits as u32).map(|hit| expected / f64::from(hit)).product::<f64>();
+        hits < FEW && !self.hints.is_text[term as usize] && terms * chance() > ACCIDENT
+    }
+
     /// Every count is lowered by one, for the patient who is looked for.
     fn evidence(
         &self,
@@ -306,13 +330,15 @@ impl<'a> Learner<'a> {
         if !group.iter().any(Occurrence::is_hidden) {
             return None;
         }
+        let is_demographic = self.population.events[group[0].event].is_person();
         let prior = f64::from(patients - 1) / self.patients;
         let rate = |(term, with_both): (u32, f64)| {
             let (hits, trials) =
                 (with_both - 1.0, f64::from(self.with_term[term as usize].patients - 1));
             let deviations = (hits - trials * prior) / (trials * prior * (1.0 - prior)).sqrt();
             let ratio = (hits + prior) / (trials + 1.0) / prior;
-            (deviations >= SIGNIFICANT).then_some((deviations, term, ratio))
+            let is_accident = is_demographic && self.may_be_accident(term, hits, trials * prior);
+            (deviations >= SIGNIFICANT && !is_accident).then_some((deviations, term, ratio))
         };
         let mut rated: Vec<(f64, u32, f64)> = shared.into_iter().filter_map(rate).collect();
         rated.sort_unstable_by(|a, b| b.0.total_cmp(&a.0).then(a.1.cmp(&b.1)));

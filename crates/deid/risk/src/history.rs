@@ -8,7 +8,7 @@ use crate::sample::Sample;
 /// What the search must know of a column.
 #[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct ColumnInfo {
-    /// Whether it has free text or charges, which are assumed to give hidden facts away.
+    /// Whether it is assumed to give hidden facts away, as free text and charges are.
     pub(crate) is_text: bool,
     pub(crate) is_named: bool,
     pub(crate) is_named_date: bool,

@@ -54,6 +54,9 @@ pub enum Role {
     RepeatedDate,
     OtherDate,
     FreeText,
+    /// The time since the visit began, as a number. Like free text, it is assumed to give the visit
+    /// away.
+    RelativeTime,
     /// An amount that is a part of the bill.
     Charge,
     /// Anything else in the chart.

@@ -73,7 +73,7 @@ pub struct Breakdown {
     /// The share of patients who would be found without `texts`, and without `echoes` as well.
     pub without_texts: f64,
     pub without_echoes: f64,
-    /// The columns of free text and of charges.
+    /// The columns of free text, relative times and charges.
     pub texts: Vec<Place>,
     /// The other columns that give away the most hidden facts.
     pub echoes: Vec<Place>,
@@ -195,7 +195,7 @@ impl Linker {
         table.alone.add(alone);
         if table.columns.is_empty() {
             let info = |column: &Column| ColumnInfo {
-                is_text: matches!(column.role, Role::FreeText | Role::Charge),
+                is_text: matches!(column.role, Role::FreeText | Role::RelativeTime | Role::Charge),
                 is_named: column.is_named,
                 is_named_date: column.is_named && column.is_shifted,
                 is_detail: layout.grain == Grain::Detail,

@@ -308,6 +308,7 @@ impl<'a> Reader<'a> {
             }
             match column.role {
                 Role::FreeText => self.add_text(id, released),
+                Role::RelativeTime => self.event.has_text = true,
                 Role::Charge => self.event.charges = self.event.charges.wrapping_add(cell),
                 Role::Content | Role::Reference
                     if (is_new_event || !repeats) && self.is_term(column, released) =>

@@ -199,3 +199,14 @@ fn patients_of_a_later_file_join_the_classes_of_a_sample() {
     let grade = found.grade(Knowledge::Demographics).unwrap();
     assert!(!grade.complete && (0.1..0.102).contains(&grade.guess), "{grade:?}");
 }
+
+#[test]
+fn drugs_that_patients_of_one_rare_place_share_by_accident_find_nobody() {
+    let drug = column(Some(Kind::Drug), Role::Content);
+    let row = |row: u64| {
+        let name = format!("drug{}", spread(row) % 900);
+        (row / 40, vec![hidden(row / 80), kept(name), kept("I10")])
+    };
+    let found = measure(&[place(), drug, diagnosis()], (0..4000).map(row));
+    assert!(guess(&found, Knowledge::OneVisit) < 0.05);
+}

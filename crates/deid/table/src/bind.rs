@@ -362,7 +362,7 @@ impl Binding {
                     && match knowledge {
                         Knowledge::OneVisit => {
                             self.lists_visits && kind == Some(Kind::Amount)
-                                || knowledge::is_type_of_visit(name, kind, self.lists_visits)
+                                || knowledge::describes_visit(name, kind, self.lists_visits)
                         }
                         Knowledge::Everything => {
                             knowledge::is_public_content(kind, Change::of(column.action()))

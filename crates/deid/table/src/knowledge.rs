@@ -13,13 +13,23 @@ use crate::alike::{self, Terms};
 use crate::bind::{Binding, BoundColumn};
 use crate::local::{Labels, names, stay};
 
-/// Whether a column tells the type of a visit, such as inpatient, which a visitor sees.
-pub(crate) fn is_type_of_visit(name: &str, kind: Option<Kind>, lists_visits: bool) -> bool {
+/// Whether a column tells what a visitor sees of a visit: its type, such as inpatient, its ward, or
+/// the time from its beginning to its end.
+pub(crate) fn describes_visit(name: &str, kind: Option<Kind>, lists_visits: bool) -> bool {
     const VISIT: &[&str] = &["visit", "encounter", "admission", "就诊"];
+    const PLACE: &[&str] = &["stay", "unit", "ward", "病区", "病房"];
     const TYPE: &[&str] = &["type", "class", "concept", "类型", "类别"];
+    const ENDS: &[&str] = &["admit", "admission", "discharge", "入院", "出院"];
     let is_plain = || ["code", "description", "class", "type"].contains(&&*names::folded(name));
+    let is_type = |of: &[&str]| names::has(name, of) && names::has(name, TYPE);
+    let is_length = || is_relative_time(name) && names::has(name, ENDS);
     matches!(kind, None | Some(Kind::Measure))
-        && (names::has(name, VISIT) && names::has(name, TYPE) || lists_visits && is_plain())
+        && (is_type(VISIT) || lists_visits && (is_plain() || is_type(PLACE) || is_length()))
+}
+
+/// Whether a column has the time since a visit began, which some sources give in place of a date.
+fn is_relative_time(name: &str) -> bool {
+    names::has(name, &["offset", "elapsed", "sinceadmi", "fromadmi", "afteradmi", "入院后"])
 }
 
 /// Whether local recoding must treat a released column as known, if every column is.
@@ -141,9 +151,11 @@ impl Table<'_> {
             (_, Some(Class::QuasiIdentifier)) => Role::Demographic,
             (Some(Department | Diagnosis | DiagnosisCode | Procedure), _) => Role::Visit,
             (Some(Amount), _) if lists_visits => Role::Visit,
-            _ if is_named || is_type_of_visit(name, kind, lists_visits) => Role::Visit,
+            _ if is_named || describes_visit(name, kind, lists_visits) => Role::Visit,
             _ if stay::is_length(name) || names::is_count(name) => Role::Visit,
             (Some(Amount), _) if self.grain == Grain::Detail => Role::Charge,
+            // The last of them gives away the length of the stay.
+            _ if self.grain == Grain::Detail && is_relative_time(name) => Role::RelativeTime,
             (_, Some(Class::FreeText)) => Role::FreeText,
             _ if value_type == Some(ValueType::Narrative) => Role::FreeText,
             _ => Role::Content,

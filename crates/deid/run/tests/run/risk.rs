@@ -54,11 +54,15 @@ fn extract() -> [(&'static str, String); 3] {
 
 impl Release {
     fn new(plan: &str) -> Release {
+        Release::of_tables(plan, extract())
+    }
+
+    fn of_tables(plan: &str, tables: impl IntoIterator<Item = (&'static str, String)>) -> Release {
         let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
         let home = tempfile::tempdir().unwrap();
         let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));
         fs::create_dir(&inputs[0]).unwrap();
-        for (name, text) in extract() {
+        for (name, text) in tables {
             fs::write(inputs[0].join(name), text).unwrap();
         }
         let (study, cancelled) = (runs::study(&plan, "risk"), AtomicBool::new(false));
@@ -129,6 +133,26 @@ fn a_controlled_release_meets_its_limit_with_possible_histories() {
     let visits = release.rows("out/visits.csv");
     let discharges: BTreeMap<_, _> = visits.iter().map(|row| (&row[0], &row[3])).collect();
     assert!(release.rows("out/labs.csv").iter().all(|result| *discharges[&result[0]] == result[2]));
+}
+
+#[test]
+fn minutes_since_admission_do_not_restore_the_length_of_a_stay() {
+    let mut visits = "visit_id,patient_id,sex,unit_type,discharge_offset\n".to_owned();
+    let mut results = "visit_id,test_name,result_offset\n".to_owned();
+    for n in 0..PATIENTS {
+        let (sex, minutes) = (["F", "M"][(n % 2) as usize], 1500 + 61 * n);
+        writeln!(visits, "V{},P{},{sex},ICU,{minutes}", 500_001 + n, 70_001 + n).unwrap();
+        writeln!(results, "V{},potassium,{}", 500_001 + n, minutes - 30).unwrap();
+    }
+    let tables = [("visits.csv", visits), ("labs.csv", results)];
+    let exact = Release::of_tables("research-cohort", tables.clone());
+    assert_eq!(exact.guess(Knowledge::OneVisit), 1.0);
+    let release = Release::of_tables("gbt-37964-controlled", tables);
+    for (file, column) in [("visits.csv", 4), ("labs.csv", 2)] {
+        let values =
+            BTreeSet::from_iter(release.rows(file).into_iter().map(|row| row[column].clone()));
+        assert!(values.len() <= PATIENTS as usize / 5, "{file}");
+    }
 }
 
 #[test]

@@ -84,7 +84,7 @@ impl<'a> LabelCheck<'a> {
         let is_measured = Rules::of_plan(plan).limits_measured_risk;
         let is_also_known = |at: usize| match (columns[at], assumed) {
             ((name, kind), Knowledge::OneVisit) => {
-                kind == Some(Kind::Amount) || knowledge::is_type_of_visit(name, kind, true)
+                kind == Some(Kind::Amount) || knowledge::describes_visit(name, kind, true)
             }
             ((_, kind), Knowledge::Everything) => {
                 knowledge::is_public_content(kind, change(at).unwrap_or(Change::Kept))
