@@ -140,7 +140,8 @@ pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
                 IdOrContract::Id(id) => id,
                 contract => {
                     let args = SignArgs { node: node.clone(), genesis: None, no_wait: false };
-                    contract.granted(&Signer::new(&args, console)?, console)?
+                    let signer = Signer::new(&args, console)?;
+                    contract.granted(&signer, console)?
                 }
             };
             show(&node.client()?, project, *json, console)
