@@ -117,12 +117,14 @@ impl Walk<'_, '_> {
     }
 
     /// What the lines of one report have in common, and the field with a segment's text.
-    fn text_field(&self, line: &Line) -> Option<(&[u8], Range<usize>)> {
+    fn text_field(&self, line: &Line) -> Option<([&[u8]; 2], Range<usize>)> {
         let (message, name) = (self.message, self.message.name(line)?);
         let [_, _, value_type, third, _, value] = message.fields::<6>(line);
         match (&name, &message.bytes[value_type]) {
-            (b"NTE", _) => Some((b"NTE", third)),
-            (b"OBX", b"TX" | b"FT" | b"ST") => Some((&message.bytes[third], value)),
+            (b"NTE", _) => Some(([b"NTE", b""], third)),
+            (b"OBX", kind @ (b"TX" | b"FT" | b"ST")) => {
+                Some(([kind, &message.bytes[third]], value))
+            }
             _ => None,
         }
     }
