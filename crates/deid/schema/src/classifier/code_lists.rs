@@ -194,10 +194,8 @@ fn is_note(field: &Field) -> bool {
 /// Tells each column of results what the codes beside it stand for, where a lookup table names an
 /// identifying item.
 pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
-    // The number of a visit is no item's code, whatever the visit's diagnosis says.
-    let names_patient = |field: &Field| field.verdict.column.kind == Some(Kind::PatientId);
-    let is_lookup = |list: &Draft| !list.items.is_empty() && !list.fields.iter().any(names_patient);
-    let lookups: Vec<usize> = (0..tables.len()).filter(|at| is_lookup(&tables[*at])).collect();
+    let lookups: Vec<usize> =
+        (0..tables.len()).filter(|at| !tables[*at].items.is_empty()).collect();
     for table in 0..tables.len() {
         let is_open = |field: &Field| {
             let column = &field.verdict.column;
@@ -253,6 +251,18 @@ fn items(
     let (key, name) = (keys.index(place), compact(&field.verdict.column.name));
     let mut found = BTreeMap::new();
     if !(field.header.is_key() || field.header.is_code()) || field.header.names_patient() {
+        return found;
+    }
+    // The number of a visit is no item's code, whatever a diagnosis of that visit says.
+    let numbers_visits = |(table, draft): (usize, &Draft)| {
+        // In a few rows, the codes of items can all differ by chance.
+        let is_own = |own: &Field| own.values.is_unique && own.values.sample.distinct() >= 20;
+        let mut fields = draft.fields.iter().enumerate();
+        table != place.0
+            && draft.fields.iter().any(|own| own.verdict.column.kind == Some(Kind::PatientId))
+            && fields.any(|(at, own)| is_own(own) && keys.index((table, at)) == key)
+    };
+    if key.is_some() && tables.iter().enumerate().any(numbers_visits) {
         return found;
     }
     for table in lookups.iter().copied().filter(|table| *table != place.0) {

@@ -244,6 +244,18 @@ fn lookup_table_names_the_items_of_an_attribute_table() {
 }
 
 #[test]
+fn diagnoses_of_visits_are_no_lookup_table() {
+    let names = ["Asthma", "Telephone", "Gout"];
+    let schema = infer([
+        patients(),
+        profile("stays", "stay_id,patient_id", 30, |n| format!("{},{}", 510_001 + n, 7001 + n)),
+        profile("problems", "stay_id,name", 30, |n| format!("{},{}", 510_001 + n, names[n % 3])),
+        profile("labs", "stay_id,value", 60, |n| format!("{},{}", 510_001 + n / 2, 90 + n)),
+    ]);
+    assert!(column(&schema, "labs.value").items.is_empty());
+}
+
+#[test]
 fn number_with_several_birth_dates_is_the_first_doubt() {
     let row = |n: usize| format!("{},{},19{}-05-06", n / 10, 1 + n % 10, 40 + n);
     let schema = infer([profile("t", "centre,patient_id,birth_date", 30, row)]);
