@@ -52,10 +52,10 @@ impl RecordSet {
         start..start + (after - before)
     }
 
-    /// Appends a range. Returns `false` if it is empty, or does not follow the numbers so far.
+    /// Appends a range. Returns `false` if it is empty, or begins before the last number so far.
     fn push(&mut self, range: Range<u64>) -> bool {
         let end = self.starts.last().map(|(start, before)| start + (self.len - before));
-        if range.is_empty() || end.is_some_and(|end| range.start < end) {
+        if range.is_empty() || end.is_some_and(|end| range.start < end - 1) {
             return false;
         }
         if end != Some(range.start) {
@@ -67,7 +67,7 @@ impl RecordSet {
 }
 
 /// # Panics
-/// If the numbers do not ascend.
+/// If a number is below the one before it.
 impl FromIterator<u64> for RecordSet {
     fn from_iter<I: IntoIterator<Item = u64>>(numbers: I) -> Self {
         let mut set = RecordSet::default();
@@ -144,6 +144,6 @@ mod tests {
         let set = read("[0, 3, 4, 5, 9]").unwrap();
         assert_eq!(serde_json::to_string(&set).unwrap(), "[0,[3,6],9]");
         assert_eq!(read("[0,[3,6],9]"), Some(set));
-        assert_eq!(["[2, 1]", "[[3, 3]]", "[[0, 5], 4]"].map(read), [None, None, None]);
+        assert_eq!(["[2, 1]", "[[3, 3]]", "[[0, 5], 3]"].map(read), [None, None, None]);
     }
 }

@@ -148,7 +148,7 @@ fn minutes_since_admission_do_not_restore_the_length_of_a_stay() {
     let exact = Release::of_tables("research-cohort", tables.clone());
     assert_eq!(exact.guess(Knowledge::OneVisit), 1.0);
     let release = Release::of_tables("gbt-37964-controlled", tables);
-    for (file, column) in [("visits.csv", 4), ("labs.csv", 2)] {
+    for (file, column) in [("out/visits.csv", 4), ("out/labs.csv", 2)] {
         let values =
             BTreeSet::from_iter(release.rows(file).into_iter().map(|row| row[column].clone()));
         assert!(values.len() <= PATIENTS as usize / 5, "{file}");

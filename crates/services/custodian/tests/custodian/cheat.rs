@@ -9,6 +9,7 @@ use medveil_custodian::*;
 use medveil_deid_core::merkle::{Builder, leaf};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Receipt, files_root};
+use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::study::Prf;
 use medveil_ledger::action::*;
 use medveil_ledger::*;
@@ -141,8 +142,7 @@ pub fn cheated(
     let hook = move |point| {
         if point == Point::Made && made.borrow().is_none() {
             let mut output = Output::read(&folder, name);
-            let mut known: serde_json::Value =
-                serde_json::from_slice(&std::fs::read(&private).unwrap()).unwrap();
+            let mut known = private_notes(&private);
             cheat(&mut output, &mut known);
             output.write();
             std::fs::write(&private, known.to_string()).unwrap();
@@ -207,7 +207,7 @@ pub fn edited(
     let (private, made) = (folder.with_file_name("1.private.json"), folder.clone());
     let hook = move |point| {
         if point == Point::Made {
-            let mut known = serde_json::from_slice(&std::fs::read(&private).unwrap()).unwrap();
+            let mut known = private_notes(&private);
             cheat(&made, &mut known);
             std::fs::write(&private, known.to_string()).unwrap();
         }
@@ -242,4 +242,15 @@ pub fn replace(path: &Path, from: &[u8], to: &[u8]) {
     }
     assert_ne!(out, bytes);
     std::fs::write(path, out).unwrap();
+}
+
+/// The private notes of a release, with the ranges of its records written out.
+fn private_notes(path: &Path) -> serde_json::Value {
+    let mut notes: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    for given in notes["given"].as_object_mut().unwrap().values_mut() {
+        let records: RecordSet = serde_json::from_value(given.take()).unwrap();
+        *given = records.iter().collect();
+    }
+    notes
 }

@@ -360,7 +360,7 @@ fn a_repeated_request_keeps_the_pseudonyms_under_any_rules_and_a_few_newcomers_w
 #[test]
 fn the_ledger_gets_the_measured_risk_of_any_plan_that_is_granted_under_the_new_rules() {
     // All patients form one class, but each date stays within days of the true one.
-    let plan = EXACT.replace("100", "3").replace(r#""result" }"#, r#""sex" }"#);
+    let plan = EXACT.replace("100", "7").replace(r#""result" }"#, r#""sex" }"#);
     let plan = format!("{plan}privacy = {{ models = ['k=5'], knows = 'one-visit' }}");
     let row = |n: u8| format!("{},20{:02}-{:02}-01,female\n", patient(n), 10 + n / 12, n % 12 + 1);
     let table = format!("patient_id,visit_date,sex\n{}", (1..=40).map(row).collect::<String>());

@@ -42,6 +42,10 @@ const DIABETES: &str = "
 /// Of 60 patients, the first 30 were born in 1950, and every third has diabetes. `score` is the
 /// patient's number.
 fn hospital(privacy: &str) -> World {
+    hospital_under(&format!("{RULES}{privacy}"))
+}
+
+fn hospital_under(plan: &str) -> World {
     let mut patients = "patient_id,sex,birth_date,occupation,ethnicity\n".to_owned();
     let mut visits = "patient_id,visit_date,diagnosis_code,score,sex\n".to_owned();
     for n in 1..=60 {
@@ -54,7 +58,7 @@ fn hospital(privacy: &str) -> World {
         }
     }
     let files = [("patients.csv".into(), patients), ("visits.csv".into(), visits)];
-    let world = World::new(1).holding(files, &format!("{RULES}{privacy}"));
+    let world = World::new(1).holding(files, plan);
     world.chain().adopt_newest_rules();
     world.keeper().turn().unwrap();
     world
@@ -222,7 +226,11 @@ fn a_recoded_column_needs_a_criterion_of_its_own() {
         assert_eq!(select(&world, &criteria(&[sql])), Err("selection_combined"), "{sql}");
     }
     assert_eq!(select(&world, &DIABETES.replace("true", "false")), Err("selection_combined"));
-    let request = submit(&world, &criteria(&[diabetes, "sex = 'male'", "born < 1990", "n > 3"]));
+    let separate = criteria(&[diabetes, "sex = 'male'", "born < 1990", "n > 3"]);
+    // Among so few patients, a known date finds its patient.
+    assert_eq!(select(&world, &separate), Err("risk"));
+    let world = hospital_under(&format!("{RULES}{RECODING}").replace("shift-date", "redact"));
+    let request = submit(&world, &separate);
     assert_eq!(outcome(&world, request), Ok((9..=60).step_by(6).collect()));
     assert_eq!(audited(&world, request, 60).findings, []);
 }
