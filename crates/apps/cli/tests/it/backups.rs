@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use medveil_deid_core::record_set::RecordSet;
 use medveil_synth::tumours;
 use serde_json::Value;
 
@@ -39,8 +40,9 @@ fn assert_lacks(trial: &Trial, release: &str, version: u64, objectors: &[u32]) {
     let notes = trial.network.home.read(&format!("{notes}/{version}.private.json"));
     let notes: Value = serde_json::from_slice(&notes).unwrap();
     let source = registry();
-    for row in notes["given"]["visits.csv"].as_array().unwrap() {
-        let line = source.lines().nth(row.as_u64().unwrap() as usize + 1).unwrap();
+    let given: RecordSet = serde_json::from_value(notes["given"]["visits.csv"].clone()).unwrap();
+    for row in given.iter() {
+        let line = source.lines().nth(row as usize + 1).unwrap();
         assert!(objectors.iter().all(|number| !line.contains(&format!("P{number:04}"))));
     }
 }
