@@ -38,7 +38,7 @@ action = "keep"
 "#;
 
 /// The registry as CSV. Each patient comes with a number, which determines all values, and an id.
-/// Names are equally long, since their masks would otherwise tell patients apart.
+/// In a small registry names are equally long, or their masks would tell patients apart.
 pub fn table<I: Display>(patients: impl IntoIterator<Item = (u32, I)>) -> String {
     let mut text = String::from("patient_id,name,sex,age,stage,glucose\n");
     for (n, id) in patients {
@@ -47,7 +47,7 @@ pub fn table<I: Display>(patients: impl IntoIterator<Item = (u32, I)>) -> String
             let stage = ["I", "IIA", "IIB", "III", "IV"][(n + finding) as usize % 5];
             let glucose = 41 + (n * 7 + finding * 3) % 90;
             text +=
-                &format!("{id},王某{n:04},{sex},{age},{stage},{}.{}\n", glucose / 10, glucose % 10);
+                &format!("{id},王某{n:02},{sex},{age},{stage},{}.{}\n", glucose / 10, glucose % 10);
         }
     }
     text
@@ -62,12 +62,12 @@ mod tests {
         let alone = table([(5, "P5")]);
         assert_eq!(
             alone,
-            "patient_id,name,sex,age,stage,glucose\nP5,王某0005,女,47,I,7.6\n\
-             P5,王某0005,女,47,IIA,7.9\n"
+            "patient_id,name,sex,age,stage,glucose\nP5,王某05,女,47,I,7.6\n\
+             P5,王某05,女,47,IIA,7.9\n"
         );
         assert!(
             table((1..9).map(|n| (n, format!("P{n}"))))
-                .ends_with("P8,王某0008,男,50,III,9.7\nP8,王某0008,男,50,IV,10.0\n")
+                .ends_with("P8,王某08,男,50,III,9.7\nP8,王某08,男,50,IV,10.0\n")
         );
     }
 }

@@ -179,7 +179,7 @@ fn a_field_that_was_left_unmasked_is_caught() {
         let (world, request) = cheating(name, 40, |output, known| {
             let given = known["given"][output.name].as_array().unwrap().clone();
             for (line, record) in output.lines.iter_mut().skip(1).zip(given).step_by(5) {
-                let name = format!("王某{:04}", record.as_u64().unwrap() / 2 + 1);
+                let name = format!("王某{:02}", record.as_u64().unwrap() / 2 + 1);
                 let mut cells: Vec<&str> = line.split(',').collect();
                 cells[1] = &name;
                 *line = cells.join(",");
