@@ -16,6 +16,10 @@ use crate::records::Records;
 /// The number of leaves in a block. As a power of two, it makes each block a subtree.
 const BLOCK: u64 = 1 << 6;
 
+/// So many of the first blocks are kept, in 8 MB. Most files then need no second pass, which for
+/// images would take as long as the first.
+const KEPT_BLOCKS: u64 = if cfg!(test) { 1 } else { 1 << 11 };
+
 /// A file of a source or a release, with its opened records.
 pub(crate) struct ProvenFile {
     pub(crate) records: Records,
@@ -23,7 +27,7 @@ pub(crate) struct ProvenFile {
     key: Prf,
     /// The tree above the roots of the blocks.
     top: Tree,
-    /// By their numbers: the first block, which proves the header, and those with opened records.
+    /// By their numbers: the first blocks, and those with opened records.
     blocks: BTreeMap<u64, Tree>,
     opened: BTreeMap<u64, Vec<u8>>,
 }
@@ -33,8 +37,9 @@ impl ProvenFile {
         let (mut roots, mut blocks, mut block) = (Vec::new(), BTreeMap::new(), Vec::new());
         let mut close = |block: &mut Vec<Hash>| {
             let tree = Tree::new(suite, std::mem::take(block));
+            let number = roots.len() as u64;
             roots.push(tree.root());
-            blocks.entry(0).or_insert(tree);
+            blocks.extend((number < KEPT_BLOCKS).then_some((number, tree)));
         };
         records.each_leaf(&key, |leaves| {
             for leaf in leaves {
