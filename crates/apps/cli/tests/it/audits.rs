@@ -121,7 +121,7 @@ impl Trial {
         let (challenge, owner) = (challenged["challenge"].as_str().unwrap(), self.network.url(0));
         self.run(
             AUDITOR,
-            &["audit", "check", challenge, "--owner-node", &owner, "--patience", "180"],
+            &["audit", "check", challenge, "--owner-node", &owner, "--patience", "60"],
         )
     }
 }
