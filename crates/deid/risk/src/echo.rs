@@ -14,17 +14,9 @@ use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
 
 use crate::event::{ColumnId, Event, Fact, Moment, State};
-use crate::hints::Hints;
+use crate::hints::{Echoes, Hints, Source};
 use crate::history::Population;
 use crate::reader::STAY;
-
-/// Which other columns a search reads.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Echoes {
-    All,
-    WithoutTexts,
-    None,
-}
 
 /// Something that a recipient learns about one event from knowing one of its hidden facts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,11 +57,10 @@ impl<'a> Clues<'a> {
     }
 
     /// The fingerprint of what the recipient is told about each event.
-    pub(crate) fn by_event(&self, echoes: Echoes, only_named: bool) -> Vec<u64> {
+    pub(crate) fn by_event(&self, echoes: Echoes<'_>, only_named: bool) -> Vec<u64> {
         let (mut all, mut last) = (vec![0_u64; self.population.events.len()], None);
         let counts = |clue: &&Clue| {
-            (echoes == Echoes::All || echoes == Echoes::WithoutTexts && !clue.is_text)
-                && (clue.is_named || !only_named)
+            echoes.reads(clue.source, clue.is_text) && (clue.is_named || !only_named)
         };
         for clue in self.clues.iter().filter(counts) {
             if last.replace((clue.event, clue.fingerprint)) != last {
@@ -79,12 +70,18 @@ impl<'a> Clues<'a> {
         all
     }
 
-    /// The columns other than texts that tell the most to a recipient with this knowledge.
-    pub(crate) fn worst_columns(&self, knows: Knowledge) -> Vec<usize> {
-        let stated = self.clues.iter().filter(|clue| !clue.is_text);
-        let stated = stated.map(|clue| (clue.event, clue.source, clue.is_named));
-        let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
-        for (event, column, is_named) in stated.chain(self.hints.sources()) {
+    /// The columns other than texts that tell the most to a recipient with this knowledge, the
+    /// worst first.
+    pub(crate) fn worst_columns(&self, knows: Knowledge) -> Vec<ColumnId> {
+        let stated = self.clues.iter().filter(|clue| !clue.is_text).map(|clue| Source {
+            event: clue.event,
+            column: clue.source,
+            is_named: clue.is_named,
+            strength: 1.0,
+        });
+        // By column: the number of events that it tells about, and how much it tells in all.
+        let mut totals: BTreeMap<ColumnId, (usize, f64)> = BTreeMap::new();
+        for Source { event, column, is_named, strength } in stated.chain(self.hints.sources()) {
             let is_used = match knows {
                 Knowledge::Demographics => self.population.events[event].is_person(),
                 Knowledge::NamedColumns => is_named,
@@ -92,12 +89,14 @@ impl<'a> Clues<'a> {
             };
             let info = self.population.columns.get(usize::from(column));
             if is_used && info.is_some_and(|info| !info.is_text) {
-                *counts.entry(column.into()).or_default() += 1;
+                let total = totals.entry(column).or_default();
+                *total = (total.0 + 1, total.1 + strength);
             }
         }
-        let most = counts.values().copied().max().unwrap_or(0);
-        counts.retain(|_, count| 4 * *count >= most);
-        counts.into_keys().collect()
+        let most = totals.values().map(|(events, _)| *events).max().unwrap_or(0);
+        let mut worst = Vec::from_iter(totals.into_iter().filter(|(_, own)| 4 * own.0 >= most));
+        worst.sort_by(|(_, a), (_, b)| b.1.total_cmp(&a.1));
+        worst.into_iter().map(|(column, _)| column).collect()
     }
 }
 

@@ -50,12 +50,42 @@ pub(crate) struct Hints {
     pub(crate) implied: Vec<(usize, Term, bool)>,
 }
 
+/// Which other columns a search reads.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Echoes<'a> {
+    All,
+    /// Neither the texts nor these columns.
+    Without(&'a [ColumnId]),
+    None,
+}
+
+impl Echoes<'_> {
+    #[inline]
+    pub(crate) fn reads(self, column: ColumnId, is_text: bool) -> bool {
+        match self {
+            Echoes::All => true,
+            Echoes::Without(columns) => !is_text && !columns.contains(&column),
+            Echoes::None => false,
+        }
+    }
+}
+
 /// The hints that a search uses.
 #[derive(Clone, Copy)]
-pub(crate) struct Scope {
+pub(crate) struct Scope<'a> {
     /// Whether only the facts of named columns are known.
     pub(crate) only_named: bool,
-    pub(crate) reads_texts: bool,
+    pub(crate) echoes: Echoes<'a>,
+}
+
+/// A column that tells about the hidden values of an event.
+pub(crate) struct Source {
+    pub(crate) event: usize,
+    pub(crate) column: ColumnId,
+    /// Whether the plan names the column of the hidden values.
+    pub(crate) is_named: bool,
+    /// The share of other patients whom it rules out, summed over the hidden values.
+    pub(crate) strength: f64,
 }
 
 /// How much more likely terms make one value.
@@ -125,14 +155,13 @@ impl Hints {
     }
 
     /// How much more likely the terms of `candidate` make the hidden values of `known`.
-    pub(crate) fn ratio(&self, known: usize, candidate: usize, scope: Scope) -> f64 {
-        let Scope { only_named, reads_texts } = scope;
+    pub(crate) fn ratio(&self, known: usize, candidate: usize, scope: Scope<'_>) -> f64 {
+        let Scope { only_named, echoes } = scope;
         let hidden = self.hidden[known].iter().filter(|(_, is_named)| *is_named || !only_named);
         let ratio = |evidence: &Evidence| {
-            let mut ratios = evidence
-                .ratios
-                .iter()
-                .filter(|(term, _)| reads_texts || !self.is_text[*term as usize]);
+            let mut ratios = evidence.ratios.iter().filter(|(term, _)| {
+                echoes.reads(self.terms[*term as usize].column, self.is_text[*term as usize])
+            });
             ratios
                 .find(|(term, _)| self.has(candidate, *term))
                 .map_or(evidence.otherwise, |(_, ratio)| *ratio)
@@ -140,19 +169,23 @@ impl Hints {
         hidden.map(|(at, _)| ratio(&self.evidence[*at])).product()
     }
 
-    /// Each event with the columns that hint at one of its hidden values.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = (usize, ColumnId, bool)> {
+    /// The columns that hint at the hidden values of each event.
+    pub(crate) fn sources(&self) -> impl Iterator<Item = Source> {
         self.hidden.iter().enumerate().flat_map(move |(event, hidden)| {
-            let mut columns = Vec::new();
-            for (at, is_named) in hidden {
-                let terms = self.evidence[*at].ratios.iter().map(|(term, _)| *term);
-                let terms = terms.filter(|term| self.has(event, *term));
-                columns
-                    .extend(terms.map(|term| (event, self.terms[term as usize].column, *is_named)));
+            let mut sources: Vec<Source> = Vec::new();
+            for &(at, is_named) in hidden {
+                let ratios = self.evidence[at].ratios.iter();
+                for (term, ratio) in ratios.filter(|(term, _)| self.has(event, *term)) {
+                    let (column, strength) = (self.terms[*term as usize].column, 1.0 - 1.0 / ratio);
+                    let is_same =
+                        |own: &&mut Source| (own.column, own.is_named) == (column, is_named);
+                    match sources.iter_mut().find(is_same) {
+                        Some(source) => source.strength += strength,
+                        None => sources.push(Source { event, column, is_named, strength }),
+                    }
+                }
             }
-            columns.sort_unstable();
-            columns.dedup();
-            columns
+            sources
         })
     }
 

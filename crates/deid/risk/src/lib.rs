@@ -40,5 +40,5 @@ mod usefulness;
 mod views;
 
 pub use layout::{Column, Grain, Layout, Role, Topic};
-pub use linker::{Breakdown, Guide, Linker, Place, TableSample};
+pub use linker::{Breakdown, Guide, Linker, Omission, Place, TableSample};
 pub use reader::{Reader, Record};

@@ -11,8 +11,9 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 
-use crate::echo::{Clues, Echoes};
+use crate::echo::Clues;
 use crate::event::{ColumnId, State};
+use crate::hints::Echoes;
 use crate::history::{ColumnInfo, Population};
 use crate::layout::{Column, Grain, Layout, Role};
 use crate::ranked::{Ranked, Slots};
@@ -70,13 +71,19 @@ pub struct Linker {
 #[non_exhaustive]
 pub struct Breakdown {
     pub grade: Grade,
-    /// The share of patients who would be found without `texts`, and without `echoes` as well.
-    pub without_texts: f64,
-    pub without_echoes: f64,
-    /// The columns of free text, relative times and charges.
-    pub texts: Vec<Place>,
-    /// The other columns that give away the most hidden facts.
-    pub echoes: Vec<Place>,
+    /// Without the columns of free text, relative times and charges.
+    pub texts: Omission,
+    /// Without those, and without more and more of the other columns that give away hidden facts.
+    /// The last is an estimate, as if no column told anything.
+    pub echoes: Vec<Omission>,
+}
+
+/// Some columns, and the share of patients who would be found without them.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Omission {
+    pub columns: Vec<Place>,
+    pub guess: f64,
 }
 
 impl Guide {
@@ -253,26 +260,31 @@ impl Linker {
         measurement
     }
 
-    /// Searches with the plan's own assumption; `None` if the release has no column for it.
-    pub fn breakdown(&self) -> Option<Breakdown> {
+    /// Searches with the plan's own assumption; `None` unless that finds more than `limit`.
+    pub fn breakdown(&self, limit: f64) -> Option<Breakdown> {
         let population = Population::new(&self.linked, &self.columns);
         let clues = Clues::find(&population);
         let search = Search::new(&population, &clues, self.guide.seed, self.exposure);
         let assumed = self.measurement.assumed;
-        let grade = |echoes: Echoes| {
+        let grade = |echoes: Echoes<'_>| {
             let alone = self.measurement.grade(assumed).copied();
             search.grade(assumed, echoes).into_iter().chain(alone).reduce(Grade::or)
         };
-        let all = grade(Echoes::All)?;
-        let guess = |echoes: Echoes| grade(echoes).map_or(0.0, |grade| grade.guess);
-        let place = |column: usize| self.places[column].clone();
-        let texts = (0..self.columns.len()).filter(|column| self.columns[*column].is_text);
+        let all = grade(Echoes::All).filter(|all| all.exceeds(limit))?;
+        let omission = |columns: &[ColumnId], echoes: Echoes<'_>| Omission {
+            columns: columns.iter().map(|at| self.places[usize::from(*at)].clone()).collect(),
+            guess: grade(echoes).map_or(0.0, |grade| grade.guess),
+        };
+        let columns = (0..).zip(&self.columns);
+        let texts: Vec<ColumnId> = columns.filter(|(_, c)| c.is_text).map(|(at, _)| at).collect();
+        let worst = clues.worst_columns(assumed);
+        // Often one column is to blame, or a code and its name.
+        let few = (1..worst.len().min(3)).map(|count| &worst[..count]);
+        let few = few.map(|columns| omission(columns, Echoes::Without(columns)));
         Some(Breakdown {
             grade: all,
-            without_texts: guess(Echoes::WithoutTexts),
-            without_echoes: guess(Echoes::None),
-            texts: texts.map(place).collect(),
-            echoes: clues.worst_columns(assumed).into_iter().map(place).collect(),
+            texts: omission(&texts, Echoes::Without(&[])),
+            echoes: few.chain([omission(&worst, Echoes::None)]).collect(),
         })
     }
 

@@ -9,8 +9,8 @@ use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::{Grade, Knowledge};
 
 use crate::calendar::Shifts;
-use crate::echo::{Clues, Echoes};
-use crate::hints::Scope;
+use crate::echo::Clues;
+use crate::hints::{Echoes, Scope};
 use crate::history::Population;
 use crate::sample;
 use crate::views::{Labels, Pairing, View};
@@ -89,7 +89,7 @@ impl<'a> Search<'a> {
     }
 
     /// `None` if the release has no patient, or no column for this knowledge.
-    pub(crate) fn grade(&self, knows: Knowledge, echoes: Echoes) -> Option<Grade> {
+    pub(crate) fn grade(&self, knows: Knowledge, echoes: Echoes<'_>) -> Option<Grade> {
         if !self.labels.offers(knows) {
             return None;
         }
@@ -99,7 +99,7 @@ impl<'a> Search<'a> {
         let has_other_dates = knows == Knowledge::TwoDates
             && events.any(|(_, event)| event.start.is_some() && !self.population.is_visit(event));
         let other = has_other_dates.then_some(Pairing::WithOtherEvent);
-        let scope = Scope { only_named, reads_texts: echoes == Echoes::All };
+        let scope = Scope { only_named, echoes };
         let mut grades = Vec::new();
         for pairing in [Pairing::Visits].into_iter().chain(other) {
             let mut all = self.candidates((knows, pairing), &clues);
@@ -164,7 +164,7 @@ impl<'a> Search<'a> {
     }
 
     /// One outcome for each history. Without a scope, no hints are weighed.
-    fn run(&self, all: &mut [Candidate], hints: Option<Scope>) -> Vec<Outcome> {
+    fn run(&self, all: &mut [Candidate], hints: Option<Scope<'_>>) -> Vec<Outcome> {
         self.limit_work(all, hints.is_some());
         let mut outcomes = vec![Outcome::default(); self.population.histories.len()];
         for group in all.chunk_by(|a, b| a.key == b.key) {
@@ -194,7 +194,7 @@ impl<'a> Search<'a> {
 
     /// The likelihood that one patient's matching views are the one that the recipient knows.
     #[inline]
-    fn score(&self, own: &[Candidate], target: &Candidate, hints: Option<Scope>) -> f64 {
+    fn score(&self, own: &[Candidate], target: &Candidate, hints: Option<Scope<'_>>) -> f64 {
         let shifts = &self.shifts[own[0].patient];
         let known = target.day.map(|day| day - self.shifts[target.patient].actual);
         let ratio = |events: Option<(usize, usize)>| match events.zip(hints) {
@@ -217,7 +217,7 @@ impl<'a> Search<'a> {
         &self,
         patients: &[&[Candidate]],
         target: &Candidate,
-        hints: Option<Scope>,
+        hints: Option<Scope<'_>>,
     ) -> Belief {
         let mut belief = Belief::default();
         for score in patients.iter().map(|own| self.score(own, target, hints)) {

@@ -210,3 +210,21 @@ fn drugs_that_patients_of_one_rare_place_share_by_accident_find_nobody() {
     let found = measure(&[place(), drug, diagnosis()], (0..4000).map(row));
     assert!(guess(&found, Knowledge::OneVisit) < 0.05);
 }
+
+#[test]
+fn the_column_that_tells_most_is_offered_first() {
+    // The second column follows from the hidden diagnosis. The first only halves the candidates.
+    let content = column(None, Role::Content);
+    let row = |patient: u64| {
+        let (code, group) = (patient % 20, patient / 20);
+        let hints = [kept(format!("ward {}", code % 2)), kept(format!("group {code}"))];
+        (patient, [[kept(group), hidden(format!("I{code}"))], hints].concat())
+    };
+    let (mut linker, rows) = (linker(), Vec::from_iter((0..1000).map(row)));
+    let columns = [place(), diagnosis(), content.clone(), content];
+    add_table(&mut linker, &columns, [(0, &rows[..])].into_iter());
+    let found = linker.breakdown(0.2).unwrap();
+    assert!(found.grade.guess > 0.9);
+    assert_eq!(found.echoes[0].columns, [("visits.csv".to_owned(), 3)]);
+    assert!(found.echoes[0].guess < 0.2 && linker.breakdown(1.0).is_none());
+}

@@ -107,7 +107,7 @@ impl<'a> Recoding<'a> {
             if self.is_unrehearsed || !local.refusals().is_empty() {
                 break;
             }
-            let found = self.rehearse(&local)?;
+            let found = self.rehearse(&local, most)?;
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
             };
@@ -159,8 +159,12 @@ impl<'a> Recoding<'a> {
             .map_err(|error| fault_of_all(sources, error))
     }
 
-    /// Measures what the release would be under this recoding.
-    fn rehearse(&mut self, local: &LocalRecoding) -> Result<Option<Breakdown>, DatasetError> {
+    /// Measures what the release would be under this recoding; `None` if that is within `limit`.
+    fn rehearse(
+        &mut self,
+        local: &LocalRecoding,
+        limit: f64,
+    ) -> Result<Option<Breakdown>, DatasetError> {
         let (schema, tables) = (self.bound.schema, &mut self.bound.tables);
         let (request, sources) = (&schema.request(), &schema.sources.files);
         let job = &Job { progress: &|_| (), ..*schema.job };
@@ -172,7 +176,7 @@ impl<'a> Recoding<'a> {
             })?;
             tables.alike.end_table(&source.name);
         }
-        Ok(tables.alike.replace_linker(None).and_then(|linker| linker.breakdown()))
+        Ok(tables.alike.replace_linker(None).and_then(|linker| linker.breakdown(limit)))
     }
 
     /// Collects what the rules release in the quasi-identifiers of each table.

@@ -4,7 +4,8 @@
 //!
 //! 1. Free text and charges go if they alone use up half of the limit. Larger classes would only
 //!    hide more of what they tell. The same holds for the other columns that tell the most, unless
-//!    only demographics are known: then the chart is what the release is for.
+//!    somewhat larger classes will do, or only demographics are known. A study can work with wider
+//!    age bands, but not without its outcome. As few of these columns go as are needed.
 //! 2. Classes grow. Diagnoses then gain weight, or age and sex would leave no room for them.
 //! 3. When they can grow no more, the columns of step 1 go in any case.
 //! 4. Dates go, and all starts again.
@@ -14,13 +15,22 @@ use std::collections::BTreeSet;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::plan::Privacy;
-use medveil_risk::{Breakdown, Place};
+use medveil_risk::{Breakdown, Omission, Place};
 
 use super::{LocalRecoding, shards};
 use crate::generalise::asked;
 
 /// Before dates go, classes grow to at most this multiple of the plan's k.
 const MOST_GROWTH: usize = 24;
+
+/// Before a column of the chart goes, classes grow to this multiple.
+const GROWTH_BEFORE_CHART: usize = 6;
+
+/// One step grows classes by at most this factor.
+const LARGEST_STEP: usize = 4;
+
+/// With fewer patients, the first growth is the least that could be enough.
+const SMALL_COHORT: usize = 5000;
 
 /// A step aims at this share of the limit, so that a further one is seldom needed.
 const AIM: f64 = 0.93;
@@ -65,31 +75,38 @@ impl Tightening {
         self.class_size.max(if self.has_margin { 2 * least } else { least })
     }
 
-    /// The next step after `recoding`; `None` if it will do, or if nothing more would help.
+    /// The next step after `recoding`, whose risk is too high; `None` if nothing more would help.
     pub fn next(&self, recoding: &LocalRecoding, found: &Breakdown, limit: f64) -> Option<Self> {
-        if !found.grade.exceeds(limit) {
-            return None;
-        }
         let (least, patients) = (recoding.least_class, recoding.patients);
         let (size, most) = (self.class_size(least), (MOST_GROWTH * least).min(patients));
         let allowed = if size < most { limit / 2.0 } else { 0.0 };
-        let may_lose_chart = found.grade.knows != Knowledge::Demographics || size >= most;
         let (mut next, mut guess) = (self.clone(), found.grade.guess);
-        if guess - found.without_texts > allowed {
-            next.left_out.extend(found.texts.iter().cloned());
-            guess = found.without_texts;
+        if guess - found.texts.guess > allowed {
+            next.left_out.extend(found.texts.columns.iter().cloned());
+            guess = found.texts.guess;
         }
-        if guess > limit && may_lose_chart && found.without_texts - found.without_echoes > allowed {
-            next.left_out.extend(found.echoes.iter().cloned());
-            guess = found.without_echoes;
+        let can_grow = |guess: f64| size_for(size, guess, limit) <= GROWTH_BEFORE_CHART * least;
+        let may_lose_chart =
+            size >= most || found.grade.knows != Knowledge::Demographics && !can_grow(guess);
+        let is_enough = |own: &&Omission| own.guess <= limit || size < most && can_grow(own.guess);
+        let echoes = found.echoes.iter().find(is_enough).or(found.echoes.last());
+        if let Some(echoes) = echoes.filter(|_| guess > limit && may_lose_chart)
+            && found.texts.guess - echoes.guess > allowed
+        {
+            next.left_out.extend(echoes.columns.iter().cloned());
+            guess = echoes.guess;
         }
         let has_left_out = next != *self;
         if !has_left_out {
             guess = found.grade.guess;
         }
-        // The risk falls more slowly than classes grow.
-        let excess = guess / (AIM * limit);
-        let grown = (size as f64 * (excess * excess.sqrt()).min(4.0)).ceil() as usize;
+        // In a small cohort a step is quick, and each further patient in a class costs much.
+        let is_cautious = patients < SMALL_COHORT && self.class_size == 0;
+        let grown = match is_cautious {
+            true => (size as f64 * guess / limit).ceil() as usize,
+            false => size_for(size, guess, limit),
+        };
+        let grown = grown.min(LARGEST_STEP * size);
         if size < most && guess > limit {
             next.class_size = grown.min(most);
         } else if !has_left_out && recoding.has_dates && !self.removes_dates {
@@ -104,4 +121,11 @@ impl Tightening {
         }
         (next != *self).then_some(next)
     }
+}
+
+/// The class size that should bring the risk from `guess` to just below `limit`.
+fn size_for(size: usize, guess: f64, limit: f64) -> usize {
+    // The risk falls more slowly than classes grow.
+    let excess = guess / (AIM * limit);
+    (size as f64 * excess * excess.sqrt()).ceil() as usize
 }
