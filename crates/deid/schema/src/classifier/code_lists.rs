@@ -257,9 +257,13 @@ fn items(
     let numbers_visits = |(table, draft): (usize, &Draft)| {
         // In a few rows, the codes of items can all differ by chance.
         let is_own = |own: &Field| own.values.is_unique && own.values.sample.distinct() >= 20;
+        let has = |kind| draft.fields.iter().any(|own| own.verdict.column.kind == Some(kind));
+        // A patient column without a telling header is only found later.
+        let has_patients =
+            has(Kind::PatientId) || has(Kind::Sex) && (has(Kind::Age) || has(Kind::BirthDate));
         let mut fields = draft.fields.iter().enumerate();
         table != place.0
-            && draft.fields.iter().any(|own| own.verdict.column.kind == Some(Kind::PatientId))
+            && has_patients
             && fields.any(|(at, own)| is_own(own) && keys.index((table, at)) == key)
     };
     if key.is_some() && tables.iter().enumerate().any(numbers_visits) {

@@ -246,13 +246,27 @@ fn lookup_table_names_the_items_of_an_attribute_table() {
 #[test]
 fn diagnoses_of_visits_are_no_lookup_table() {
     let names = ["Asthma", "Telephone", "Gout"];
-    let schema = infer([
-        patients(),
-        profile("stays", "stay_id,patient_id", 30, |n| format!("{},{}", 510_001 + n, 7001 + n)),
-        profile("problems", "stay_id,name", 30, |n| format!("{},{}", 510_001 + n, names[n % 3])),
-        profile("labs", "stay_id,value", 60, |n| format!("{},{}", 510_001 + n / 2, 90 + n)),
-    ]);
-    assert!(column(&schema, "labs.value").items.is_empty());
+    for header in ["stay_id,patient_id,sex,age", "stay_id,upn,sex,age"] {
+        let stay = |n: usize| format!("{},{},{},{}", 510_001 + n, 7001 + n, ["F", "M"][n % 2], n);
+        let problem = |n: usize| format!("{},{}", 510_001 + n, names[n % 3]);
+        let schema = infer([
+            profile("stays", header, 30, stay),
+            profile("problems", "stay_id,name", 30, problem),
+            profile("labs", "stay_id,value", 60, |n| format!("{},{}", 510_001 + n / 2, 90 + n)),
+        ]);
+        assert!(column(&schema, "labs.value").items.is_empty(), "{header}");
+    }
+}
+
+#[test]
+fn destination_of_a_discharge_is_no_place_on_a_map() {
+    let kind = |values: [&str; 3]| {
+        let row = |n: usize| format!("{},{}", 7001 + n, values[n % 3]);
+        let schema = infer([profile("stays", "patient_id,discharge_location", 60, row)]);
+        column(&schema, "stays.discharge_location").kind
+    };
+    assert_eq!(kind(["HOME", "SNF", "HOME HEALTH CARE"]), None);
+    assert_eq!(kind(["Boston", "Chicago", "Denver"]), Some(Kind::Geography));
 }
 
 #[test]

@@ -200,9 +200,11 @@ fn names_places(column: &Candidate<'_>) -> bool {
                 Some(Kind::Geography | Kind::Institution | Kind::Address)
             )
     };
+    // Patients are admitted from and discharged to kinds of places, many of them abbreviated.
+    let enough = if header.has("admission admit discharge") { 50 } else { 70 };
     !header.has(&words.any_place)
         || header.has(&words.town)
-        || column.profile.rough_percent(is_everyday) < 70
+        || column.profile.rough_percent(is_everyday) < enough
 }
 
 /// Whether the values could number people or records. Quantities vary in length or are round.
