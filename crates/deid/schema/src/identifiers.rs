@@ -23,6 +23,8 @@ pub struct Identifiers {
     pub(crate) values: Map<u64, Kind>,
     /// Further values, which were packed or come from the shards of a cluster.
     pub(crate) packed: Packed,
+    /// A Bloom filter of `packed`, or empty. So many values fill the filter of prefixes up.
+    pub(crate) packed_filter: Vec<u64>,
     /// A Bloom filter of the values' prefixes, which ends most searches early.
     pub(crate) prefixes: Vec<u64>,
     /// The cells of the last record. A patient's rows mostly repeat them.
@@ -88,6 +90,11 @@ impl Identifiers {
     #[doc(hidden)]
     pub fn pack(&mut self) {
         if self.packed.is_empty() && self.values.len() > PACKED_FROM {
+            let words = self.values.len() / 4;
+            self.packed_filter = vec![0; words];
+            for hash in self.values.keys() {
+                self.packed_filter[(hash >> 32) as usize % words] |= filter_bits(*hash);
+            }
             self.packed = Packed::new(std::mem::take(&mut self.values));
         }
     }
@@ -155,7 +162,9 @@ impl Identifiers {
     }
 
     pub(crate) fn kind_of(&self, hash: u64) -> Option<Kind> {
-        self.values.get(&hash).copied().or_else(|| self.packed.get(hash))
+        let word = ((hash >> 32) as usize).checked_rem(self.packed_filter.len());
+        let may_be_packed = word.is_none_or(|at| filter_bits(hash) & !self.packed_filter[at] == 0);
+        self.values.get(&hash).copied().or_else(|| may_be_packed.then(|| self.packed.get(hash))?)
     }
 
     /// Passes each run of words that the filter lets through to `confirm`, with its hash.

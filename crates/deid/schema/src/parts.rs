@@ -242,6 +242,7 @@ impl Identifiers {
     pub fn append(&mut self, next: &IdentifierShard) {
         if self.packed.entries().last() < next.values.entries().first() {
             self.packed.0.extend_from_slice(&next.values.0);
+            self.packed_filter.clear();
             self.add_filter(next);
         } else {
             self.absorb(next);
