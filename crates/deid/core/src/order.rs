@@ -80,7 +80,6 @@ struct Shuffle<'a> {
     scratch: Option<&'a Scratch<'a>>,
 }
 
-#[derive(Default)]
 struct Bucket {
     waiting: Vec<u8>,
     file: Option<File>,
@@ -90,6 +89,10 @@ struct Bucket {
 const BUCKET: u64 = 4 << 20;
 /// Holding more bytes than this would save few writes.
 const MOST_ROOM: u64 = 32 << 20;
+/// Once data must wait in files anyway, each bucket writes so many bytes at a time. Larger buffers
+/// would only be more memory for the system to clear.
+const LARGEST_PIECE: u64 = 64 << 10;
+
 /// The highest number of buckets. Each may have a file.
 const MOST_BUCKETS: u64 = 256;
 /// The length of the rank, the leaf and the record length, which stand before each record in a
@@ -109,8 +112,15 @@ impl<'a> Outgoing<'a> {
         let room = (memory as u64 / 4)
             .clamp(1 << 16, if scratch.is_some() { MOST_ROOM } else { u64::MAX });
         let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, MOST_BUCKETS).next_power_of_two();
-        let piece = if size < room { usize::MAX } else { (room / buckets).max(1 << 12) as usize };
-        let buckets = std::iter::repeat_with(Bucket::default).take(buckets as usize).collect();
+        let (piece, capacity) = if size < room {
+            // Growing a bucket would copy it. Memory that stays unused costs nothing.
+            (usize::MAX, (size + size / 2) / buckets)
+        } else {
+            let piece = (room / buckets).clamp(1 << 12, LARGEST_PIECE);
+            (piece as usize, piece)
+        };
+        let bucket = || Bucket { waiting: Vec::with_capacity(capacity as usize), file: None };
+        let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
         Outgoing { shuffle: Some(Shuffle { buckets, piece, scratch }), ..self }
     }
 

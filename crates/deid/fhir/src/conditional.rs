@@ -12,7 +12,7 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use memchr::memmem;
 
-use crate::file::{FhirFileError, Lines};
+use crate::file::{FhirFileError, for_each_record};
 use crate::node::Node;
 use crate::reference::decoded;
 use crate::{FhirExecutor, scan};
@@ -56,7 +56,7 @@ impl ConditionalReferences {
     ) -> Result<(), FhirFileError> {
         // Without the equals sign, which some JSON writers escape.
         let finder = memmem::Finder::new("?identifier");
-        for_each_record(input, lines, job, |record| {
+        for_each_record(input, lines, job, &finder, |record| {
             let mut from = 0;
             while let Some(offset) = finder.find(&record[from..]) {
                 let Some(quote) = memchr::memrchr(b'"', &record[..from + offset]) else { return };
@@ -79,7 +79,8 @@ impl ConditionalReferences {
         job: &Job<'_>,
     ) -> Result<(), FhirFileError> {
         let mut scratch = executor.scratch();
-        for_each_record(input, lines, job, |record| {
+        // Some JSON writers escape letters, so every record with a string is read.
+        for_each_record(input, lines, job, &memmem::Finder::new("\""), |record| {
             Node::resources(record, &mut |ty, resource| {
                 let Some(searches) = self.searches.get_mut(ty) else { return };
                 let Some(id) = resource.member_text("id") else { return };
@@ -180,18 +181,4 @@ fn parse(reference: &str) -> Option<(&str, String)> {
     let ty = path.rsplit('/').next()?;
     crate::Model::r4().find_resource(ty)?;
     (!token.contains('&')).then(|| (ty, decoded(token)))
-}
-
-pub(super) fn for_each_record(
-    input: impl Read,
-    lines: bool,
-    job: &Job<'_>,
-    mut visit: impl FnMut(&[u8]),
-) -> Result<(), FhirFileError> {
-    let mut source = Lines::new(input, lines, job);
-    while let Some(block) = source.next_block()? {
-        job.check().map_err(|_| FhirFileError::Interrupted)?;
-        block.records().for_each(|(_, record)| visit(record));
-    }
-    Ok(())
 }

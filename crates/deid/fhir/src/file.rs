@@ -15,6 +15,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{merkle, pipeline};
 use medveil_errors::Coded;
+use memchr::memmem;
 
 use crate::opening::Openings;
 use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
@@ -335,6 +336,30 @@ fn hash_blocks(
 
 fn format_name(lines: bool) -> &'static str {
     if lines { "fhir r4 (ndjson)" } else { "fhir r4 (json)" }
+}
+
+/// Visits the records in which `finder` finds something. Most records are not even told apart.
+pub(super) fn for_each_record(
+    input: impl Read,
+    lines: bool,
+    job: &Job<'_>,
+    finder: &memmem::Finder<'_>,
+    mut visit: impl FnMut(&[u8]),
+) -> Result<(), FhirFileError> {
+    let (mut source, mut spare) = (Lines::new(input, lines, job), None);
+    while let Some(Block { bytes, .. }) = source.next_block_in(spare)? {
+        job.check().map_err(|_| FhirFileError::Interrupted)?;
+        let mut rest = &bytes[..];
+        while let Some(at) = finder.find(rest) {
+            let start = memchr::memrchr(b'\n', &rest[..at]).filter(|_| lines).map_or(0, |n| n + 1);
+            let end = memchr::memchr(b'\n', &rest[at..]).filter(|_| lines);
+            let end = end.map_or(rest.len(), |n| at + n + 1);
+            visit(&rest[start..end]);
+            rest = &rest[end..];
+        }
+        spare = Some(bytes);
+    }
+    Ok(())
 }
 
 /// Whole records, in source order.

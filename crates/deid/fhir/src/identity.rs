@@ -8,7 +8,7 @@ use medveil_deid_core::identity::{Demographics, Identifier, Linker, Mention, Ori
 use medveil_deid_core::job::Job;
 use memchr::memmem;
 
-use crate::conditional::for_each_record;
+use crate::file::for_each_record;
 use crate::model::Model;
 use crate::node::Node;
 use crate::pattern::Pattern;
@@ -19,14 +19,12 @@ use crate::walk::Resource;
 #[doc(hidden)]
 pub fn link(input: impl Read, lines: bool, job: &Job<'_>, linker: &mut Linker) {
     let finder = memmem::Finder::new("\"Patient\"");
-    let _ = for_each_record(input, lines, job, |record| {
-        if finder.find(record).is_some() {
-            Node::resources(record, &mut |ty, resource| {
-                if ty == "Patient" {
-                    add_patient(resource, linker);
-                }
-            });
-        }
+    let _ = for_each_record(input, lines, job, &finder, |record| {
+        Node::resources(record, &mut |ty, resource| {
+            if ty == "Patient" {
+                add_patient(resource, linker);
+            }
+        });
     });
 }
 
@@ -63,14 +61,16 @@ fn mention(patient: Node<'_>) -> Option<Mention> {
             all.push(Identifier::new(Origin::Fhir, &value, ["", &system], &code));
         }
     }
-    let [family, given, whole] = ["family", "given", "text"].map(|at| text(patient, &["name", at]));
+    let name = patient.child("name");
+    let part = |part| name.map(|name| text(name, &[part])).unwrap_or_default();
+    let [family, given, whole] = ["family", "given", "text"].map(part);
     let family = if family.is_empty() && given.is_empty() { whole } else { family };
     Mention::new(all, Demographics::new(&family, &given, &text(patient, &["birthDate"])))
 }
 
 /// The first string on a path; empty if there is none.
 fn text(node: Node<'_>, path: &[&str]) -> String {
-    let found = path.iter().try_fold(node, |node, name| node.children(name).first().copied());
+    let found = path.iter().try_fold(node, |node, name| node.child(name));
     found.and_then(Node::text).unwrap_or_default().into_owned()
 }
 

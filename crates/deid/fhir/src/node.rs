@@ -31,6 +31,14 @@ impl<'a> Node<'a> {
         }
     }
 
+    /// The first of the [`children`](Self::children).
+    pub(super) fn child(self, name: &str) -> Option<Node<'a>> {
+        let bytes = self.bytes;
+        let (_, at) = members(bytes, self.at).find(|(key, _)| key.text(bytes) == name)?;
+        let at = if bytes.get(at) == Some(&b'[') { items(bytes, at).next()? } else { at };
+        Some(Node { bytes, at })
+    }
+
     /// The value, if it is a string.
     pub(super) fn text(self) -> Option<Cow<'a, str>> {
         if self.bytes.get(self.at) != Some(&b'"') {
@@ -40,7 +48,7 @@ impl<'a> Node<'a> {
     }
 
     pub(super) fn member_text(self, name: &str) -> Option<Cow<'a, str>> {
-        self.children(name).first()?.text()
+        self.child(name)?.text()
     }
 
     fn visit(self, depth: u32, visit: &mut dyn FnMut(&str, Node<'a>)) {

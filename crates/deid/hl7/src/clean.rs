@@ -61,6 +61,8 @@ pub struct Scratch {
     lines: Vec<Line>,
     /// The patients of the message.
     pub(crate) people: Vec<Seen>,
+    /// The segment that they were read from, if it was only one, and the way in which it is read.
+    patient_segment: Option<(Vec<u8>, Separators, Letters)>,
     /// The number of values that each action was applied to.
     occurrences: Vec<u32>,
     value: String,
@@ -192,20 +194,9 @@ impl Executor {
         out: &mut Vec<u8>,
     ) -> Result<bool, (usize, Option<Place>, Fault)> {
         let is_patient = |line: &&Line| message.name(line) == Some(*b"PID");
-        let seen = |line| {
-            let fields = message.fields(line);
-            let mention = self.patients.as_ref().and_then(|_| identity::mention(message, &fields));
-            let id = match self.patients.as_ref().zip(mention.as_ref()) {
-                Some((index, mention)) => index.subject(mention).to_owned(),
-                None => people::identity(message, &fields),
-            };
-            let raw = people::person(message, &fields);
-            Seen { id, mention, raw, released: Person::default(), kept: 0 }
-        };
         let start = out.len();
         scratch.replaced.clear();
-        scratch.people.clear();
-        scratch.people.extend(lines.iter().filter(is_patient).map(seen));
+        self.read_patients(message, lines.iter().filter(is_patient), scratch);
         if self.rules.actions.iter().any(|action| action.transform.asks_who()) {
             record.tell(|| named(message, lines));
         }
@@ -310,6 +301,36 @@ impl Executor {
         scratch.tally.written += 1;
         scratch.tally.most = larger(scratch.tally.most, self.cost(&scratch.occurrences));
         Ok(true)
+    }
+
+    /// Reads the patients of a message, unless the message before it had the same one.
+    fn read_patients<'a>(
+        &self,
+        message: &Message<'_>,
+        lines: impl Iterator<Item = &'a Line> + Clone,
+        scratch: &mut Scratch,
+    ) {
+        let mut segments = lines.clone().map(|line| line.of(message.bytes));
+        let only = segments.next().filter(|_| segments.next().is_none());
+        let Message { separators, letters, .. } = *message;
+        let before = scratch.patient_segment.as_ref();
+        if before.is_some_and(|(segment, read_with, read_as)| {
+            only == Some(&segment[..]) && (*read_with, *read_as) == (separators, letters)
+        }) {
+            return;
+        }
+        scratch.patient_segment = only.map(|segment| (segment.to_vec(), separators, letters));
+        let seen = |line| {
+            let fields = message.fields(line);
+            let mention = self.patients.as_ref().and_then(|_| identity::mention(message, &fields));
+            let id = match self.patients.as_ref().zip(mention.as_ref()) {
+                Some((index, mention)) => index.subject(mention).to_owned(),
+                None => people::identity(message, &fields),
+            };
+            let raw = people::person(message, &fields);
+            Seen { id, mention, raw, released: Person::default(), kept: 0 }
+        };
+        scratch.people = lines.map(seen).collect();
     }
 
     /// Whether an action changes only parts of a text, which must keep its lines.

@@ -64,6 +64,7 @@ impl<R: Read> Records<R> {
         let mut starts = Vec::new();
         while !self.done {
             let missing = wanted.saturating_sub(bytes.len());
+            bytes.reserve(missing);
             let read = self.input.by_ref().take(missing as u64).read_to_end(&mut bytes);
             self.done = read.map_err(FileError::Read)? < missing;
             if self.done {

@@ -87,9 +87,7 @@ impl Walk<'_, '_> {
         let separator = self.separators.repetition;
         let (mut at, mut removed) = (field.start, false);
         loop {
-            let found = memchr::memchr(separator, &self.message.shape[at..field.end])
-                .filter(|_| separator != 0);
-            let end = found.map_or(field.end, |found| at + found);
+            let end = find(&self.message.shape, at..field.end, separator);
             removed |= self.repetition(self.parts(rule, at..end), beyond, at..end)?;
             if end == field.end {
                 break;
