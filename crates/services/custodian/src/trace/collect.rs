@@ -100,7 +100,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let receipt = Receipt::parse(&receipt).map_err(|error| unusable(error.to_string()))?;
         // It is derived, so that a restored custodian makes the index whose root is on the ledger.
         let salt = Digest(*self.dataset(dataset)?.1.subkey(&["trace-salt", &id.to_string()]));
-        let members = self.store.members(id, version)?;
+        let members = self.store.members(id, version)?.into_iter().collect();
         let (tags, tagged) = Default::default();
         let mut collector = Collector { salt, members, tags, tagged, prefix: 0 };
         for file in &receipt.files {
@@ -122,7 +122,7 @@ struct Collector {
     salt: Digest,
     /// The hospital's own ids of the patients. One that a plan keeps or masks must not outlast
     /// the release.
-    members: BTreeSet<String>,
+    members: foldhash::HashSet<String>,
     tags: Vec<Tag>,
     /// The fingerprints of the values that have their tags.
     tagged: foldhash::HashSet<u64>,
@@ -164,30 +164,34 @@ impl Collector {
 
     /// Adds a column, unless it has more than `limit` distinct values.
     fn add_column(&mut self, records: &Records, name: &str, limit: usize) -> Result<(), Reason> {
-        let (mut seen, mut values) = (foldhash::HashSet::default(), Vec::new());
+        // The distinct values stand in one text, which saves an allocation for each.
+        let (mut text, mut ends) = (String::new(), Vec::new());
+        let (mut seen, mut last) = (foldhash::HashSet::default(), None);
         records.each_cell(name, |cell| {
-            if let Some(cell) = cell.filter(|_| values.len() <= limit)
-                && seen.insert(fingerprint(cell))
-            {
-                values.push(cell.to_owned());
+            let Some(cell) = cell.filter(|_| ends.len() <= limit) else { return };
+            let own = fingerprint(cell);
+            if last.replace(own) != Some(own) && seen.insert(own) {
+                text.push_str(cell);
+                ends.push(text.len());
             }
         })?;
-        if values.len() <= limit {
-            self.add_values(values);
+        if ends.len() <= limit {
+            let starts = std::iter::once(&0).chain(&ends);
+            self.add_values(starts.zip(&ends).map(|(start, end)| &text[*start..*end]));
         }
         Ok(())
     }
 
     /// Adds the distinct values of one column.
-    fn add_values(&mut self, values: impl IntoIterator<Item = String>) {
+    fn add_values<'a>(&mut self, values: impl Iterator<Item = &'a str>) {
         let (mut first, mut shared) = (None::<String>, None::<usize>);
         for value in values {
-            if value.contains('*') || self.members.contains(&*identity(&value)) {
+            if value.contains('*') || self.members.contains(&*identity(value)) {
                 continue;
             }
             // Most values recur in several tables.
-            let is_new = self.tagged.insert(fingerprint(&value));
-            for pseudonym in pseudonyms(&value) {
+            let is_new = self.tagged.insert(fingerprint(value));
+            for pseudonym in pseudonyms(value) {
                 self.tags.extend(is_new.then(|| tag(self.salt, &pseudonym)));
                 let Some(first) = &first else {
                     first = Some(pseudonym);
