@@ -18,6 +18,7 @@ use crate::policy::{Step, ask_policies};
 use crate::refusal::{Refusal, refusals};
 use crate::role::Role;
 use crate::state::budget::Budget;
+use crate::state::care::CARE_RULES;
 use crate::state::consent::{Answer, Consent, answer};
 use crate::state::contract::{Contract, ContractRefusal, Standing};
 use crate::state::coverage;
@@ -26,6 +27,7 @@ use crate::state::export::Regime;
 use crate::state::exposure::{self, Exposure};
 use crate::state::freeze::Freeze;
 use crate::state::key::Key;
+use crate::state::parameters::Parameters;
 use crate::state::patient::Patient;
 use crate::state::rate::rate_key;
 use crate::state::register::signatures_key;
@@ -168,6 +170,35 @@ pub(crate) fn decide(
     step: Step,
     until_ms: Option<u64>,
 ) -> Result<DecisionBasis, Halt> {
+    decide_by(state, ask, by, step, until_ms, Occasion::Request)
+}
+
+/// Decides a care view, which lasts for this moment only (CARE-3).
+pub(crate) fn decide_view(
+    state: &State<'_>,
+    ask: &Ask,
+    by: Requester,
+    on_paper: bool,
+) -> Result<DecisionBasis, Halt> {
+    let until_ms = state.block().time_ms.saturating_add(1);
+    decide_by(state, ask, by, Step::Request, Some(until_ms), Occasion::View { on_paper })
+}
+
+/// What is decided: a request, or a view for which the hospital may hold a consent on paper.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    Request,
+    View { on_paper: bool },
+}
+
+fn decide_by(
+    state: &State<'_>,
+    ask: &Ask,
+    by: Requester,
+    step: Step,
+    until_ms: Option<u64>,
+    occasion: Occasion,
+) -> Result<DecisionBasis, Halt> {
     let contract_object = ObjectRef::contract(ask.contract);
     // All keys that the request determines are requested at once.
     let datasets = ask.datasets.iter();
@@ -213,11 +244,13 @@ pub(crate) fn decide(
         }
         check_funds(state, ask, by.organisation, terms)?;
     }
+    let is_new = until_ms.is_none();
     let until_ms = until_ms.unwrap_or_else(|| {
         let sandbox = terms.sandbox.map_or(u64::MAX, |sandbox| sandbox.until_ms);
         now_ms.saturating_add(terms.term.access_ms).min(terms.term.until_ms).min(sandbox)
     });
-    check_consent(state, ask, by, terms, &found, until_ms)?;
+    let term = GrantTerm { until_ms, is_new };
+    let until_ms = check_consent(state, ask, by, terms, &found, term, occasion)?;
     ask_policies(state, &contract.value, ask, by, step, &found, until_ms)?;
     let obligations = Obligations {
         plan: terms.plan,
@@ -325,24 +358,31 @@ fn is_met(condition: Condition, ask: &Ask, role: Role) -> bool {
     }
 }
 
-/// DEC-4, DEC-5: checks the patients' consents.
+/// The end of a grant. Only a new one can still be shortened.
+#[derive(Clone, Copy)]
+struct GrantTerm {
+    until_ms: u64,
+    is_new: bool,
+}
+
+/// DEC-4, DEC-5: checks the patients' consents, and returns the end of the grant.
 fn check_consent(
     state: &State<'_>,
     ask: &Ask,
     by: Requester,
     terms: &Terms,
     datasets: &[(DatasetId, Versioned<Dataset>)],
-    until_ms: u64,
-) -> Result<(), Halt> {
+    GrantTerm { until_ms, is_new }: GrantTerm,
+    occasion: Occasion,
+) -> Result<u64, Halt> {
     let one_patient = terms.is_about_one_patient();
+    let has_few_datasets = ask.datasets.len() <= 4 || occasion != Occasion::Request;
     let owners = datasets.iter().map(|(_, dataset)| dataset.value.organisation);
     let (patient, salt) = match ask.subject {
-        Subject::Patient { patient, salt } if one_patient && ask.datasets.len() <= 4 => {
-            (patient, salt)
-        }
+        Subject::Patient { patient, salt } if one_patient && has_few_datasets => (patient, salt),
         Subject::Cohort if !one_patient => {
             if terms.consent != ConsentMode::Required {
-                return Ok(());
+                return Ok(until_ms);
             }
             state.request_keys(
                 owners
@@ -358,7 +398,7 @@ fn check_consent(
                     return Err(DecisionRefusal::Coverage { organisation, permits, least }.into());
                 }
             }
-            return Ok(());
+            return Ok(until_ms);
         }
         _ => return Err(DecisionRefusal::Subject { one_patient }.into()),
     };
@@ -380,17 +420,31 @@ fn check_consent(
         from_ms: state.block().time_ms,
         until_ms,
     };
-    let said = match terms.consent {
-        ConsentMode::Waiver { .. } => return Ok(()),
-        _ => answer(&state.consents(&patient, &record)?, &used),
-    };
-    match (said, &terms.consent) {
-        (Answer::Denied, _) => Err(DecisionRefusal::Denied { patient }.into()),
-        (Answer::Silent, ConsentMode::Required) => {
-            Err(DecisionRefusal::NoConsent { patient }.into())
-        }
-        _ => Ok(()),
+    if matches!(terms.consent, ConsentMode::Waiver { .. }) {
+        return Ok(until_ms);
     }
+    let consents = state.consents(&patient, &record)?;
+    match (answer(&consents, &used), &terms.consent) {
+        (Answer::Denied, _) => Err(DecisionRefusal::Denied { patient }.into()),
+        (Answer::Silent, _) if occasion == (Occasion::View { on_paper: true }) => Ok(until_ms),
+        (Answer::Silent, ConsentMode::Required) => {
+            let may_shorten = is_new && Parameters::edition(state)? >= CARE_RULES;
+            let end = end_of_consent(&consents, &used).filter(|_| may_shorten);
+            Ok(end.ok_or(DecisionRefusal::NoConsent { patient })?)
+        }
+        _ => Ok(until_ms),
+    }
+}
+
+/// The latest time before the end of a use until which one of the consents permits it.
+fn end_of_consent(consents: &[Consent], used: &Use<'_>) -> Option<u64> {
+    let ends = consents.iter().flat_map(|consent| consent.provisions.iter());
+    ends.map(|provision| provision.until_ms)
+        .filter(|end| used.from_ms < *end && *end < used.until_ms)
+        .filter(|&until_ms| {
+            answer(consents, &Use { until_ms, ..used.clone() }) == Answer::Permitted
+        })
+        .max()
 }
 
 /// Whether a patient is in the cohort of a request. Custodians select patients by this rule, and

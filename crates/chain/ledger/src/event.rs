@@ -121,6 +121,8 @@ kinds! {
     "release.posted" "an owner committed to a release" "已登记发布";
     "release.failed" "a release failed an audit" "发布未通过质询";
     "access.granted" "a release was accessed" "已授予访问";
+    "care.opened" "a doctor was shown a patient's records" "医生已调阅患者病历";
+    "contract.summaries-allowed" "a contract allows FHIR summaries" "合同允许导出 FHIR 摘要";
     "tariff.set" "a contract was given a tariff" "已设定计费标准";
     "tariff.credit-set" "the credit of a tariff was changed" "信用额度已更改";
     "payment.recorded" "a recipient's deposit or refund was recorded" "已登记入账或退款";

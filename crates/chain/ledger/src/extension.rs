@@ -108,6 +108,8 @@ extensions! {
     DeliveryDescribe;
     DeliveryAttest;
     JobConfirm;
+    CareOpen;
+    ContractAllowSummaries;
     DatasetUpdate;
 }
 

@@ -14,6 +14,8 @@ pub mod audit_challenge;
 pub mod audit_notarise;
 pub mod audit_verdict;
 pub mod budget_set;
+#[doc(hidden)]
+pub mod care_open;
 pub mod certificate_register;
 pub mod certificate_revoke;
 pub mod committee_post;
@@ -21,6 +23,8 @@ pub mod consent_grant;
 pub mod consent_narrow;
 pub mod consent_record;
 pub mod consent_withdraw;
+#[doc(hidden)]
+pub mod contract_allow_summaries;
 pub mod contract_assume;
 pub mod contract_classify;
 pub mod contract_countersign;
@@ -100,6 +104,8 @@ pub use audit_challenge::AuditChallenge;
 pub use audit_notarise::AuditNotarise;
 pub use audit_verdict::AuditVerdict;
 pub use budget_set::BudgetSet;
+#[doc(hidden)]
+pub use care_open::CareOpen;
 pub use certificate_register::CertificateRegister;
 pub use certificate_revoke::CertificateRevoke;
 pub use committee_post::CommitteePost;
@@ -107,6 +113,8 @@ pub use consent_grant::ConsentGrant;
 pub use consent_narrow::ConsentNarrow;
 pub use consent_record::ConsentRecord;
 pub use consent_withdraw::ConsentWithdraw;
+#[doc(hidden)]
+pub use contract_allow_summaries::ContractAllowSummaries;
 pub use contract_assume::ContractAssume;
 pub use contract_classify::ContractClassify;
 pub use contract_countersign::ContractCountersign;

@@ -13,6 +13,8 @@ pub mod account;
 pub mod assumptions;
 pub mod book;
 pub mod budget;
+#[doc(hidden)]
+pub mod care;
 pub mod certificate;
 pub mod challenge;
 pub mod charter;

@@ -6,6 +6,7 @@ mod accounts;
 mod admission;
 mod audit;
 mod blocks;
+mod care;
 mod certificates;
 mod challenges;
 mod claims;
