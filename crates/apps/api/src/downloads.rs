@@ -13,6 +13,7 @@ use axum::{
     http::{Uri, header},
     response::{IntoResponse as _, Response},
 };
+use medveil_custodian::care::viewed_file;
 use medveil_ledger::{
     AccessId, AccountId, Digest, OrganisationId, Outcome,
     action::AccessRequest,
@@ -30,14 +31,18 @@ use medveil_node::{
     custody::{CustodyError, Download},
     documents::DocumentError,
 };
-use medveil_protocol::{DownloadKeys, build};
-use tokio::{sync::mpsc, task::spawn_blocking};
+use medveil_protocol::{DownloadKeys, build, care::ViewedRelease};
+use tokio::{
+    sync::{OwnedSemaphorePermit, mpsc},
+    task::spawn_blocking,
+};
 use tokio_stream::wrappers::ReceiverStream;
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 use crate::{
     access::{find, visitor::Reader},
     app::App,
+    custody::on_disk,
     problem::Problem,
     query::{Params, hex_id},
     rehearsal::Rehearsal,
@@ -83,18 +88,7 @@ pub(crate) async fn zip(
     reader: Option<Extension<Reader>>,
 ) -> Result<Response, Problem> {
     Params::read(&uri, &[])?;
-    let id: Digest = hex_id(&id)?;
-    let access = require::<Access>(&app, &AccessId(id.0)).await?;
-    let release = require::<Release>(&app, &access.release).await?;
-    let custody = authorise(&app, reader, access.account, &[release.organisation])?;
-    if !is_still_allowed(&app, &access, &release).await? {
-        return Err(Problem::of("download.expired"));
-    }
-    let (request, turn) = (require::<KeyRequest>(&app, &id).await?, app.limits().download()?);
-    let open = move || Ok((custody.open_download(id, &request)?, turn));
-    let (download, turn) = blocking(open).await?;
-    let download = download.ok_or_else(|| Problem::of("download.expired"))?;
-
+    let (access, download, turn) = open(&app, hex_id(&id)?, reader, false).await?;
     let (sender, receiver) = mpsc::channel(4);
     spawn_blocking(move || {
         send(&download, &sender);
@@ -102,6 +96,49 @@ pub(crate) async fn zip(
     });
     let name = format!("release-{}-v{}.zip", hex::encode(&access.release.0[..4]), access.version);
     Ok(attachment(ZIP, &name, Body::from_stream(ReceiverStream::new(receiver))))
+}
+
+/// The text of a view-only release, which a page shows under a warning about its dates.
+pub(crate) async fn view(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let (_, download, _turn) = open(&app, hex_id(&id)?, reader, true).await?;
+    let files = on_disk(move || {
+        let mut files = Vec::new();
+        let read = download.each_file(|name, _, content| {
+            viewed_file(name, content).map(|file| files.extend(file))
+        });
+        read.map(|()| files)
+    });
+    Ok(reply::json(&build!(ViewedRelease { files: files.await? })))
+}
+
+/// Recovers the key of an access. A release is either viewed or downloaded, as its contract says.
+async fn open(
+    app: &App,
+    id: Digest,
+    reader: Option<Extension<Reader>>,
+    is_viewed: bool,
+) -> Result<(Access, Download, OwnedSemaphorePermit), Problem> {
+    let access = require::<Access>(app, &AccessId(id.0)).await?;
+    let release = require::<Release>(app, &access.release).await?;
+    let custody = authorise(app, reader, access.account, &[release.organisation])?;
+    let is_view_only =
+        require::<Request>(app, &release.request).await?.ask.subject != Subject::Cohort;
+    if is_view_only != is_viewed {
+        return Err(Problem::of(if is_view_only { "care.view_only" } else { "object.not_found" }));
+    }
+    if !is_still_allowed(app, &access, &release).await? {
+        return Err(Problem::of("download.expired"));
+    }
+    let (request, turn) = (require::<KeyRequest>(app, &id).await?, app.limits().download()?);
+    let open = move || Ok((custody.open_download(id, &request)?, turn));
+    let (download, turn) = blocking(open).await?;
+    Ok((access, download.ok_or_else(|| Problem::of("download.expired"))?, turn))
 }
 
 /// Whether the ledger would grant the same access now, after any withdrawal, freeze or recall.

@@ -122,6 +122,9 @@ endpoints! {
     Member GET "/api/v1/accesses/{id}/zip"
         "the decrypted release; only for the account of the access"
         "下载解密后的发布包，仅限获得该访问的账户";
+    Member GET "/api/v1/accesses/{id}/view"
+        "a view-only release, for the screen; only for the account of the access"
+        "在屏幕上查看“仅供查看”的发布包，仅限获得该访问的账户";
     Member POST "/api/v1/answer-keys"
         "a key with which this node can decrypt your job's answer" "获取本节点代管的查询结果公钥";
     Member GET "/api/v1/jobs/{id}/result"
@@ -186,6 +189,18 @@ endpoints! {
         "records a paper form; for the node's own staff" "录入纸质表单，仅限本院员工";
     Supervisor POST "/api/v1/front-desk/invitations"
         "issues an enrolment code; for authorised staff" "签发登记码，仅限获授权的本院员工";
+    Account POST "/api/v1/care/referrals"
+        "issues a referral code; for the patient and their hospital's staff"
+        "签发转诊码，仅限患者本人及其医院的员工";
+    Member POST "/api/v1/care/claims"
+        "binds a referral code to your account; for the receiving hospital's staff"
+        "将转诊码绑定到本账户，仅限接诊医院的员工";
+    Member POST "/api/v1/care/views"
+        "the current records of your referral; each call is recorded"
+        "调阅转诊患者的最新病历，每次调阅均上链";
+    Member POST "/api/v1/care/summaries"
+        "the records of a referral code as a FHIR document, if the contract allows it"
+        "合同允许时，凭转诊码获取 FHIR 患者摘要";
     Own GET "/api/v1/patients/{id}/earnings"
         "what a patient has earned; for the patient and their hospital alone"
         "患者的收益，仅限患者本人及其医院";
@@ -256,6 +271,8 @@ endpoints! {
     Signed GET "/internal/v1/plans/{id}" "a stored plan, for members' nodes" "成员节点读取方案";
     Signed GET "/internal/v1/requests/{id}/previews"
         "this owner's previews, for members' nodes" "成员节点读取本院的发布预览";
+    Signed POST "/internal/v1/care"
+        "an encrypted care view, for members' nodes" "成员节点读取加密的转诊病历";
     Signed GET "/api/v1/members/{id}/staff" "staff accounts, with names" "员工账户及姓名";
     Signed PUT "/api/v1/staff/{id}" "records the holder of an account" "登记账户持有人";
     Member GET "/api/v1/catalogue" "searches the descriptions of datasets" "检索数据目录";

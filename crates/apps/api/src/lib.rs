@@ -56,6 +56,7 @@ mod block_times;
 mod blocks;
 mod body;
 mod budgets;
+mod care;
 mod cases;
 mod catalogue;
 mod cohort_counts;

@@ -42,8 +42,8 @@ use crate::{
     },
     alerts, answers,
     app::App,
-    audits, backups, beacon, blocks, budgets, cases, catalogue, cohort_counts, contracts, custody,
-    decisions, destructions, documents, downloads,
+    audits, backups, beacon, blocks, budgets, care, cases, catalogue, cohort_counts, contracts,
+    custody, decisions, destructions, documents, downloads,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
     events, exports, fhir, forecasts, front_desk, health, job_reviews, jobs, key_requests,
@@ -109,6 +109,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/accesses", get(objects::accesses))
         .route("/accesses/{id}", get(by_id::<Access>))
         .route("/accesses/{id}/zip", get(downloads::zip))
+        .route("/accesses/{id}/view", get(downloads::view))
         .route("/releases/{id}/download-keys", post(downloads::keys))
         .route("/answer-keys", post(answers::key))
         .route("/jobs/{id}/result", get(answers::result))
@@ -149,6 +150,10 @@ pub(crate) fn router(app: App) -> Router {
         .route("/front-desk/lookups", post(front_desk::lookup))
         .route("/front-desk/forms", post(front_desk::record))
         .route("/front-desk/invitations", post(front_desk::invite))
+        .route("/care/referrals", post(care::refer))
+        .route("/care/claims", post(care::claim))
+        .route("/care/views", post(care::view))
+        .route("/care/summaries", post(care::import))
         .route("/patients/{id}/earnings", get(payments::earnings))
         .route("/sandboxes", get(sandboxes::list))
         .route("/sandboxes/{id}", get(sandboxes::get))
@@ -200,6 +205,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/api/v1/plans/{id}", get(plans::get).put(plans::put).post(contracts::store_plan))
         .route("/internal/v1/plans/{id}", get(plans::stored))
         .route("/internal/v1/requests/{id}/previews", get(previews::for_member))
+        .route("/internal/v1/care", post(care::for_member))
         .route("/api/v1/documents/{id}", put(documents::put).get(documents::own))
         .route("/api/v1/documents", post(documents::post))
         .route("/internal/v1/documents/{id}", post(documents::sealed))

@@ -5,6 +5,8 @@
 //! that every item has a text, and every text an item.
 
 #[cfg(feature = "node")]
+mod care;
+#[cfg(feature = "node")]
 mod catalogue;
 #[cfg(feature = "node")]
 mod certificate;
@@ -66,6 +68,7 @@ pub fn texts() -> impl Iterator<Item = &'static Texts> {
 /// The texts of commands that exist only in a build with a node.
 #[cfg(feature = "node")]
 const OF_THE_LEDGER: &[&[Texts]] = &[
+    care::TEXTS,
     catalogue::TEXTS,
     certificate::TEXTS,
     client::TEXTS,

@@ -36,6 +36,7 @@ const MENU: &[Entry] = &[
     entry(&["/contracts", "/budgets"], ("Contracts", "合同"), DATA_USERS, STAFF),
     entry(&["/requests/waiting"], ("Approvals", "审批"), &["steward", "committee"], &[]),
     entry(&["/front-desk", "/patients"], ("Front desk", "服务台"), &["steward"], &[]),
+    entry(&["/care"], ("Referrals", "转诊调阅"), &["steward"], &["steward"]),
     entry(&["/requests"], ("Applications", "申请"), &["researcher"], STAFF),
     entry(&["/releases", "/accesses"], ("Releases", "发布包"), DATA_USERS, STAFF),
     entry(&["/jobs"], ("Queries", "统计查询"), &["researcher"], STAFF),

@@ -91,6 +91,12 @@ impl<'a, A: Api> Inquiry<'a, A> {
 
     fn follow(&mut self, focus: ObjectRef, since: Option<u64>, until: u64) -> Result<(), A::Error> {
         let from = since.unwrap_or(0);
+        if matches!(
+            focus.kind,
+            ObjectKind::Account | ObjectKind::Organisation | ObjectKind::Contract
+        ) {
+            self.care_views(&format!("about={focus}&from={from}"), until)?;
+        }
         match (focus.kind, focus.as_organisation()) {
             (ObjectKind::Account, _) => {
                 let id = AccountId(focus.id);
@@ -131,6 +137,15 @@ impl<'a, A: Api> Inquiry<'a, A> {
             (ObjectKind::Custody, _) => self.custody_object(&hex::encode(focus.id))?,
             _ => self.release(ReleaseId(focus.id), None)?,
         }
+        Ok(())
+    }
+
+    /// Care views have no release to count, so they join the time line and leave the count open.
+    fn care_views(&mut self, filter: &str, until: u64) -> Result<(), A::Error> {
+        let mut events = self.list::<Event>(&format!("events?kind=care.opened&{filter}"), true)?;
+        events.retain(|event| event.height <= until);
+        self.dossier.incomplete |= !events.is_empty();
+        note(&mut self.past, &events);
         Ok(())
     }
 

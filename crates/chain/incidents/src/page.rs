@@ -254,13 +254,13 @@ fn affected(checked: &Checked) -> Markup {
     };
     html! { section {
         h2 { (say("Data that are affected", "受影响的数据")) }
-        @if affected.owners().is_empty() {
+        @if affected.is_nothing() {
             p {
                 (say(
                     "No exhibit shows an access to patients' data.", "没有证据显示患者数据被访问。"
                 ))
             }
-        } @else {
+        } @else if !affected.owners().is_empty() {
             (table(&columns, rows))
         }
         @if !affected.releases.is_empty() {
@@ -276,8 +276,9 @@ fn affected(checked: &Checked) -> Markup {
             )) }
         }
         @if affected.incomplete { ul .warnings { li { (say(
-            "A part of the trail could not be read: more may be affected.",
-            "部分审计记录未能读取：可能还有其他数据受到影响。",
+            "A part of the trail could not be read, or the time line has referrals that were \
+             opened: more may be affected.",
+            "部分审计记录未能读取，或时间线中有转诊调阅：可能还有其他数据受到影响。",
         )) } } }
     } }
 }

@@ -3,7 +3,7 @@
 //! A record number identifies a patient, so it travels only in request bodies.
 
 use medveil_ledger::vocabulary::{DataClass, Purpose};
-use medveil_ledger::{AccountId, Digest};
+use medveil_ledger::{AccountId, Digest, OrganisationId};
 
 use crate::SessionToken;
 use crate::message::messages;
@@ -48,6 +48,9 @@ messages! {
         pub digest: Option<Digest>,
         pub purposes: Vec<Purpose>,
         pub classes: Vec<DataClass>,
+        /// The only organisation that the form concerns, as in a referral.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub recipient: Option<OrganisationId>,
         /// Whether a consent includes commercial use.
         pub commercial: bool,
         /// The last valid day.

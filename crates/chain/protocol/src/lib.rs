@@ -26,6 +26,7 @@
 //! | `request`, `patient`, `study`, `alert` | data requests, patients, studies, misuse alerts |
 //! | `contract`, [`front_desk`] | titles and plans of contracts; paper forms and invitations |
 //! | [`card`], `case`, `backup` | members' public keys; incident statements; the backup history |
+//! | `care` | referral codes, and a doctor's view of one patient |
 //! | `job_review` | answers that await output checking |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | [`custody`] | the custody interface, its messages and request signatures |
@@ -41,6 +42,8 @@ mod audit;
 mod backup;
 mod block;
 pub mod card;
+#[doc(hidden)]
+pub mod care;
 mod case;
 mod catalogue;
 mod contract;

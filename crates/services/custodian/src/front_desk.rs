@@ -23,7 +23,7 @@ use crate::ledger::{Ledger, latest};
 use crate::preview::{ReadOnly, visit_patients};
 use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, View, patient_with_handle};
 use crate::settings::Settings;
-use crate::store::{Tie, number};
+use crate::store::{Store, StoreError, Tie, number};
 
 /// The lifetime of an enrolment code.
 const INVITATION_MS: u64 = 30 * 86_400_000;
@@ -150,12 +150,7 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
     }
 
     fn tie(&self, record: &str) -> Result<Option<Tie>, CustodianError> {
-        let (store, patient) = (&self.custodian.store, identity(record));
-        Ok(match store.tie(&patient)? {
-            Some((tie, _)) => Some(tie),
-            // `patient invite` stores an id as it was typed.
-            None => store.ties()?.into_iter().find(|tie| identity(&tie.patient) == patient),
-        })
+        Ok(self.custodian.store.tie_of_any_spelling(record)?)
     }
 
     fn is_known(&mut self, record: &str) -> Result<Option<bool>, CustodianError> {
@@ -173,6 +168,19 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
         }
         let is_found = hashes.contains(&hasher.hash_one(&*identity(record)));
         Ok((is_found || versions.is_some()).then_some(is_found))
+    }
+}
+
+impl Store {
+    /// A patient's handle. `patient invite` stores an id as it was typed.
+    pub(crate) fn tie_of_any_spelling(&self, record: &str) -> Result<Option<Tie>, StoreError> {
+        let patient = identity(record);
+        for spelling in [&*patient, record] {
+            if let Some((tie, _)) = self.tie(spelling)? {
+                return Ok(Some(tie));
+            }
+        }
+        Ok(self.ties()?.into_iter().find(|tie| identity(&tie.patient) == patient))
     }
 }
 
@@ -211,6 +219,7 @@ fn parse(
     fields.form = &form.form;
     fields.purpose = &purposes;
     fields.class = &classes;
+    fields.recipient = form.recipient.as_ref().map_or("", |recipient| recipient.as_str());
     fields.commerce = if form.commercial { "included" } else { "" };
     fields.until = &form.until;
     defaults.digest = form.digest;

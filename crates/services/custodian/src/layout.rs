@@ -133,7 +133,7 @@ impl SchemaFile {
         both.is_some_and(|(confirmed, model)| confirmed.columns.len() == model.columns.len())
     }
 
-    fn latest_model(&self) -> Option<&Table> {
+    pub(crate) fn latest_model(&self) -> Option<&Table> {
         self.newer_model.as_ref().or(self.model.as_ref())
     }
 

@@ -57,6 +57,7 @@
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
 //! | [`front_desk`] | one patient's forms, invitation and releases |
+//! | `care` | referral codes, and a doctor's view of one patient's current records |
 //! | [`classes`] | the columns and records that a grant covers |
 //! | [`delivery`] | why a granted release waits or has failed, for its requester |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
@@ -82,6 +83,8 @@
 mod amendments;
 pub mod audit;
 pub mod bundle;
+#[doc(hidden)]
+pub mod care;
 mod case;
 mod challenge_answer;
 mod changes;

@@ -39,8 +39,9 @@ const LOCK: &str = "backup.lock";
 const STAGED: &str = "backup-";
 
 /// Entries of `data` that belong to one run or one copy of the chain.
-const TRANSIENT: [&str; 8] = [
+const TRANSIENT: [&str; 9] = [
     "engine",
+    crate::custody::care::INDEXES,
     "agent",
     INDEX,
     "lock",

@@ -266,7 +266,7 @@ pub(crate) async fn find<R: Record>(app: &App, id: &R::Id) -> Result<Option<R>, 
 }
 
 /// Whether the visitor is this account, or a guardian of this patient.
-async fn acts_for(app: &App, session: &Session, id: AccountId) -> Result<bool, Problem> {
+pub(crate) async fn acts_for(app: &App, session: &Session, id: AccountId) -> Result<bool, Problem> {
     if id == session.account {
         return Ok(true);
     }

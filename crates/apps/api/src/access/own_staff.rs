@@ -5,7 +5,7 @@ use medveil_ledger::AccountId;
 use medveil_node::Custody;
 use serde::de::DeserializeOwned;
 
-use super::{level::Role, visitor::Reader};
+use super::{level::Role, sessions::Session, visitor::Reader};
 use crate::{app::App, body, problem::Problem, query::Params};
 
 /// An authorised request with its JSON body.
@@ -22,17 +22,26 @@ impl<'a, T: DeserializeOwned> OwnStaff<'a, T> {
         request: Request,
         limit: usize,
     ) -> Result<Self, Problem> {
-        Params::read(request.uri(), &[])?;
-        let (mut parts, body) = request.into_parts();
-        let body = body::read(app, false, &parts.headers, body, limit).await?;
-        let reader = parts.extensions.remove::<Reader>();
-        let Reader(session) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
-        // The parser's message could quote a record number.
-        let body = serde_json::from_slice(&body.bytes);
-        let body = body.map_err(|_| Problem::of("request.malformed"))?;
+        let (session, body) = signed_in(app, request, limit).await?;
         let account = session.account;
         Ok(Self { custody: own_custody(app, Reader(session))?, account, body })
     }
+}
+
+/// The session and the JSON body of a request.
+pub(crate) async fn signed_in<T: DeserializeOwned>(
+    app: &App,
+    request: Request,
+    limit: usize,
+) -> Result<(Session, T), Problem> {
+    Params::read(request.uri(), &[])?;
+    let (mut parts, body) = request.into_parts();
+    let body = body::read(app, false, &parts.headers, body, limit).await?;
+    let reader = parts.extensions.remove::<Reader>();
+    let Reader(session) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+    // The parser's message could quote a record number.
+    let body = serde_json::from_slice(&body.bytes);
+    Ok((session, body.map_err(|_| Problem::of("request.malformed"))?))
 }
 
 /// The node's custody, if the reader is a steward of its organisation.

@@ -178,6 +178,18 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
             "POST /api/v1/front-desk/invitations",
             Op::json::<PatientInvitation>().takes::<PatientLookup>(),
         ),
+        (
+            "POST /api/v1/care/referrals",
+            Op::json::<care::ReferralSlip>().takes::<care::ReferralRequest>(),
+        ),
+        ("POST /api/v1/care/claims", Op::json::<care::Referral>().takes::<care::ReferralCode>()),
+        ("POST /api/v1/care/views", Op::json::<care::CareView>().takes::<care::Referral>()),
+        (
+            "POST /api/v1/care/summaries",
+            Op::text("application/fhir+json").takes::<care::ReferralCode>(),
+        ),
+        ("GET /api/v1/accesses/{id}/view", Op::json::<care::ViewedRelease>()),
+        ("POST /internal/v1/care", Op::bytes(SEALED).takes_bytes("A query of a referral, in JSON")),
         ("GET /api/v1/patients/{id}/earnings", Op::json::<Earnings>()),
         ("GET /api/v1/sandboxes", Op::list::<Record<Supervision>>(PLACES)),
         ("GET /api/v1/sandboxes/{id}", Op::versioned::<SandboxRecord>()),

@@ -2,9 +2,9 @@
 
 use clap::Subcommand;
 use medveil_commands::command::consortium::{
-    account, alert, audit, budget, consent, contract, dataset, destruction, emergency, export,
-    genomics, governance, incident, linkage, network, node, patient, project, proof, release,
-    request, sandbox, settlement, study, tariff, vault, vitals,
+    account, alert, audit, budget, care, consent, contract, dataset, destruction, emergency,
+    export, genomics, governance, incident, linkage, network, node, patient, project, proof,
+    release, request, sandbox, settlement, study, tariff, vault, vitals,
 };
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
@@ -43,6 +43,8 @@ pub enum Command {
     Project(project::ProjectArgs),
     /// List, inspect and download releases
     Release(release::ReleaseArgs),
+    /// Refer a patient, and read a referred patient's records
+    Care(care::CareArgs),
     /// Stream live vital signs to a doctor, with the patient's consent
     Vitals(Box<vitals::VitalsArgs>),
     /// Set and show differential-privacy budgets
@@ -113,6 +115,7 @@ impl Command {
             Command::Request(args) => request::run(args, console),
             Command::Project(args) => project::run(args, console),
             Command::Release(args) => release::run(args, console),
+            Command::Care(args) => care::run(args, console),
             Command::Vitals(args) => vitals::run(args, console),
             Command::Budget(args) => budget::run(args, console),
             Command::Proof(args) => proof::run(args, console),

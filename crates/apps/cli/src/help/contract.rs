@@ -17,6 +17,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("controls", "接收方须具备的隐私与安全控制水平：none、low、medium 或 high"),
             ("signed_consent", "仅采用患者本人签名的授权；只适用于新合同"),
+            ("fhir_summary", "允许接诊医院导入 FHIR 摘要；只适用于新的转诊合同"),
             (
                 "after",
                 "示例：\
@@ -404,7 +405,8 @@ pub(super) const TEXTS: &[Texts] = &[
                  9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out release \
                  --account researcher.key\n\n\
                  访问将重新裁决并记录。中断后重新执行同一命令即可继续。\
-                 若该合同下的申请含多个数据集，则分别存入 DIR/机构/标签。",
+                 若该合同下的申请含多个数据集，则分别存入 DIR/机构/标签。\
+                 “仅供查看”的发布只在屏幕上显示，不写入文件。",
             ),
             ("release", "发布标识，或您唯一获批申请所属的合同（机构/标签）"),
             ("out", "新文件夹，或存有此前交付的文件夹（其中的发布文件将被替换）"),

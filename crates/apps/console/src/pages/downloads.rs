@@ -1,13 +1,18 @@
 //! Downloads a release: the applicant signs an access, and the node decrypts it into a ZIP file.
+//! A view-only release is shown instead.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
     ReleaseId,
     action::AccessRequest,
-    state::{access::Access, release::Release},
+    state::{
+        access::Access,
+        release::Release,
+        request::{Request, Subject},
+    },
 };
-use medveil_protocol::{DownloadKeys, Empty, Record};
+use medveil_protocol::{DownloadKeys, Empty, Record, care::ViewedRelease};
 
 use crate::{
     Console,
@@ -21,10 +26,17 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/releases/{id}/download", get(download))
 }
 
-pub(super) fn button(look: &Look, release: &str) -> Markup {
+fn label(look: &Look, is_view_only: bool) -> &'static str {
+    match is_view_only {
+        true => look.say("View the records", "查看病历"),
+        false => look.say("Download data", "下载数据"),
+    }
+}
+
+pub(super) fn button(look: &Look, release: &str, request: Option<&Request>) -> Markup {
     html! {
         a .button href={ "/releases/" (part(release)) "/download" } {
-            (look.say("Download data", "下载数据"))
+            (label(look, request.is_some_and(|request| request.ask.subject != Subject::Cohort)))
         }
     }
 }
@@ -36,8 +48,9 @@ async fn download(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let actor = Actor::for_action(&visit, "access.request").await?;
     let owner = visit.get::<Record<Release>>(format!("releases/{}", part(&id))).await?;
     let release: ReleaseId = id.parse().map_err(|_| unreadable(&visit))?;
+    let is_view_only = is_view_only(&visit, &owner.value).await?;
     let (look, owner) = (&*visit, owner.value.organisation);
-    let title = look.say("Download data", "下载数据");
+    let title = label(look, is_view_only);
     let alternative = html! {
         details {
             summary { (look.say("Decrypt on your own computer instead", "改为在本机解密")) }
@@ -74,8 +87,42 @@ async fn download(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     signing::ask(&visit, AccessRequest { release, version, keys }, asked).await
 }
 
+/// Only view-only contracts have requests about one patient (DEC-4).
+async fn is_view_only(visit: &Visit, release: &Release) -> Result<bool, Fault> {
+    let request = visit.allowed::<Record<Request>>(format!("requests/{}", release.request)).await?;
+    Ok(request.is_some_and(|request| request.value.ask.subject != Subject::Cohort))
+}
+
+async fn viewed(visit: &Visit, access: &str) -> Result<Response, Fault> {
+    let release = visit.get::<ViewedRelease>(format!("accesses/{}/view", part(access))).await?;
+    let (look, now_ms) = (&**visit, visit.tip().await?.1.time_ms);
+    let title = look.say("De-identified records", "去标识化病历");
+    Ok(visit.page(title).body(html! {
+        p .care-unprinted { (look.say("These records are view only.", "该病历仅供查看。")) }
+        article .care {
+            p .care-stamp {
+                (look.say("Dates may be shifted · ", "日期可能已平移 · "))
+                (parts::name("account", &parts::text(look.viewer.account.as_ref())))
+                " · " (parts::time(now_ms))
+            }
+            h1 { (title) }
+            p .notice role="alert" { (look.text(&ViewedRelease::WARNING)) }
+            @for file in &release.files {
+                h2 { bdi { (file.name) } }
+                pre .said {
+                    (file.text.as_deref().unwrap_or(look.say("Cannot be shown.", "无法显示。")))
+                }
+            }
+        }
+    }))
+}
+
 async fn ready(visit: &Visit, id: &str) -> Result<Response, Fault> {
     let access = visit.get::<Record<Access>>(format!("accesses/{}", part(id))).await?.value;
+    let release = visit.get::<Record<Release>>(format!("releases/{}", access.release)).await?;
+    if is_view_only(visit, &release.value).await? {
+        return viewed(visit, id).await;
+    }
     let title = visit.say("Your download is ready", "数据已可下载");
     Ok(visit.page(title).body(html! {
         p .kicker { (parts::link("release", &access.release)) }

@@ -6,6 +6,7 @@ pub(crate) mod application;
 mod approvals;
 mod ballot;
 mod block_time;
+mod care;
 mod cases;
 mod catalogue;
 mod challenges;
@@ -64,6 +65,7 @@ pub(crate) fn routes() -> Router<Console> {
         application::routes(),
         approvals::routes(),
         ballot::routes(),
+        care::routes(),
         cases::routes(),
         challenges::routes(),
         contracts::routes(),

@@ -171,7 +171,7 @@ fn releases(look: &Look, id: &str, request: &Request, is_applicant: bool) -> Mar
                 @if let (Ok(id), true) = (id.parse(), request.released.contains(dataset)) {
                     @let release = ReleaseId::derive(id, *dataset).to_string();
                     span { (look.say("Release: ", "发布包：")) (parts::link("release", &release)) }
-                    @if is_applicant { (downloads::button(look, &release)) }
+                    @if is_applicant { (downloads::button(look, &release, Some(request))) }
                 } @else {
                     (parts::name("dataset", dataset))
                     (parts::mark(Tone::Waiting, look.say("not delivered yet", "尚未交付")))

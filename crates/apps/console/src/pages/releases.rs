@@ -149,7 +149,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h1 { (parts::name("release", id)) }
         p { (context.state(look)) }
         @if is_applicant && context.is_usable() && value.figures.custody.is_some() {
-            p { (downloads::button(look, id)) }
+            p { (downloads::button(look, id, context.request.as_ref())) }
         }
         (oversight)
         (figures(look, &value.figures))

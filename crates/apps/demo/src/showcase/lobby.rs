@@ -124,6 +124,10 @@ impl Server {
             }
             "visitor" => self.enter(page::VISITOR, None, &self.pages(HOSPITAL)?),
             "new-patient" => self.enter(page::NEW_PATIENT, None, &self.invitation()?),
+            "doctor" => {
+                let doctor = self.demo.person("doctor")?;
+                self.enter(doctor.name, Some(doctor), &(self.pages(doctor.node)? + "care"))
+            }
             id => {
                 let person = self.demo.person(id)?;
                 self.enter(person.name, Some(person), &self.pages(person.node)?)

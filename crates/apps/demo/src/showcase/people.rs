@@ -17,8 +17,8 @@ pub(super) struct Person {
 }
 
 /// The people for whom the demo generates a key.
-pub(super) const NEWCOMERS: [&str; 5] =
-    ["researcher", "steward", "committee", "front-desk", "institute-2"];
+pub(super) const NEWCOMERS: [&str; 6] =
+    ["researcher", "steward", "committee", "front-desk", "doctor", "institute-2"];
 
 /// The hospital at which most of the demo takes place.
 pub(super) const HOSPITAL: &str = "hospital-1";
@@ -38,7 +38,7 @@ pub(super) fn all() -> Vec<Person> {
     let mut all =
         Vec::from(ROLES.map(|(id, node, name, about)| person(id, node, name, Some(about))));
     for (member, name, _) in MEMBERS {
-        if all.iter().all(|person| person.node != member) {
+        if all.iter().all(|person| person.node != member || NEWCOMERS.contains(&person.id)) {
             let (zh, en) = name.split_once(' ').unwrap_or((name, name));
             all.push(person(member, member, (en, zh), None));
         }
@@ -51,7 +51,7 @@ pub(super) fn all() -> Vec<Person> {
 type Bilingual = (&'static str, &'static str);
 
 /// Id, node, name and description.
-const ROLES: [(&str, &str, Bilingual, Bilingual); 7] = [
+const ROLES: [(&str, &str, Bilingual, Bilingual); 8] = [
     (
         "researcher",
         HOSPITAL,
@@ -81,6 +81,12 @@ const ROLES: [(&str, &str, Bilingual, Bilingual); 7] = [
         HOSPITAL,
         ("Patient", "患者"),
         ("See who used your data, and manage consent.", "查看使用记录，管理授权。"),
+    ),
+    (
+        "doctor",
+        "hospital-2",
+        ("Doctor", "接诊医生"),
+        ("Read the history of a referred person.", "调阅转诊而来的病历。"),
     ),
     (
         "regulator",

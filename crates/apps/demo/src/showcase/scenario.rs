@@ -13,7 +13,9 @@ use medveil_node::keys::{KeyFile, Kind};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{PEOPLE, Showcase, people::NEWCOMERS};
+use super::people::{HOSPITAL, NEWCOMERS};
+use super::{PEOPLE, Showcase};
+use crate::layout::PATIENTS;
 use crate::tour::WALLET;
 
 #[derive(Deserialize)]
@@ -55,6 +57,7 @@ fn prepare(demo: &Showcase) -> Result<(), Box<dyn std::error::Error>> {
     fs::create_dir_all(demo.dir.join(PEOPLE).join(OUTPUTS))?;
     fs::write(demo.dir.join("ethics-approval.txt"), include_str!("ethics-approval.txt"))?;
     fs::write(demo.dir.join("query.toml"), localise(include_str!("query.toml"), demo.console))?;
+    write_charts(demo)?;
     // The tour enrols every patient, and leaves the key of the first.
     let (enrolled, key) = (demo.dir.join(WALLET), demo.dir.join(PEOPLE).join(WALLET));
     if enrolled.exists() {
@@ -70,6 +73,20 @@ fn prepare(demo: &Showcase) -> Result<(), Box<dyn std::error::Error>> {
         }
         let public = KeyFile::read(&path, Kind::Account)?.public();
         fs::write(output_file(demo, person.id), json!({ "public": public }).to_string())?;
+    }
+    Ok(())
+}
+
+/// Gathers the tables that a doctor needs in a folder of their own.
+fn write_charts(demo: &Showcase) -> std::io::Result<()> {
+    let hospital = demo.dir.join(HOSPITAL);
+    let charts = hospital.join("charts");
+    fs::create_dir_all(&charts)?;
+    for table in ["patients", "visits", "diagnoses", "labs", "medications"] {
+        let name = format!("{table}.csv");
+        if !charts.join(&name).exists() {
+            fs::copy(hospital.join(PATIENTS).join(&name), charts.join(name))?;
+        }
     }
     Ok(())
 }

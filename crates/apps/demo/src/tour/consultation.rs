@@ -1,9 +1,7 @@
 //! A doctor at another hospital sees one patient's history for some hours, because the patient
 //! permits it and only as long as the patient does.
 
-use std::path::PathBuf;
-
-use medveil_commands::command::consortium::release_files::take;
+use medveil_commands::command::consortium::release_files::view;
 use medveil_commands::command::plan_file::load_plan;
 use medveil_commands::failure::Failure;
 use medveil_ledger::action::{
@@ -44,7 +42,6 @@ pub(super) struct Visit {
     pub(super) before: Refused,
     /// The number of rows that the doctor saw.
     pub(super) rows: u64,
-    pub(super) out: PathBuf,
     /// The height of the access.
     pub(super) height: u64,
 }
@@ -117,17 +114,15 @@ impl Tour<'_> {
         let until_ms = self.grant(CONSULTED, request)?.until_ms;
         let release = ReleaseId::derive(request, dataset);
         self.posted(owner, CONSULTED, release, 1)?;
-        let out = self.folder.join(CONSULTED).join("consultations").join(label);
-        if let Some(folder) = out.parent() {
-            std::fs::create_dir_all(folder).map_err(Failure::unusable)?;
-        }
-        let taken = take(&self.custody_client(CONSULTED)?, release, &out, self.console)?;
+        let (taken, files) = view(&self.custody_client(CONSULTED)?, release, self.console)?
+            .ok_or_else(|| Failure::unusable("the release is not view only"))?;
         let access = self.get::<Record<Access>>(
             CONSULTED,
             &format!("/api/v1/accesses/{}", taken.fetched.request),
         )?;
         // The release has all visits of this patient, and none of anybody else.
-        let text = std::fs::read_to_string(out.join(TABLE)).map_err(Failure::unusable)?;
+        let table = files.into_iter().find(|file| file.name == TABLE);
+        let text = table.and_then(|file| file.text).unwrap_or_default();
         let pseudonyms: Vec<&str> =
             text.lines().skip(1).filter_map(|line| line.split(',').nth(1)).collect();
         let rows = pseudonyms.len() as u64;
@@ -147,7 +142,6 @@ impl Tour<'_> {
             until_ms,
             before,
             rows,
-            out,
             height: access.height,
         })
     }
@@ -227,7 +221,7 @@ pub(super) fn sealed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         facts: json!({
             "patient": patient, "contract": visit.contract, "request": request, "release": release,
             "rows": visit.rows,
-            "consent": consent, "withdrawn_at": at, "viewed": visit.out,
+            "consent": consent, "withdrawn_at": at, "viewed": null,
         }),
     })
 }

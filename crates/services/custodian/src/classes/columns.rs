@@ -54,19 +54,19 @@ pub(crate) fn is_key(file: &SchemaFile, column: &str, patient: &str) -> bool {
         || file.content_kind(column).map(Kind::namespace) == Some(Kind::PatientId.namespace())
 }
 
-fn is_personal(kind: Kind) -> bool {
+pub(crate) fn is_personal(kind: Kind) -> bool {
     kind != Kind::EventDate
         && matches!(kind.class(), Class::DirectIdentifier | Class::QuasiIdentifier)
 }
 
-fn topics(name: &str) -> BTreeSet<DataClass> {
+pub(crate) fn topics(name: &str) -> BTreeSet<DataClass> {
     TOPICS.iter().filter(|(_, words)| has_word(name, words)).map(|(class, _)| *class).collect()
 }
 
 const GENERIC: &str = "value result unit units item 结果 数值 单位 项目";
 const PERSONAL: &str = "death died deceased language religion 死亡";
-const VISIT: &str = "visit encounter admission admit discharge stay los ward bed followup \
-                     就诊 入院 出院 住院 门诊 离院 病区 随访";
+pub(crate) const VISIT: &str = "visit encounter admission admit discharge stay los ward bed \
+                                followup 就诊 入院 出院 住院 门诊 离院 病区 随访";
 const TOPICS: [(DataClass, &str); 11] = [
     (Conditions, "diagnos dx condition problem comorbid allerg stage 诊断 疾病 过敏 分期"),
     (

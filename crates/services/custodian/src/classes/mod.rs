@@ -6,7 +6,7 @@
 
 pub(crate) mod columns;
 pub(crate) mod corrections;
-mod records;
+pub(crate) mod records;
 pub(crate) mod scope;
 
 use std::collections::BTreeSet;

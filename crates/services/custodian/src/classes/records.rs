@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::layout::SchemaFile;
 
 /// The classes that a grant needs for a record; `None` if a part is unmapped or unreadable.
-pub(super) fn classify(file: &SchemaFile, record: &[u8]) -> Option<BTreeSet<DataClass>> {
+pub(crate) fn classify(file: &SchemaFile, record: &[u8]) -> Option<BTreeSet<DataClass>> {
     let layout = file.layout()?;
     let mut classes = BTreeSet::new();
     let mut add = |part: &str, built_in: Option<&[DataClass]>| {

@@ -11,6 +11,7 @@
 mod association;
 mod audits;
 mod buckets;
+mod care;
 mod challenge;
 mod cheat;
 mod classes;

@@ -22,6 +22,7 @@
 //! | `deposit`, `fetch` | putting objects into custody, and fetching them |
 //! | `progress`, `error` | the state files of both, which survive interruptions; their errors |
 //! | `front_desk` | paper forms and invitations, for this member's staff |
+//! | `care` | referral codes and care views, between a doctor's node and the source |
 //! | `health` | the number of further losses that an object can bear |
 //! | `job_messages` | the sealed messages of jobs, on their way between members |
 //! | `job_reviews` | held answers of jobs, for this member's reviewers |
@@ -35,6 +36,7 @@
 //! | `upkeep` | regular checks and repairs |
 
 pub mod auth;
+pub(crate) mod care;
 mod ceremony;
 mod deposit;
 mod documents;
@@ -142,6 +144,7 @@ struct Inner {
     folder: crate::Folder,
     /// Its lock also lets the front desk serve one request at a time.
     patients: Arc<tokio::sync::Mutex<medveil_custodian::front_desk::PatientIndex>>,
+    care: care::Care,
     preview: previews::Running,
     documents: DocumentStore,
     tickets: Mutex<recipient::Tickets>,
@@ -217,6 +220,7 @@ impl Custody {
             plans: config.plans,
             folder: config.folder,
             patients: Arc::default(),
+            care: care::Care::default(),
             preview: previews::Running::default(),
             documents: DocumentStore::new(config.data.with_file_name("documents")),
             tickets: Mutex::default(),
@@ -229,6 +233,7 @@ impl Custody {
             ("key ceremonies", tokio::spawn(ceremony::run(custody.clone()))),
             ("key releases", tokio::spawn(release::run(custody.clone()))),
             ("studies", tokio::spawn(studies::run(custody.clone()))),
+            ("care indexes", tokio::spawn(care::run(custody.clone()))),
             ("custody upkeep", tokio::spawn(upkeep::run(custody.clone(), queue))),
         ];
         Ok((custody, tasks))

@@ -58,7 +58,7 @@ pub(super) fn of_event(event: &Event) -> impl Iterator<Item = ObjectRef> {
     event.facts.iter().filter_map(|fact| match (fact.name.as_ref(), &fact.value) {
         (name, FactValue::Bytes(id)) => {
             let kind = match name {
-                "patient" => ObjectKind::Account,
+                "patient" | "viewer" => ObjectKind::Account,
                 "consent" => ObjectKind::Consent,
                 "contract" => ObjectKind::Contract,
                 "request" => ObjectKind::Request,

@@ -21,6 +21,8 @@ pub mod audit_check;
 pub mod audit_trace;
 pub mod authority;
 pub mod budget;
+#[doc(hidden)]
+pub mod care;
 mod catalogue;
 pub mod certificate;
 pub mod consent;

@@ -12,13 +12,14 @@ use medveil_ledger::state::project::PatientChanges;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_protocol::Record;
+use medveil_protocol::care::{ViewedFile, ViewedRelease};
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs};
 use super::custody::custody_client;
 use super::evidence;
 use super::output::{self, get};
-use super::release_files::{Taken, take};
+use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
 use super::request_lookup::{IdOrContract, Releases, await_release};
 use crate::command::extract_summary::lost_columns_line;
@@ -79,7 +80,8 @@ pub enum ReleaseCommand {
                             --out release --account researcher.key\n\n\
                             Each access is checked and logged. Repeat the command to resume \
                             after an interruption. If your request under the contract has \
-                            several datasets, each goes into DIR/OWNER/LABEL.")]
+                            several datasets, each goes into DIR/OWNER/LABEL. A view-only release \
+                            is shown instead, and no file is written.")]
     Fetch {
         /// The release's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
@@ -221,6 +223,16 @@ fn fetch_one(
     is_json: bool,
     console: &Console,
 ) -> Result<Value, Failure> {
+    if let Some((taken, files)) = view(client, release, console)? {
+        console.note(console.text("view only: no file is written", "仅供查看：不会写入任何文件"));
+        if !is_json {
+            show(&files, console)?;
+        }
+        return Ok(json!({
+            "release": release, "version": taken.version, "object": taken.object,
+            "access": taken.fetched.request, "out": null, "view_only": true,
+        }));
+    }
     let Taken { version, object, fetched, updated } = take(client, release, out, console)?;
     let note = Note::read(out);
     let open =
@@ -267,6 +279,16 @@ fn fetch_one(
         }
     })?;
     Ok(Value::Null)
+}
+
+/// Prints a view-only release. Each file comes with the warning about its dates.
+fn show(files: &[ViewedFile], console: &Console) -> Result<(), Failure> {
+    let warning = console.text(ViewedRelease::WARNING.en, ViewedRelease::WARNING.zh);
+    for file in files {
+        let text = file.text.as_deref().unwrap_or(console.text("cannot be shown", "无法显示"));
+        console.print(super::care::printable(&format!("== {}\n{warning}\n\n{text}", file.name)))?;
+    }
+    console.print(warning)
 }
 
 /// Says what a delivery has changed, and what its recipient still has to do.

@@ -89,8 +89,9 @@ fn affected(look: &Look, affected: &Affected) -> Markup {
         }
         @if affected.incomplete {
             p .notice { (look.say(
-                "More may be affected: the audit log is too long, or you cannot read all of it.",
-                "实际范围可能更大：审计日志过长，或您无权查看全部记录。"
+                "More may be affected: the audit log is too long, you cannot read all of it, or \
+                 referrals were opened.",
+                "实际范围可能更大：审计日志过长、您无权查看全部记录，或有转诊病历被调阅。"
             )) }
         }
         (parts::table(look, look.say("Affected data", "涉及的数据"), &columns, rows))

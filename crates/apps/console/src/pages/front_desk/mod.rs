@@ -1,9 +1,10 @@
-//! The front desk: staff look a patient up, record a paper form, or issue a QR code.
+//! The front desk: staff look a patient up, record a form or a referral, or issue a QR code.
 //!
 //! Record numbers travel only in form posts, and these forms keep no drafts.
 
 mod issuers;
 mod paper;
+mod referral;
 
 use axum::{
     Router,
@@ -31,6 +32,7 @@ pub(super) fn routes() -> Router<Console> {
         .route("/front-desk", get(start).post(look_up))
         .route("/front-desk/issuers", get(issuers::page).post(issuers::change))
         .route("/front-desk/form", post(paper::record).get(back))
+        .route("/front-desk/referral", post(referral::issue).get(back))
         .route("/front-desk/invitation", post(invite).get(back))
 }
 
@@ -86,6 +88,7 @@ async fn page(
     let (names, now_ms) = (Names::of(visit).await?, visit.tip().await?.1.time_ms);
     let (look, record) = (&**visit, checked.form.get("record"));
     let title = look.say("Front desk", "服务台");
+    let own = visit.session().await?.and_then(|session| session.organisation);
     let status = if checked.is_wrong() { 422 } else { 200 };
     Ok(visit.page(title).status(status).script("digest.js").body(html! {
         h1 { (title) (look.say(": ", "：")) bdi { (record) } }
@@ -94,6 +97,7 @@ async fn page(
         (checked.summary(look))
         (online_access(look, file, record))
         (paper::form(look, file, checked))
+        @if file.known == Some(true) { (referral::form(look, &names, own, checked)) }
         h2 { (look.say("Forms on file", "已录入的表单")) }
         @if file.decisions.is_empty() { p .empty { (look.say("None so far.", "暂无记录。")) } }
         @for decision in &file.decisions {

@@ -115,6 +115,7 @@ fn read(look: &Look, checked: &mut Checked<'_>) -> PaperForm {
         digest: form.get("digest").parse().ok(),
         purposes: Vec::new(),
         classes: Vec::new(),
+        recipient: None,
         commercial: form.has("commercial"),
         until: String::new(),
         replace: form.get("replace").parse().ok(),

@@ -87,11 +87,12 @@ const TEMPLATES: [Template; 5] = [
             en: "Share with doctors at another hospital", zh: "同意其他医院的医生调阅"
         },
         about: Text {
-            en: "Doctors at the hospital I choose may see my records, only to treat me.",
-            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。",
+            en: "Doctors at the hospital I choose may see my records, only to treat me. I get a \
+                 code to show them.",
+            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。签署后将获得向医生出示的转诊码。",
         },
         effect: Effect::Permit,
-        purposes: &[Purpose::TeleConsultation, Purpose::Referral, Purpose::EmergencyCare],
+        purposes: &[Purpose::Referral, Purpose::TeleConsultation, Purpose::EmergencyCare],
         classes: DataClass::ALL,
         one_hospital: true,
         days: 30,
@@ -257,6 +258,7 @@ pub(super) async fn sign(
     let names = Names::of(&visit).await?;
     let look = &*visit;
     let said = sentence(look, &names, &provision);
+    let destination = super::referrals::destination(&provision);
     let number = patient.value.consents.checked_add(1);
     let provisions = Provisions::new(vec![provision]).map_err(|_| unreadable(&visit))?;
     let asked = Asked {
@@ -264,6 +266,10 @@ pub(super) async fn sign(
         words: html! {
             (sentences(look, &names, &provisions))
             (overruled::note(look, &patient, &provisions, now_ms))
+            @if let Some(to) = destination {
+                p { (crate::pages::care::slip::identity_note(look, to.1)) }
+                (signing::continue_at(&(super::referrals::path(&patient, to) + "&signed=")))
+            }
             @if provisions[0].effect == Effect::Deny { (super::opt_out::limits(look)) }
             p { (look.say(
                 "You can change your mind at any time, without giving a reason.",

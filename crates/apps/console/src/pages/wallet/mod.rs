@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `enrolment`, `lost` | the first passkey; its replacement |
 //! | `uses` | requests for this patient alone |
+//! | `referrals` | codes for doctors at other hospitals; their views |
 //! | `cohorts`, `presence` | releases and queries; whether they include the patient |
 //! | `notices`, `earnings` | incident notices; payments |
 //! | `consents`, `grants` | withdrawing and narrowing consents; giving them |
@@ -27,6 +28,7 @@ mod overruled;
 pub(super) mod phrases;
 mod presence;
 pub(super) mod recorded;
+mod referrals;
 mod uses;
 
 pub(crate) use opt_out::offer_objection;
@@ -75,6 +77,7 @@ pub(super) fn routes() -> Router<Console> {
         lost::routes(),
         opt_out::routes(),
         recorded::routes(),
+        referrals::routes(),
     ]
     .into_iter()
     .fold(wallet, Router::merge)
@@ -204,8 +207,9 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
             p { a .button href="/wallet?new=1" { (look.say("Enter the code", "输入登记码")) } }
         }));
     }
-    let (notices, uses, cohorts, earnings, log) = futures::try_join!(
+    let (notices, referrals, uses, cohorts, earnings, log) = futures::try_join!(
         notices::section(&visit, &patient, &names),
+        referrals::section(&visit, &patient, &names),
         uses::section(&visit, &patient, &names),
         cohorts::section(&visit, &patient, &names),
         earnings::section(&visit, &patient),
@@ -217,6 +221,7 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
         (recovery(look, &patient))
         (notices)
         (opt_out::section(look, &patient))
+        (referrals)
         (cohorts)
         (uses)
         (consents::section(look, &patient, &names))

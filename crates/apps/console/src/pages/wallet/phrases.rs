@@ -28,12 +28,12 @@ impl Names {
     }
 
     /// The name of an organisation in the language of the page, or its id.
-    pub(super) fn say<'a>(&'a self, look: &Look, id: &'a str) -> &'a str {
+    pub(crate) fn say<'a>(&'a self, look: &Look, id: &'a str) -> &'a str {
         self.0.get(id).map_or(id, |(name, _)| in_language(look.language, name))
     }
 
     /// The organisations of a role: ids and names.
-    pub(super) fn of_role<'a>(
+    pub(crate) fn of_role<'a>(
         &'a self,
         look: &Look,
         role: Role,
@@ -96,7 +96,7 @@ pub(super) fn purpose(look: &Look, purpose: Purpose) -> &'static str {
 }
 
 /// A class of data, as it follows "my" in a sentence.
-pub(super) fn class(look: &Look, class: DataClass) -> &'static str {
+pub(crate) fn class(look: &Look, class: DataClass) -> &'static str {
     let en = match class {
         DataClass::Demographics => "sex, age and district",
         DataClass::Encounters => "visits",
@@ -230,7 +230,7 @@ fn day(ms: u64) -> String {
 }
 
 /// Several things in a sentence.
-pub(super) fn join<'a>(look: &Look, things: impl IntoIterator<Item = &'a str>) -> String {
+pub(crate) fn join<'a>(look: &Look, things: impl IntoIterator<Item = &'a str>) -> String {
     let things: Vec<&str> = things.into_iter().collect();
     match (things.split_last(), look.language) {
         (None, _) => String::new(),

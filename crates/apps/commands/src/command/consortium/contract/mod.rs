@@ -15,8 +15,8 @@ mod terms;
 use clap::{Args, Subcommand};
 use medveil_client::Client;
 use medveil_ledger::action::{
-    Action, ContractAssume, ContractClassify, ContractCountersign, ContractPublish,
-    ContractPublishWithPolicy, ContractRequireSignatures, ContractSetStanding,
+    Action, ContractAllowSummaries, ContractAssume, ContractClassify, ContractCountersign,
+    ContractPublish, ContractPublishWithPolicy, ContractRequireSignatures, ContractSetStanding,
 };
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::{Contract, Standing};
@@ -192,6 +192,9 @@ pub struct PublishArgs {
     /// Accept only consents that patients signed with their wallets; for a new contract
     #[arg(long)]
     pub signed_consent: bool,
+    /// Let receiving hospitals import a FHIR summary; for a new referral contract
+    #[arg(long)]
+    pub fhir_summary: bool,
     /// Validate the terms and print them as TOML, without publishing
     #[arg(long)]
     pub dry_run: bool,
@@ -339,6 +342,15 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
             "--signed-consent 须与 --consent required 同用",
         )));
     }
+    if args.fhir_summary {
+        if terms.template != Template::ReferralExchange {
+            return Err(Failure::unusable(console.text(
+                "--fhir-summary needs --template referral-exchange",
+                "--fhir-summary 须与 --template referral-exchange 同用",
+            )));
+        }
+        signer.require_rules(medveil_ledger::state::care::CARE_RULES, console)?;
+    }
     let contract = ContractId::derive(signer.chain(), publisher, args.label);
     let is_named = args.terms.plan.is_some();
     let assumptions =
@@ -388,6 +400,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     let label = args.label;
     if args.signed_consent {
         signer.act(ContractRequireSignatures { label }, console)?;
+    }
+    if args.fhir_summary {
+        signer.act(ContractAllowSummaries { label }, console)?;
     }
     if let Some(assumptions) = assumptions {
         signer.act(ContractAssume { label, revision, assumptions }, console)?;

@@ -316,9 +316,10 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
     }
     if affected.incomplete {
         console.print(console.text(
-            "  More may be affected: the audit log is too long, or this account cannot read all \
-             of it.",
-            "  可能还有其他数据受影响：审计记录过长，或该账户无权全部读取。",
+            "  More may be affected: the audit log is too long, this account cannot read all of \
+             it, or referrals were opened (`care.opened` in the time line).",
+            "  可能还有其他数据受影响：审计记录过长、该账户无权全部读取，\
+             或有转诊病历被调阅（见时间线中的 `care.opened`）。",
         ))?;
     }
     Ok(())

@@ -1,0 +1,200 @@
+//! `medveil care`: referral codes, and the records that they open.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use medveil_ledger::vocabulary::Purpose;
+use medveil_ledger::{AccountId, OrganisationId};
+use medveil_protocol::build;
+use medveil_protocol::care::{
+    CareEntry, CareSection, CareView, Referral, ReferralCode, ReferralRequest, ReferralSlip,
+};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+use super::evidence::time;
+use super::output::join;
+use crate::command::write_new;
+use crate::console::{Console, Lang};
+use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
+
+/// `medveil care`.
+#[derive(Args, Debug)]
+pub struct CareArgs {
+    #[command(subcommand)]
+    command: CareCommand,
+}
+
+#[derive(Subcommand, Debug)]
+enum CareCommand {
+    /// Issue a referral code for a patient who has consented
+    #[command(after_help = "Examples:\
+                            \n  medveil care refer --to hospital-2 --account patient.key\
+                            \n  medveil care refer --to hospital-2 --record MZ73001 --account \
+                            clerk.key\n\n\
+                            The code works for one doctor of that hospital.")]
+    Refer(ReferArgs),
+    /// Show a referred patient's current records on the screen
+    #[command(after_help = "Example:\
+                            \n  medveil care open 7KQ2-M9XD-4TVA-H3RC --account doctor.key\n\n\
+                            Each opening is recorded on the ledger.")]
+    Open {
+        /// The referral code
+        code: String,
+        #[command(flatten)]
+        node: NodeArgs,
+        /// Print one JSON object about the opening, without the records
+        #[arg(long)]
+        json: bool,
+    },
+    /// Save a referred patient's records as a FHIR summary, if the contract allows it
+    #[command(after_help = "Example:\
+                            \n  medveil care summary 7KQ2-M9XD-4TVA-H3RC --out summary.json \
+                            --account emr.key")]
+    Summary {
+        /// The referral code
+        code: String,
+        /// A new file for the FHIR document
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+        #[command(flatten)]
+        node: NodeArgs,
+    },
+}
+
+#[derive(Args, Debug)]
+struct ReferArgs {
+    /// The receiving hospital
+    #[arg(long, value_name = "HOSPITAL")]
+    to: OrganisationId,
+    /// The patient's record number, for the hospital's staff
+    #[arg(long, value_name = "ID", conflicts_with = "patient")]
+    record: Option<String>,
+    /// The patient's handle, for a guardian
+    #[arg(long, value_name = "HEX")]
+    patient: Option<AccountId>,
+    /// For a tele-consultation, which hides the patient's identity
+    #[arg(long)]
+    consultation: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+/// Runs the command.
+pub fn run(args: &CareArgs, console: &Console) -> Result<(), Failure> {
+    let typed = |code: &String| build!(ReferralCode { code: code.clone().into() });
+    match &args.command {
+        CareCommand::Refer(args) => refer(args, console),
+        CareCommand::Open { code, node, json } => {
+            let client = node.client()?;
+            let referral: Referral = post(&client, "claims", &typed(code), console)?;
+            let view: CareView = post(&client, "views", &referral, console)?;
+            if !json {
+                return show(&view, console);
+            }
+            console.json(&json!({
+                "referral": view.referral, "transaction": view.transaction,
+                "until_ms": view.until_ms, "data_ms": view.data_ms, "outdated": view.outdated,
+            }))
+        }
+        CareCommand::Summary { code, out, node } => {
+            let summary: Value = post(&node.client()?, "summaries", &typed(code), console)?;
+            write_new(out, format!("{summary:#}\n").as_bytes(), false, true)?;
+            console.print(out.display())
+        }
+    }
+}
+
+fn post<T: DeserializeOwned>(
+    client: &medveil_client::Client,
+    resource: &str,
+    body: &impl Serialize,
+    console: &Console,
+) -> Result<T, Failure> {
+    let path = format!("/api/v1/care/{resource}");
+    client.post_as(&path, body).map_err(|error| error.failure(console))
+}
+
+fn refer(args: &ReferArgs, console: &Console) -> Result<(), Failure> {
+    let request = build!(ReferralRequest {
+        record: args.record.clone(),
+        patient: args.patient,
+        recipient: args.to,
+        purpose: if args.consultation { Purpose::TeleConsultation } else { Purpose::Referral }
+    });
+    let slip: ReferralSlip = post(&args.node.client()?, "referrals", &request, console)?;
+    if args.json {
+        return console.json(&slip);
+    }
+    let (hospital, until) = (slip.recipient, time(slip.until_ms));
+    console.note(match console.lang() {
+        Lang::En => format!("for one doctor of {hospital}, until {until}"),
+        Lang::Zh => format!("仅限 {hospital} 的一位医生使用，有效期至 {until}"),
+    });
+    if slip.summary {
+        console.note(console.text(
+            "that hospital may also copy a summary into its own records",
+            "该医院还可将病历摘要导入本院系统",
+        ));
+    }
+    console.print(slip.code.expose_secret())
+}
+
+/// Another hospital wrote the text, and it goes to a terminal.
+pub(super) fn printable(text: &str) -> String {
+    text.replace(|letter: char| letter.is_control() && !matches!(letter, '\n' | '\t'), " ")
+}
+
+fn show(view: &CareView, console: &Console) -> Result<(), Failure> {
+    let (say, patient) = (|en, zh| console.text(en, zh), &view.patient);
+    let age = patient.age.map(|age| format!("{age}{}", say(" years", " 岁")));
+    let about = [&patient.name, &patient.sex, &age, &patient.birth_date, &patient.identity_number];
+    let viewer = view.viewer.as_deref().unwrap_or_default();
+    let mut lines = vec![
+        format!("{} {viewer} {}", say("VIEW ONLY", "仅供查看"), time(view.opened_ms)),
+        join(about.into_iter().flatten(), " · "),
+        format!("{}{}{}", view.referral.source, say(", as of ", "，数据截至 "), time(view.data_ms)),
+    ];
+    if view.outdated {
+        lines.push(
+            say("WARNING: newer records may be missing", "注意：可能缺少最新记录").to_owned(),
+        );
+    }
+    let classes = view.withheld.iter().map(|class| say(class.name(), class.chinese()));
+    let withheld = join(classes.chain(view.unclassified.iter().map(String::as_str)), ", ");
+    if !withheld.is_empty() {
+        let label = say("withheld, whether or not any exist: ", "未共享（不代表没有）：");
+        lines.push(format!("{label}{withheld}"));
+    }
+    if view.unshown > 0 {
+        let label = say("records that cannot be shown: ", "无法显示的记录：");
+        lines.push(format!("{label}{}", view.unshown));
+    }
+    for section in CareSection::ALL {
+        let entries = view.entries.iter().filter(|entry| entry.section == section);
+        let mut entries: Vec<_> = entries.map(line).collect();
+        if entries.is_empty() && section <= CareSection::Results {
+            let note = say("no entry was shared; ask the patient", "没有共享的记录，请询问患者");
+            entries.push(format!("  {note}"));
+        }
+        if !entries.is_empty() {
+            lines.push(format!("\n{}", say(section.title().en, section.title().zh)));
+            lines.extend(entries);
+        }
+    }
+    console.print(printable(&lines.join("\n")))
+}
+
+fn line(entry: &CareEntry) -> String {
+    let range = entry.range.as_ref().map(|range| format!("({range})"));
+    let code = entry.code.clone().filter(|code| *code != entry.title);
+    let values = [&entry.value, &entry.unit, &entry.flag, &range, &code].into_iter().flatten();
+    let details = entry.details.iter().map(|detail| format!("{}: {}", detail.label, detail.value));
+    let rest = join(values.cloned().chain(details), "  ");
+    format!("  {:10}  {}  {rest}", entry.date.as_deref().unwrap_or("?"), entry.title)
+}

@@ -1,0 +1,235 @@
+//! Finds one patient's records in a time that does not depend on the size of the hospital.
+//!
+//! ```text
+//! LABEL/VERSION-DIGEST/index.sqlite   for each patient, the places of their records
+//! LABEL/VERSION-DIGEST/N              a hard link to file N of the version's copy
+//! ```
+//!
+//! The links keep a version readable while the next one is indexed. Records that are not in their
+//! file byte for byte, such as the rows of Parquet, are stored in the index instead.
+
+use std::fs::{self, File};
+use std::io::{self, BufReader, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use medveil_ledger::{Digest, OrganisationId, Slug};
+use rusqlite::{Connection, OpenFlags, Statement, params};
+
+use super::CareError;
+use crate::files::{make_private, remove};
+use crate::ledger::Reader;
+use crate::preview::read_only;
+use crate::record_patients::RecordPatients;
+use crate::records::Records;
+use crate::settings::Settings;
+use crate::source::Dataset;
+use crate::store::{integer, number};
+
+const FILE: &str = "index.sqlite";
+
+/// The index can be made again, so it needs no journal. It is synced before it gets its name.
+const TABLES: &str = "
+    PRAGMA journal_mode = OFF;
+    PRAGMA synchronous = OFF;
+    CREATE TABLE about (version INTEGER NOT NULL, schema TEXT NOT NULL, copied_ms INTEGER NOT NULL);
+    CREATE TABLE header (file INTEGER PRIMARY KEY, bytes BLOB);
+    -- Neighbouring records of one patient. `bytes` is null if they are at `start` of the file.
+    CREATE TABLE run (
+        patient TEXT NOT NULL, file INTEGER NOT NULL, start INTEGER NOT NULL,
+        lengths BLOB NOT NULL, bytes BLOB
+    );
+    BEGIN;
+";
+
+/// One patient's records in a version of a dataset.
+pub(super) struct Extract {
+    pub(super) version: u64,
+    pub(super) schema: String,
+    /// When the version was copied from the source.
+    pub(super) copied_ms: u64,
+    /// In the order of the schema.
+    pub(super) files: Vec<ExtractedFile>,
+}
+
+#[derive(Default)]
+pub(super) struct ExtractedFile {
+    pub(super) header: Option<Vec<u8>>,
+    pub(super) records: Vec<Vec<u8>>,
+}
+
+/// Indexes the latest version of a dataset in `folder`, unless that is done, and removes the
+/// indexes of earlier ones. Returns the version.
+///
+/// # Errors
+/// The custodian has no version yet, or files cannot be used.
+pub fn update_index(
+    settings: Settings,
+    ledger: &dyn Reader,
+    owner: OrganisationId,
+    label: Slug,
+    folder: &Path,
+) -> Result<u64, CareError> {
+    let custodian = read_only(settings, ledger, owner)?;
+    let dataset = custodian.settings.datasets.iter().find(|dataset| dataset.label == label);
+    let (dataset, (version, fingerprint, schema)) =
+        dataset.zip(custodian.store.versions(label)?.pop()).ok_or(CareError::Preparing)?;
+    let parts = [&fingerprint, &schema, &dataset.patient].map(|part| part.as_bytes());
+    let digest = Digest::of("medveil/care-index/1", &parts);
+    let home = folder.join(label.as_str());
+    let (partial, index) = (home.join("next.partial"), home.join(format!("{version}-{digest}")));
+    if !index.exists() {
+        make_private(folder)?;
+        remove(&partial)?;
+        make_private(&partial)?;
+        build(&custodian.copy(dataset, version), (version, &schema), &dataset.patient, &partial)?;
+        fs::rename(&partial, &index)?;
+    }
+    for other in fs::read_dir(&home)?.flatten().filter(|entry| entry.path() != index) {
+        remove(&other.path())?;
+    }
+    Ok(version)
+}
+
+fn build(
+    copy: &Path,
+    (version, schema): (u64, &str),
+    patient_column: &str,
+    out: &Path,
+) -> Result<(), CareError> {
+    let dataset = Dataset::read(copy, schema).map_err(CareError::failed)?;
+    let patients = RecordPatients::read(&dataset, patient_column).map_err(CareError::failed)?;
+    let db = Connection::open(out.join(FILE))?;
+    db.execute_batch(TABLES)?;
+    let copied_ms = milliseconds(fs::metadata(copy)?.modified()?);
+    let about = params![integer(version), schema, integer(copied_ms)];
+    db.execute("INSERT INTO about VALUES (?1, ?2, ?3)", about)?;
+    let mut insert = db.prepare("INSERT INTO run VALUES (?1, ?2, ?3, ?4, ?5)")?;
+    for (file, records) in dataset.files.iter().enumerate() {
+        db.execute("INSERT INTO header VALUES (?1, ?2)", params![file as i64, records.header()])?;
+        let (original, link) = (copy.join(&records.name), out.join(file.to_string()));
+        let is_linked = original.is_file() && fs::hard_link(original, &link).is_ok();
+        let verbatim = is_linked.then(|| Verbatim::open(&link, records.header())).transpose()?;
+        add_runs(&mut insert, (file, records), &patients, verbatim)?;
+    }
+    drop(insert);
+    db.execute_batch("CREATE INDEX run_patient ON run (patient); COMMIT;")?;
+    db.close().map_err(|(_, error)| error)?;
+    Ok(File::open(out.join(FILE))?.sync_all()?)
+}
+
+fn add_runs(
+    insert: &mut Statement<'_>,
+    (file, records): (usize, &Records),
+    patients: &RecordPatients,
+    mut verbatim: Option<Verbatim>,
+) -> Result<(), CareError> {
+    let mut store = |patient: &str, start: Option<u64>, lengths: &[u8], bytes: &[u8]| {
+        let (offset, kept) = (integer(start.unwrap_or(0)), start.is_none().then_some(bytes));
+        insert.execute(params![patient, file as i64, offset, lengths, kept]).map(drop)
+    };
+    let mut runs = patients.runs(file).peekable();
+    if records.layout.format().is_folder() {
+        // Images are only counted.
+        for (range, patient) in runs.filter_map(|(range, patient)| Some((range, patient?))) {
+            store(patient, None, &vec![0; 4 * (range.end - range.start) as usize], &[])?;
+        }
+        return Ok(());
+    }
+    let (mut lengths, mut bytes, mut stored) = (Vec::new(), Vec::new(), Ok(()));
+    let read = records.each(|record_number, record| {
+        lengths.extend((record.len() as u32).to_le_bytes());
+        bytes.extend_from_slice(record);
+        let Some((_, patient)) = runs.next_if(|(range, _)| range.end == record_number + 1) else {
+            return;
+        };
+        let start = verbatim.as_mut().and_then(|file| file.follow(&bytes));
+        verbatim.take_if(|_| start.is_none());
+        if let Some(patient) = patient.filter(|_| stored.is_ok()) {
+            stored = store(patient, start, &lengths, &bytes);
+        }
+        lengths.clear();
+        bytes.clear();
+    });
+    read.map_err(CareError::failed)?;
+    Ok(stored?)
+}
+
+/// Follows a file for as long as its records are in it byte for byte.
+struct Verbatim {
+    file: BufReader<File>,
+    position: u64,
+    buffer: Vec<u8>,
+}
+
+impl Verbatim {
+    fn open(path: &Path, header: Option<&[u8]>) -> io::Result<Self> {
+        let (mut file, mut start) = (File::open(path)?, [0; 3]);
+        let has_mark = file.read_exact(&mut start).is_ok() && start == *b"\xef\xbb\xbf";
+        let position = 3 * u64::from(has_mark) + header.map_or(0, <[u8]>::len) as u64;
+        file.seek(SeekFrom::Start(position))?;
+        Ok(Self { file: BufReader::with_capacity(1 << 18, file), position, buffer: Vec::new() })
+    }
+
+    /// The position of these bytes, if they come next.
+    fn follow(&mut self, bytes: &[u8]) -> Option<u64> {
+        self.buffer.resize(bytes.len(), 0);
+        self.file.read_exact(&mut self.buffer).ok()?;
+        let start = self.position;
+        self.position += bytes.len() as u64;
+        (self.buffer == bytes).then_some(start)
+    }
+}
+
+/// Reads a patient's records from the newest index of a dataset. The id must be in normal form.
+pub(super) fn extract(folder: &Path, label: Slug, patient: &str) -> Result<Extract, CareError> {
+    let index = newest(&folder.join(label.as_str())).ok_or(CareError::Preparing)?;
+    match read(&index, patient) {
+        // The next version's index has just replaced it.
+        Err(_) if !index.join(FILE).exists() => Err(CareError::Preparing),
+        result => result,
+    }
+}
+
+fn newest(home: &Path) -> Option<PathBuf> {
+    let versions = fs::read_dir(home).ok()?.flatten().filter_map(|entry| {
+        let version: u64 = entry.file_name().to_str()?.split_once('-')?.0.parse().ok()?;
+        Some((version, entry.path()))
+    });
+    versions.max().map(|(_, path)| path)
+}
+
+fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
+    let db = Connection::open_with_flags(index.join(FILE), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+    let mut headers = db.prepare("SELECT bytes FROM header ORDER BY file")?;
+    let files = headers
+        .query_map([], |row| Ok(ExtractedFile { header: row.get(0)?, records: Vec::new() }))?;
+    let mut files = files.collect::<Result<Vec<_>, _>>()?;
+    let sql = "SELECT file, start, lengths, bytes FROM run WHERE patient = ?1 ORDER BY rowid";
+    let mut query = db.prepare(sql)?;
+    let mut runs = query.query([patient])?;
+    let damaged = || CareError::failed("an index of patients is damaged");
+    while let Some(run) = runs.next()? {
+        let (file, lengths) = (number(run, 0)? as usize, run.get::<_, Vec<u8>>(2)?);
+        let mut source: Box<dyn io::Read> = match run.get::<_, Option<Vec<u8>>>(3)? {
+            Some(bytes) => Box::new(io::Cursor::new(bytes)),
+            None => {
+                let mut linked = File::open(index.join(file.to_string()))?;
+                linked.seek(SeekFrom::Start(number(run, 1)?))?;
+                Box::new(BufReader::new(linked))
+            }
+        };
+        for length in lengths.as_chunks::<4>().0 {
+            let mut record = vec![0; u32::from_le_bytes(*length) as usize];
+            source.read_exact(&mut record)?;
+            files.get_mut(file).ok_or_else(damaged)?.records.push(record);
+        }
+    }
+    let about = |row: &rusqlite::Row<'_>| Ok((number(row, 0)?, row.get(1)?, number(row, 2)?));
+    let (version, schema, copied_ms) = db.query_row("SELECT * FROM about", [], about)?;
+    Ok(Extract { version, schema, copied_ms, files })
+}
+
+pub(super) fn milliseconds(time: SystemTime) -> u64 {
+    time.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+}

@@ -1,0 +1,244 @@
+//! Referral codes and care views.
+
+use medveil_custodian::care::{CareDesk, CareError, Code, Subject, Viewer, summary, update_index};
+use medveil_custodian::front_desk::{FrontDesk, PatientIndex};
+use medveil_custodian::{Done, Ledger, LedgerError, Reader, Tip};
+use medveil_ledger::action::{AccountCreate, ConsentWithdraw};
+use medveil_ledger::template::Template;
+use medveil_ledger::vocabulary::{DataClass, Provision, Purpose};
+use medveil_ledger::*;
+use medveil_protocol::care::{CareSection, CareView};
+use medveil_protocol::front_desk::PaperForm;
+
+use crate::common::{key, organisation};
+use crate::scene::{DAY_MS, particulars, permit, set, wallet};
+use crate::world::*;
+
+const CUSTODIAN: u8 = 77;
+
+/// The ledger of a node, which signs with a custodian's account.
+#[derive(Clone)]
+struct Node(Book);
+
+impl Reader for Node {
+    fn chain(&self) -> ChainId {
+        self.0.chain()
+    }
+
+    fn tip(&self) -> Result<Tip, LedgerError> {
+        self.0.tip()
+    }
+
+    fn time_ms(&self, height: u64) -> Result<u64, LedgerError> {
+        self.0.time_ms(height)
+    }
+
+    fn get(&self, key: &Key) -> Result<Option<Vec<u8>>, LedgerError> {
+        self.0.get(key)
+    }
+}
+
+impl Ledger for Node {
+    fn organisation(&self) -> OrganisationId {
+        self.0.organisation()
+    }
+
+    fn events(&self, after: u64, limit: usize) -> Result<Vec<(u64, Event)>, LedgerError> {
+        self.0.events(after, limit)
+    }
+
+    fn act(&self, action: Action) -> Result<Done, LedgerError> {
+        Book { member: CUSTODIAN, ..self.0.clone() }.act(action)
+    }
+}
+
+struct Hospital {
+    world: World,
+    node: Node,
+    contracts: Vec<ContractId>,
+}
+
+/// Patient 1 has a history, and the number of patient 3 was given twice.
+fn hospital() -> Hospital {
+    let [first, second, third] = [1, 2, 3].map(patient);
+    let tables = [
+        (
+            "patients.csv",
+            format!(
+                "patient_id,姓名,性别,出生日期,联系电话\n{first},周明华,男,1958-11-19,13812345678\n\
+                 {second},吴秀兰,女,1971-02-03,13912345670\n\
+                 {third},孙志强,男,1980-05-06,13712345671\n\
+                 {third},徐永梅,女,1990-07-08,13612345672\n"
+            ),
+        ),
+        (
+            "labs.csv",
+            format!(
+                "\u{feff}patient_id,test_date,item,value,unit,reference_low,reference_high\r\n\
+                 {first},2025-08-07,HbA1c,8.40,%,4,6\r\n{second},2025-08-08,HbA1c,5.1,%,4,6\r\n\
+                 {first},2025-08-09,HIV antibody,negative,,,\r\n"
+            ),
+        ),
+        (
+            "diagnoses.csv",
+            format!(
+                "patient_id,recorded_date,diagnosis_code,diagnosis,note\n\
+                 {first},2025-03-02,E11.9,2型糖尿病,\"患者周明华，\n电话13812345678，口渴多饮。\"\n\
+                 {second},2025-03-04,I10,高血压病,头晕三天，无恶心呕吐，建议复查。\n"
+            ),
+        ),
+    ];
+    let world = World::new(3);
+    let data = world.home.path().join("data");
+    std::fs::remove_file(data.join("visits.csv")).unwrap();
+    for (name, text) in tables {
+        std::fs::write(data.join(name), text).unwrap();
+    }
+    world.chain().adopt_newest_rules();
+    let capacity = role::Capacity::Custodian;
+    let account = AccountCreate { key: key(CUSTODIAN).public(), capacity };
+    world.chain().apply_action(&key(HOSPITAL), account);
+    let node = Node(world.book.clone());
+    let mut hospital = Hospital { world, node, contracts: Vec::new() };
+    hospital.export();
+    for template in [Template::ReferralExchange, Template::TeleConsultation] {
+        let mut chain = hospital.world.chain();
+        let terms = template.terms(&particulars(&chain, "hospital-1", [hospital.world.dataset]));
+        hospital.contracts.push(chain.publish(HOSPITAL, template.name(), terms));
+    }
+    hospital
+}
+
+impl Hospital {
+    /// Registers and indexes the present files.
+    fn export(&self) {
+        self.world.keeper().turn().unwrap();
+        let (label, folder) = (Slug::new(LABEL).unwrap(), self.world.home.path().join("care"));
+        let owner = self.node.organisation();
+        update_index(self.world.settings(), &self.node, owner, label, &folder).unwrap();
+    }
+
+    fn desk(&self) -> CareDesk<'_, Node> {
+        let indexes = self.world.home.path().join("care");
+        CareDesk::new(self.world.settings(), &self.node, indexes).unwrap()
+    }
+
+    /// Records a form of a patient about hospital-2.
+    fn form(&self, number: u8, decision: &str, purpose: Purpose) {
+        let mut form = PaperForm::default();
+        (form.record, form.decision) = (patient(number), decision.to_owned());
+        (form.date, form.form) = ("2026-01-01".to_owned(), "v1".to_owned());
+        (form.digest, form.purposes) = (Some(Digest([1; 32])), vec![purpose]);
+        (form.recipient, form.replace) = (Some(organisation("hospital-2")), Some(false));
+        let mut index = PatientIndex::default();
+        let mut desk = FrontDesk::open(self.world.settings(), &self.node, &mut index).unwrap();
+        assert!(desk.record(&form).unwrap().recorded);
+    }
+
+    fn refer(&self, number: u8, purpose: Purpose) -> Result<Digest, CareError> {
+        let (subject, to) = (Subject::Record(patient(number)), organisation("hospital-2"));
+        let slip = self.desk().refer(&subject, (to, purpose), &self.contracts)?;
+        Ok(Code::parse(slip.code.expose_secret()).unwrap().digest())
+    }
+
+    fn viewer(&self, member: u8) -> Viewer {
+        let organisation = organisation(&format!("hospital-{member}"));
+        Viewer { account: self.world.chain().account(&key(member)), organisation, summary: false }
+    }
+
+    fn open(&self, code: Digest) -> Result<CareView, CareError> {
+        let (desk, viewer) = (self.desk(), self.viewer(2));
+        desk.open(desk.claim(code, viewer)?, viewer)
+    }
+}
+
+fn text(view: &CareView) -> String {
+    serde_json::json!([view.patient, view.entries]).to_string()
+}
+
+#[test]
+fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
+    let hospital = hospital();
+    assert_eq!(hospital.refer(1, Purpose::Referral), Err(CareError::NoConsent));
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let view = hospital.open(code).unwrap();
+    assert_eq!(hospital.world.applied("care.open"), 1);
+    let sections: Vec<_> = view.entries.iter().map(|entry| entry.section).collect();
+    assert_eq!(sections, [CareSection::Results, CareSection::Diagnoses], "{}", text(&view));
+    let result = &view.entries[0];
+    let shown = [&result.date, &result.value, &result.range].map(|part| part.as_deref().unwrap());
+    assert_eq!(shown, ["2025-08-07", "8.40", "4 – 6"]);
+    assert_eq!(view.patient.name.as_deref(), Some("周明华"));
+    assert!(text(&view).contains("口渴多饮") && !text(&view).contains("13812345678"));
+    assert!(view.withheld.contains(&DataClass::Restricted) && !view.outdated);
+    let document = summary(&view, "North").to_string();
+    assert!(document.contains("2025-08-07") && !document.contains("null"), "{document}");
+
+    hospital.form(1, "withdrawal", Purpose::Referral);
+    assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
+    assert_eq!(hospital.world.applied("care.open"), 1);
+}
+
+#[test]
+fn a_new_result_is_shown_and_a_missing_export_is_flagged() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let data = hospital.world.home.path().join("data");
+    let labs = std::fs::read_to_string(data.join("labs.csv")).unwrap();
+    let row = format!("{},2025-12-30,HbA1c,9.9,%,4,6\r\n", patient(1));
+    std::fs::write(data.join("labs.csv"), labs + &row).unwrap();
+    hospital.export();
+    assert_eq!(hospital.open(code).unwrap().entries[0].value.as_deref(), Some("9.9"));
+    std::fs::remove_dir_all(data).unwrap();
+    assert!(hospital.open(code).unwrap().outdated);
+}
+
+#[test]
+fn a_code_serves_one_doctor_of_one_hospital_for_a_limited_time() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let (desk, doctor) = (hospital.desk(), hospital.viewer(2));
+    assert_eq!(desk.claim(code, hospital.viewer(3)), Err(CareError::Unknown));
+    assert_eq!(desk.claim(Digest([1; 32]), doctor), Err(CareError::Unknown));
+    assert_eq!(desk.claim(code, Viewer { summary: true, ..doctor }), Err(CareError::ViewOnly));
+    let id = desk.claim(code, doctor).unwrap();
+    let colleague = Viewer { account: AccountId([5; 32]), ..doctor };
+    assert_eq!(desk.claim(code, colleague), Err(CareError::Used));
+    assert_eq!(desk.open(id, colleague).unwrap_err(), CareError::Unknown);
+    assert_ne!(hospital.refer(1, Purpose::Referral).unwrap(), code);
+    hospital.world.chain().wait_ms(31 * DAY_MS);
+    assert_eq!(desk.claim(code, doctor), Err(CareError::Expired));
+    assert_eq!(desk.open(id, doctor).unwrap_err(), CareError::Expired);
+}
+
+#[test]
+fn a_consultation_hides_the_identity_and_a_shared_number_shows_nothing() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::TeleConsultation);
+    let view = hospital.open(hospital.refer(1, Purpose::TeleConsultation).unwrap()).unwrap();
+    assert!(!text(&view).contains("周明华") && !text(&view).contains("1958"), "{}", text(&view));
+    assert_eq!(view.patient.age, Some(67));
+    hospital.form(3, "consent", Purpose::Referral);
+    assert_eq!(hospital.refer(3, Purpose::Referral), Err(CareError::Ambiguous));
+}
+
+#[test]
+fn a_view_keeps_to_its_consent_and_a_later_one_does_not_revive_it() {
+    let mut hospital = hospital();
+    let mut keeper = hospital.world.keeper();
+    hospital.world.enrol(&mut keeper, 1);
+    let handle = hospital.world.handles[&1];
+    let classes = set([DataClass::Observations]);
+    let provision = Provision { classes, ..permit(&hospital.world.chain(), Purpose::Referral) };
+    let consent = hospital.world.chain().consent(handle, 1, provision.clone());
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let view = hospital.open(code).unwrap();
+    assert!(view.patient.name.is_none() && view.withheld.contains(&DataClass::Conditions));
+    assert!(text(&view).contains("HbA1c") && !text(&view).contains("糖尿病"));
+    hospital.world.chain().apply_as(handle, &wallet(1), ConsentWithdraw { consent });
+    hospital.world.chain().consent(handle, 1, provision);
+    assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
+}
