@@ -6,6 +6,7 @@
 use medveil_identifiers::name::is_han;
 use unicode_normalization::UnicodeNormalization;
 
+use super::columns::in_reading_order;
 use super::content::Matrix;
 use super::rows::{self, Cell, Row};
 use super::rulings::Rulings;
@@ -21,16 +22,16 @@ pub(super) struct Layout {
 }
 
 /// Glyphs without a gap. Coordinates run along and across their baseline.
-struct Fragment {
-    text: String,
+pub(super) struct Fragment {
+    pub(super) text: String,
     /// The rounded direction, which keeps watermarks out of the lines that they cross.
-    direction: (i8, i8),
-    start: f64,
-    end: f64,
-    baseline: f64,
-    size: f64,
+    pub(super) direction: (i8, i8),
+    pub(super) start: f64,
+    pub(super) end: f64,
+    pub(super) baseline: f64,
+    pub(super) size: f64,
     /// Its place in the order of drawing.
-    order: usize,
+    pub(super) order: usize,
 }
 
 impl Layout {
@@ -96,7 +97,8 @@ impl Layout {
         let lines = lines(&mut self.fragments);
         let rows = if out.is_current() {
             check_overlaps(&lines)?;
-            let columns = columns(&lines);
+            let lines = in_reading_order(lines, rulings);
+            let columns = cell_starts(&lines);
             let lines = lines.iter().map(|line| row(line, Some((rulings, &columns))));
             rows::join(lines.collect(), rulings)
         } else {
@@ -181,7 +183,7 @@ fn check_overlaps(lines: &[&[Fragment]]) -> Result<(), DocumentError> {
 }
 
 /// The positions at which text begins after a wide gap, in ascending order.
-fn columns(lines: &[&[Fragment]]) -> Vec<f64> {
+fn cell_starts(lines: &[&[Fragment]]) -> Vec<f64> {
     let pairs = lines.iter().flat_map(|line| line.windows(2));
     let wide = pairs.filter(|pair| pair[1].start - pair[0].end > pair[1].size * WIDE);
     let mut starts: Vec<f64> = wide.map(|pair| pair[1].start).collect();
@@ -252,8 +254,8 @@ fn divides(last: &Fragment, next: &Fragment, rulings: &Rulings, columns: &[f64])
 
 /// The narrowest gaps between words and between cells, in ems.
 const SPACE: f64 = 0.15;
-const WIDE: f64 = 2.0;
-const UPRIGHT: (i8, i8) = (-4, 0);
+pub(super) const WIDE: f64 = 2.0;
+pub(super) const UPRIGHT: (i8, i8) = (-4, 0);
 const MIN_OVERLAPS: usize = 20;
 /// Comparing glyphs with rulings counts against the limit of size, which so limits the time too.
 const COMPARISONS_PER_BYTE: usize = 64;

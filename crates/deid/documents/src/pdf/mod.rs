@@ -7,7 +7,9 @@
 //! | `content` | the operators that place text |
 //! | `rulings` | borders of cells, and strokes through words |
 //! | `layout`, `rows` | words and lines from positions; cells that wrap |
+//! | `columns` | the order of reading where prose has several columns |
 
+mod columns;
 mod content;
 mod font;
 mod layout;

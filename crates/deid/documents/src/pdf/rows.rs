@@ -89,6 +89,8 @@ impl Row {
         !(self.is_upright && below.is_upright)
             || self.cells.len().max(below.cells.len()) > MAX_CELLS
             || self.baseline - below.baseline > self.size.max(below.size) * leading
+            // The next column begins.
+            || below.baseline > self.baseline + self.size
             || borders.any(|line| {
                 below.cells.iter().any(|cell| line.from < cell.end && cell.start < line.to)
             })

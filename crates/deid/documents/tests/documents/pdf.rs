@@ -96,3 +96,61 @@ fn a_page_whose_lines_lie_on_each_other_is_refused() {
     let content: String = (0..30).map(|n| placed(&[(50, 700, &format!("line {n}"))])).collect();
     assert!(matches!(read("a", pdf(&content, b"")), Err(DocumentError::Unsupported(_))));
 }
+
+const LEFT: [&str; 8] = [
+    "The scan shows a nodule of",
+    "six millimetres, which was",
+    "not seen before. It has no",
+    "calcium and no cavity, and",
+    "the hilum is clear. I have",
+    "discussed all this with Dr",
+    "Bright, who will see her in",
+    "the clinic.",
+];
+const RIGHT: [&str; 8] = [
+    "She takes furosemide in the",
+    "morning, and feels well. We",
+    "will repeat the scan after",
+    "three months. If it is not",
+    "stable by then, she should",
+    "have a biopsy, for which we",
+    "would have to stop warfarin",
+    "in time.",
+];
+
+/// Lines from the top of the page down.
+fn column<'a>(x: u32, leading: u32, lines: &[&'a str]) -> Vec<(u32, u32, &'a str)> {
+    (0..).zip(lines).map(|(at, line)| (x, 700 - at * leading, *line)).collect()
+}
+
+fn page_text(pieces: &[(u32, u32, &str)]) -> String {
+    read("a", pdf(&placed(pieces), b"")).unwrap()
+}
+
+#[test]
+fn columns_of_prose_are_read_one_after_the_other_in_any_order_of_drawing() {
+    let (left, right) = (column(50, 12, &LEFT), column(230, 12, &RIGHT));
+    let across: Vec<_> = left.iter().zip(&right).flat_map(|(a, b)| [*a, *b]).collect();
+    let title = [(50, 730, "A title that runs across both of the columns")];
+    let expected = [&[title[0].2][..], &LEFT, &RIGHT].concat().join("\n") + "\n";
+    for body in [[&left[..], &right].concat(), [&right[..], &left].concat(), across] {
+        assert_eq!(page_text(&[&title[..], &body].concat()), expected);
+    }
+}
+
+#[test]
+fn a_letterhead_beside_a_letter_does_not_interrupt_it() {
+    let staff = ["Director", "Prof Noble", "Secretary", "Ms Frost", "Ward 4"];
+    let text = page_text(&[column(50, 17, &staff), column(230, 12, &RIGHT)].concat());
+    assert_eq!(text, [&staff[..], &RIGHT].concat().join("\n") + "\n");
+}
+
+#[test]
+fn a_table_that_is_drawn_by_column_keeps_its_rows() {
+    let drugs = ["Metformin 500 mg by mouth", "Aspirin 75 mg, coated", "Insulin", "Ramipril 5 mg"];
+    let uses =
+        ["Twice a day, with food", "Once a day, after lunch", "As needed", "Stop if she coughs"];
+    let text = page_text(&[column(50, 12, &drugs), column(230, 12, &uses)].concat());
+    let rows: String = drugs.iter().zip(uses).map(|(a, b)| format!("{a}\t{b}\n")).collect();
+    assert_eq!(text, rows);
+}
