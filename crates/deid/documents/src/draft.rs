@@ -70,9 +70,7 @@ impl Draft {
         let is_number = text.starts_with(|c: char| c.is_ascii_digit());
         if style.is_raised && !follows_raised {
             // Otherwise 10⁹/L would become 109/L, and a result with a footnote another result.
-            let is_exponent = is_number && self.text.ends_with(char::is_alphanumeric)
-                || text.starts_with(['-', '−']) && self.text.ends_with("10");
-            self.text.extend(is_exponent.then_some('^'));
+            self.text.extend(is_exponent(&self.text, text).then_some('^'));
         } else if !style.is_raised && follows_raised && is_number {
             self.text.push(' ');
         }
@@ -130,6 +128,12 @@ impl Draft {
         let unknown = if self.is_current() { text.matches(is_unknown).count() } else { 0 };
         Extracted { text, omitted: self.omitted + unknown }
     }
+}
+
+/// Whether raised text would join the word or number before it.
+pub(crate) fn is_exponent(before: &str, raised: &str) -> bool {
+    raised.starts_with(|c: char| c.is_ascii_digit()) && before.ends_with(char::is_alphanumeric)
+        || raised.starts_with(['-', '−']) && before.ends_with("10")
 }
 
 /// Continues a cell with its next line. Chinese and long numbers wrap without a space.

@@ -8,15 +8,20 @@
 //! |---|---|
 //! | `kinds` | what an element holds, by its name, its context and its codes |
 //! | `writer` | the walk over the elements |
-//! | `values` | identifiers, codes, times, quantities, names and attachments |
+//! | `values` | identifiers, codes, times, quantities and names |
+//! | `attachments` | the text of embedded documents |
 //! | `narrative` | the text of sections |
+//! | `text` | the whole body as plain text |
 
+mod attachments;
 mod kinds;
 mod narrative;
+mod text;
 mod values;
 mod writer;
 
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_notes::{Cleaner, Known, Tags};
 use roxmltree::Document;
 
 use self::writer::Writer;
@@ -102,6 +107,18 @@ impl<'a> Cda<'a> {
     /// Unknown elements and unreadable attachments are counted as omitted.
     pub fn rewrite(&self, decide: &mut dyn FnMut(&Field<'_>) -> Option<String>) -> Extracted {
         Writer::new(decide, self.reading).document(self.document.root_element())
+    }
+
+    /// The body as plain text, for a document that is attached to another. Only the header tells
+    /// whom it names, so these people are already replaced by tags. Dates are left to the caller.
+    #[doc(hidden)]
+    pub fn to_cleaned_text(&self) -> Extracted {
+        let (body, people) = (text::extract(self.document.root_element()), self.people());
+        let known = Known::new(people.everybody.iter().map(|(kind, value)| (*kind, &**value)));
+        let cleaner = Cleaner::default().with_corrections(true).except_kinds(&[Kind::EventDate]);
+        let mut text = String::new();
+        cleaner.clean(&body.text, &[&known], &Tags, &mut text);
+        Extracted { text, ..body }
     }
 
     /// Shows each field.

@@ -3,10 +3,11 @@
 use medveil_identifiers::kind::Kind;
 use roxmltree::Node;
 
-use super::kinds::{self, name};
+use super::kinds::{self, name, parent};
 use super::values::content;
 use super::writer::{Writer, prefix};
 use crate::Reading;
+use crate::draft::is_exponent;
 
 /// The text nodes of a paragraph, line or cell. Inline markup may split a name among them.
 type Run<'a, 'x> = Vec<Node<'a, 'x>>;
@@ -15,6 +16,9 @@ impl Writer<'_> {
     pub(super) fn narrative(&mut self, text: Node<'_, '_>) {
         let mut runs = vec![(Kind::FreeText, Run::new())];
         collect(text, Kind::FreeText, self.reading, &mut Vec::new(), &mut runs);
+        if self.reading == Reading::Current {
+            self.out.omitted += text.descendants().filter(|node| is_deleted(*node)).count();
+        }
         for (kind, run) in runs {
             self.replace_run(text, kind, &run);
         }
@@ -22,18 +26,21 @@ impl Writer<'_> {
 
     fn replace_run(&mut self, section: Node<'_, '_>, kind: Kind, run: &Run<'_, '_>) {
         let mut pieces: Vec<String> = run.iter().map(|text| content(*text).to_owned()).collect();
+        let mut exponents = Vec::new();
         for at in 1..pieces.len() {
-            // Style sheets set such pieces apart: <content>Signed</content><content>Ann Lee</..
-            if pieces[at - 1].ends_with(char::is_lowercase)
-                && pieces[at].starts_with(char::is_uppercase)
-            {
+            if runs_together(&pieces[at - 1], &pieces[at]) {
                 pieces[at - 1].push(' ');
+            }
+            // Cleaning may move it out of its element, and 10⁹/L must not become 109/L.
+            let is_raised = self.reading == Reading::Current && name(parent(run[at])) == "sup";
+            if is_raised && is_exponent(&pieces[at - 1], &pieces[at]) {
+                pieces[at].insert(0, '^');
+                exponents.push(at);
             }
         }
         let old = pieces.concat();
         let words = old.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
-        let is_indented = old.contains("\n\t") || old.contains("\n    ");
-        let shown = if is_indented { &words } else { &old }.trim();
+        let shown = if is_indented(&old) { &words } else { &old }.trim();
         // A column `Encounter` or `Device` describes one more often than it numbers one.
         let is_prose = !shown.contains(|c: char| c.is_numeric() || c == '@')
             || shown.split(' ').filter(|word| word.contains(char::is_alphabetic)).count() > 1;
@@ -61,6 +68,9 @@ impl Writer<'_> {
             pieces[last] = rest[before.len()..].to_owned();
             (rest, last) = (before, last - 1);
         }
+        for at in exponents {
+            pieces[at] = pieces[at].replacen('^', "", 1);
+        }
         pieces[first..=last].fill(String::new());
         pieces[first] = rest.to_owned();
         self.texts.extend(run.iter().map(Node::id).zip(pieces));
@@ -85,6 +95,8 @@ fn collect<'a, 'x>(
         match name(child) {
             _ if child.is_text() => runs.last_mut().into_iter().for_each(|run| run.1.push(child)),
             _ if prefix(child).is_none() => {}
+            // Cleaning may move words out of their element, which would bring these back.
+            _ if reading == Reading::Current && is_deleted(child) => {}
             "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, reading, columns, runs),
             block => {
                 let above = columns.get(column).copied().flatten();
@@ -107,6 +119,21 @@ fn collect<'a, 'x>(
             }
         }
     }
+}
+
+/// Whether an element holds struck-out text.
+pub(super) fn is_deleted(node: Node<'_, '_>) -> bool {
+    node.attribute("revised") == Some("delete")
+}
+
+/// Whether the line breaks of a text only lay out the XML.
+pub(super) fn is_indented(text: &str) -> bool {
+    text.contains("\n\t") || text.contains("\n    ")
+}
+
+/// Style sheets set such pieces apart: `<content>Signed</content><content>Ann Lee</content>`.
+pub(super) fn runs_together(before: &str, after: &str) -> bool {
+    before.ends_with(char::is_lowercase) && after.starts_with(char::is_uppercase)
 }
 
 /// Whether a cell stands in for a name: `Not available`, `Self`, `Patient's mother`.

@@ -1,15 +1,14 @@
-//! Identifiers, codes, times, quantities, names and attachments.
+//! Identifiers, codes, times, quantities and names.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::name::is_han;
 use roxmltree::Node;
 use sha2::{Digest, Sha256};
 
+use super::attachments::{self, is_attachment};
 use super::kinds::{self, data_type, name, parent};
 use super::writer::{Element, Writer};
-use crate::{Container, MAX_SIZE, Reading, decode_markup};
+use crate::Reading;
 
 impl Writer<'_> {
     /// Decides about an element's values. Returns whether that covers its descendants.
@@ -56,7 +55,13 @@ impl Writer<'_> {
         };
         match new {
             Some(new) => element.set("value", new),
-            None => element.mask(),
+            None => {
+                // The body of the document, or an image, is in another file.
+                let owner = name(parent(parent(node)));
+                let is_content = matches!(owner, "nonXMLBody" | "observationMedia");
+                self.out.omitted += usize::from(is_content && self.reading == Reading::Current);
+                element.mask();
+            }
         }
     }
 
@@ -178,34 +183,16 @@ impl Writer<'_> {
 
     /// Replaces an embedded document by its cleaned text.
     fn attachment(&mut self, node: Node<'_, '_>, element: &mut Element) {
-        let Some(text) = self.attached_text(node) else {
+        let Some(attached) = attachments::read(node, self.reading, &mut self.budget) else {
             self.out.omitted += 1;
             return element.mask();
         };
+        self.out.omitted += attached.omitted;
         element.set("mediaType", "text/plain");
-        element.content = self.ask(node, Some(Kind::FreeText), &text, false);
+        element.content = self.ask(node, Some(Kind::FreeText), &attached.text, false);
         if element.content.is_none() {
             element.mask();
         }
-    }
-
-    fn attached_text(&mut self, node: Node<'_, '_>) -> Option<String> {
-        let media_type = filled(node, "mediaType").unwrap_or("text/plain");
-        let mut bytes = own_text(node).into_bytes();
-        if node.attribute("representation") == Some("B64") {
-            bytes.retain(|byte| !byte.is_ascii_whitespace());
-            bytes = STANDARD.decode(bytes).ok().filter(|_| !node.has_attribute("compression"))?;
-        }
-        let Some(container) = Container::detect(&media_type.replace('/', "."), &bytes) else {
-            return decode_markup(&bytes, &|_| None).ok().filter(|_| media_type == "text/plain");
-        };
-        if matches!(container, Container::Pdf | Container::Docx) {
-            self.budget.spend(MAX_SIZE / MAX_PACKED_ATTACHMENTS).ok()?;
-        }
-        let extracted = container.read(&bytes, &|_| None, self.reading).ok()?;
-        self.budget.spend(extracted.text.len()).ok()?;
-        self.out.omitted += extracted.omitted;
-        Some(extracted.text)
     }
 }
 
@@ -214,13 +201,7 @@ fn is_name(node: Node<'_, '_>) -> bool {
         || matches!(data_type(node), "PN" | "EN" | "ON" | "TN")
 }
 
-fn is_attachment(node: Node<'_, '_>) -> bool {
-    (node.attribute("representation") == Some("B64")
-        || filled(node, "mediaType").is_some_and(|media_type| media_type != "text/plain"))
-        && !own_text(node).trim().is_empty()
-}
-
-fn filled<'a>(node: Node<'a, '_>, key: &str) -> Option<&'a str> {
+pub(super) fn filled<'a>(node: Node<'a, '_>, key: &str) -> Option<&'a str> {
     node.attribute(key).map(str::trim).filter(|value| !value.is_empty())
 }
 
@@ -228,7 +209,7 @@ pub(super) fn content<'a>(text: Node<'a, '_>) -> &'a str {
     text.text().unwrap_or_default()
 }
 
-fn own_text(node: Node<'_, '_>) -> String {
+pub(super) fn own_text(node: Node<'_, '_>) -> String {
     node.children().filter(Node::is_text).map(content).collect()
 }
 
@@ -261,5 +242,3 @@ fn number(new: &str, kind: Option<Kind>, node: Node<'_, '_>) -> Option<String> {
     let is_integer = |node| data_type(node).contains("INT") || name(node).ends_with("Number");
     Some(if node.ancestors().take(2).any(is_integer) { format!("{value:.0}") } else { new.into() })
 }
-
-const MAX_PACKED_ATTACHMENTS: usize = 32;

@@ -52,3 +52,36 @@ fn cells_with_codes_placeholders_and_roles_are_not_identifiers() {
     );
     assert_eq!(document.people().everybody, [(Kind::PersonName, "Ann Lee".into())]);
 }
+
+#[test]
+fn cleaning_a_narrative_neither_lowers_an_exponent_nor_restores_deleted_words() {
+    let xml = "<ClinicalDocument><section><text><paragraph>Ann has 7 x10<sup>9</sup>/L and \
+        <content revised='delete'>no </content>fever, says Ann.</paragraph>\
+        <paragraph>Ann has 2 m<sup>2</sup></paragraph></text></section></ClinicalDocument>";
+    let written = Cda::parse(xml).unwrap().rewrite(&mut |f| Some(f.value.replace("Ann", "X")));
+    assert!(written.text.contains("X has 7 x10^9/L and fever, says X."), "{}", written.text);
+    assert!(written.text.contains("X has 2 m<sup>2</sup>"), "{}", written.text);
+    assert_eq!(written.omitted, 1);
+}
+
+#[test]
+fn a_compressed_attachment_is_read_and_a_body_in_another_file_is_counted() {
+    // "cough" as one stored block of Deflate.
+    let xml = "<ClinicalDocument><text representation='B64' compression='DF'>AQUA+v9jb3VnaA==\
+        </text><nonXMLBody><text><reference value='a.pdf'/></text></nonXMLBody></ClinicalDocument>";
+    let written = Cda::parse(xml)
+        .unwrap()
+        .rewrite(&mut |field| (field.kind != Some(Kind::Url)).then(|| field.value.into()));
+    assert!(written.text.contains("\"text/plain\">cough<"), "{}", written.text);
+    assert_eq!(written.omitted, 1);
+}
+
+#[test]
+fn the_body_becomes_paragraphs_and_rows() {
+    let xml = "<ClinicalDocument><section><title>Results</title><text><table><tbody>
+        <tr><th>Test</th> <th>Value</th></tr><tr><td>WBC</td><td>7 x10<sup>9</sup>/L</td></tr>
+        </tbody></table><list><item>no <content revised='delete'>fever</content> cough</item>
+        <item>rest</item></list></text></section></ClinicalDocument>";
+    let text = Cda::parse(xml).unwrap().to_cleaned_text().text;
+    assert_eq!(text, "Results\nTest\tValue\nWBC\t7 x10^9/L\n\nno cough\nrest\n");
+}
