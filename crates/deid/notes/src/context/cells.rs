@@ -7,7 +7,8 @@ use medveil_identifiers::name::is_han;
 
 use super::{At, Context, signatures};
 use crate::terms::{
-    self, ANY_NAME, DEGREE, DRUG, FUNCTION, RELATIVE, ROLE, SERVICE, SIGNING, TITLE,
+    self, ANY_NAME, DEGREE, DRUG, FUNCTION, GIVEN, PLACE, RELATIVE, ROLE, SERVICE, SIGNING,
+    SURNAME, TITLE,
 };
 use crate::token::Sort;
 use crate::{Finding, Layer, Reason};
@@ -130,14 +131,34 @@ impl Context<'_> {
                 let cell = [before.unwrap_or_default(), part, after.unwrap_or_default()].concat();
                 // 李明医师 ends like a heading.
                 let may_be_name = whole.kind == Kind::PersonName && part.contains(is_han);
+                let piece = Finding { start, end, ..whole };
                 if part.contains(char::is_alphanumeric)
                     && (may_be_name || heading_kind(&cell).is_none())
+                    && !self.is_result_in_guess(&piece)
                 {
-                    found.push(Finding { start, end, ..whole });
+                    found.push(piece);
                 }
                 start = end + 1;
             }
         }
+    }
+
+    /// Whether a cell is no place by itself. The model takes a row of results, with its numbers and
+    /// capitals, for an address.
+    fn is_result_in_guess(&self, cell: &Finding) -> bool {
+        let span = self.span(cell);
+        let first = span.start;
+        let follows_place = self.has(first - 1, PLACE)
+            || self.is_upper(first - 1) && self.word(first - 1).len() == 2;
+        let is_postcode = self.digits(first) >= 5 && follows_place;
+        let may_identify = |at: At| {
+            self.sort(at) == Sort::Han || self.digits(at) > 6 || self.has(at, GIVEN | SURNAME)
+        };
+        cell.layer() == Layer::Model
+            && matches!(cell.kind, Kind::Address | Kind::Geography | Kind::Institution)
+            && !is_postcode
+            && !span.clone().any(may_identify)
+            && self.is_vocabulary(cell)
     }
 
     /// The part of a cell that can be of this kind. The cell may also be another heading.

@@ -30,20 +30,20 @@ impl Context<'_> {
         }
     }
 
-    /// `4000-11000`, `150 000-400 000`.
+    /// `4000-11000`, `150 000-400 000`, `Ref 135-145`.
     fn is_round_range(&self, finding: &Finding, span: Range<At>) -> bool {
         let text = self.text[finding.start..finding.end].rsplit('(').next().unwrap_or_default();
         let text = text.replace([' ', ',', ')'], "");
+        let label = self.label_before(span.start);
+        let is_reference = self.is(label, &["ref", "reference"]);
         let bound = |text: &str| {
-            text.parse::<u32>()
-                .ok()
-                .filter(|value| value.is_multiple_of(100) && !text.starts_with('0'))
+            let is_usual = |value: &u32| value.is_multiple_of(100) || is_reference && *value < 1000;
+            text.parse::<u32>().ok().filter(|value| is_usual(value) && !text.starts_with('0'))
         };
         let bounds =
             text.split_once(['-', '–']).and_then(|(low, high)| bound(low).zip(bound(high)));
-        let label = self.label_before(span.start);
         bounds.is_some_and(|(low, high)| low < high && high / low <= 20 && high < 10_000_000)
-            && (!self.has(label, NUMBER) || self.is(label, &["ref", "reference"]))
+            && (!self.has(label, NUMBER) || is_reference)
     }
 
     /// Positive of examined nodes after a stage, `pN1 (2/19)`, or a visual acuity, `6/24`.
@@ -55,9 +55,12 @@ impl Context<'_> {
                 && self.digits(near + 1) == 1
         };
         let is_count = self.is(at - 1, &["(", "（"]) && in_line.clone().take(7).any(is_stage);
+        let names_acuity = |near| self.is(near, &["acuity", "acuities", "vision", "bcva"]);
+        // In a table, the heading is some rows above.
+        let is_cell = self.gap(at).contains('\t');
         let is_acuity = matches!(self.value(at), Some(3 | 6))
             && matches!(self.value(at + 2), Some(4..=6 | 9 | 12 | 15 | 18 | 24))
-            && in_line.clone().any(|near| self.is(near, &["acuity", "acuities", "vision", "bcva"]));
+            && (in_line.clone().any(names_acuity) || is_cell && (at - 60..at).any(names_acuity));
         self.word(at + 1) == "/"
             && !self.has(at - 1, DATED)
             && !self.word(at).starts_with('0')

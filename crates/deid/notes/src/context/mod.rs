@@ -9,6 +9,7 @@ mod labels;
 mod medicine;
 mod names;
 mod numbers;
+mod paths;
 mod places;
 mod signatures;
 #[cfg(test)]
@@ -75,6 +76,7 @@ impl<'a> Context<'a> {
             }
             match token.sort {
                 Sort::Digits if self.is_corrected => found.extend(self.bed(at)),
+                Sort::Word if self.is_corrected => found.extend(self.reference(at)),
                 Sort::Han if self.is_corrected => self.signatures(at, &mut found),
                 _ => {}
             }
@@ -84,6 +86,9 @@ impl<'a> Context<'a> {
         }
         if self.is_corrected && self.text.contains('\t') {
             found.extend(self.cells_with_headings());
+        }
+        if self.is_corrected {
+            found.extend(paths::file_paths(self.text));
         }
         found
     }

@@ -94,6 +94,21 @@ impl Context<'_> {
         self.finding(Kind::UniqueId, at..end).filter(|_| is_long)
     }
 
+    /// A letter's reference, which often begins with initials: `Our ref: AB/JS/0412`.
+    pub(super) fn reference(&self, at: At) -> Option<Finding> {
+        let is_labelled = self.has(at - 2, NUMBER) && self.word(at - 1) == ":";
+        if !is_labelled || !self.is_upper(at) || self.word(at + 1) != "/" {
+            return None;
+        }
+        let is_part = |at: At| matches!(self.sort(at), Sort::Digits | Sort::Word);
+        let goes_on = |at: &At| {
+            self.is_joined(*at) && (is_part(*at) || self.is(*at, &["/", "-"]) && is_part(at + 1))
+        };
+        let end = (at + 1..at + LONGEST).take_while(goes_on).last()? + 1;
+        let digits: usize = (at..end).map(|at| self.digits(at)).sum();
+        self.finding(Kind::UniqueId, at..end).filter(|_| digits >= 3)
+    }
+
     /// Whether a code system is named after a number, and does not label the next one.
     pub(super) fn ends_code(&self, end: At) -> bool {
         let system = self.skip(end, &["(", "["]);

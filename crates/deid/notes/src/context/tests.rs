@@ -166,3 +166,20 @@ fn ranges_counts_scales_and_stock_phrases_stay() {
         "否认冶游史，适龄婚育，育有2子。悬雍垂居中。发病节气：立夏。",
     ]);
 }
+
+#[test]
+fn file_paths_and_references_with_initials_are_found() {
+    check_corrected(&[
+        r"Saved as <D:\Clinic Letters\quill\follow up.docx>, then printed.",
+        "<file:///home/quill/letter.html>\tpage 1\nYour ref: <TQ/ENT/40/118>",
+        r"See <\\nas\quill> for scans. Sodium 139, Ref 136-146. Ratio 1\2.",
+    ]);
+}
+
+#[test]
+fn rows_of_results_are_no_addresses_or_dates() {
+    check_corrected(&[
+        "Speckled\t1:320\tPositive\t02\nLeukocytes\t11200\tElevated\n",
+        "Visual acuity\nEye\tUnaided\tPinhole\nRight\t6/12\t6/9\nLeft\t6/18\t6/6\n",
+    ]);
+}
