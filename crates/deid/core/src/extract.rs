@@ -18,6 +18,7 @@ pub struct Extract {
     index: Index,
     workbooks: BTreeSet<String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
+    withholds_comments: bool,
     omitted: Vec<(String, Message)>,
     selected: BTreeMap<String, Arc<RecordSet>>,
     waived: BTreeSet<String>,
@@ -76,6 +77,18 @@ impl Extract {
     /// The [withheld](Extract::with_withheld) columns, by file.
     pub fn withheld(&self) -> &BTreeMap<String, BTreeSet<String>> {
         &self.withheld
+    }
+
+    /// Under rules 4, removes the comments and conclusions of FHIR that the plan would clean.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_comments_withheld(self, withholds_comments: bool) -> Extract {
+        Extract { withholds_comments, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn withholds_comments(&self) -> bool {
+        self.withholds_comments
     }
 
     /// Names tables that were left out of the input, each with the reason, for the report.

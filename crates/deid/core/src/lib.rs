@@ -16,6 +16,7 @@
 //! | `identity` | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
+//! | `content` | counts of the results, concepts and texts that a release lacks |
 //! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
 
 #[macro_use]
@@ -26,6 +27,8 @@ pub mod action;
 pub mod as_json;
 pub mod assess;
 pub mod codes;
+#[doc(hidden)]
+pub mod content;
 pub mod csv;
 pub mod decisions;
 pub mod detect;

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::Plan;
@@ -82,24 +83,12 @@ impl Content {
     }
 }
 
-/// How much content of one kind a run has read, and how much of it is not in the release.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Count {
-    pub read: u64,
-    pub lost: u64,
-}
-
 /// The content of the records of a run.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ContentCounts {
-    pub results: Count,
-    pub concepts: Count,
-    pub texts: Count,
-    pub attachments: Count,
+    pub medicine: ContentTally,
     /// Images and embedded objects in attachments that were released as text.
     pub omitted_objects: u64,
     /// Codes that were removed because they hold an identifier.
@@ -114,15 +103,7 @@ pub struct ContentCounts {
 
 impl ContentCounts {
     pub(crate) fn add(&mut self, other: &ContentCounts) {
-        for (sum, more) in [
-            (&mut self.results, other.results),
-            (&mut self.concepts, other.concepts),
-            (&mut self.texts, other.texts),
-            (&mut self.attachments, other.attachments),
-        ] {
-            sum.read += more.read;
-            sum.lost += more.lost;
-        }
+        self.medicine.add(&other.medicine);
         self.omitted_objects += other.omitted_objects;
         self.identifying_codes += other.identifying_codes;
         self.unknown_elements += other.unknown_elements;
@@ -152,6 +133,8 @@ pub(crate) struct Review {
     pub(crate) hidden_kinds: Vec<Kind>,
     /// Whether the plan leaves `clean-text` at its defaults, so that weak guesses can be undone.
     pub(crate) restores_labels: bool,
+    /// Whether comments and conclusions are outside the grant of a release.
+    pub(crate) withholds_comments: bool,
     /// The people whom the organisation knows.
     pub(crate) list: Option<Arc<KnownList>>,
     /// The people whom the current record names, once a label has needed them.
@@ -179,6 +162,7 @@ impl Review {
             restores_labels: plan.rules.iter().all(|rule| {
                 !rule.action.is_heuristic() || rule.action.parameters() == serde_json::json!({})
             }),
+            withholds_comments: study.extract().is_some_and(|given| given.withholds_comments()),
             list: study.known().cloned(),
             people: None,
             counts: ContentCounts::default(),
@@ -206,19 +190,18 @@ impl Splicer<'_> {
                 continue;
             }
             let is_lost = is_withheld || self.is_removed(item.entry);
-            let count = match item.content {
-                Content::Result => &mut counts.results,
-                Content::Concept => &mut counts.concepts,
-                Content::Text => &mut counts.texts,
-                Content::Document => &mut counts.attachments,
+            let kind = match item.content {
+                Content::Result => ContentKind::Result,
+                Content::Concept => ContentKind::Concept,
+                Content::Text => ContentKind::Text,
+                Content::Document => ContentKind::Attachment,
                 Content::Unknown => {
                     counts.unknown_elements += u64::from(is_lost && !is_withheld);
                     continue;
                 }
                 _ => continue,
             };
-            count.read += 1;
-            count.lost += u64::from(is_lost);
+            counts.medicine.count(kind, is_lost);
         }
         review.is_withheld = withheld.contains(&0);
         let is_written = !review.is_withheld;

@@ -100,9 +100,9 @@ pub mod walk;
 use automaton::{Automaton, Form, Policy, Program, RuleEffect, Scope};
 #[doc(hidden)]
 pub use conditional::ConditionalReferences;
-use content::Review;
 #[doc(hidden)]
-pub use content::{ContentCounts, Count};
+pub use content::ContentCounts;
+use content::Review;
 #[doc(hidden)]
 pub use file::dry_run;
 pub use file::{

@@ -1,5 +1,7 @@
 //! Marks a required element as masked if the rules have emptied it, so that FHIR stays valid.
 
+use std::collections::BTreeSet;
+
 use crate::criteria::members;
 use crate::model::Model;
 use crate::scan;
@@ -40,7 +42,7 @@ impl Splicer<'_> {
             if entry.required
                 && entry.fate == Fate::Cut
                 && self.tape.entries[entry.parent as usize].fate == Fate::Stay
-                && let Some(member) = self.masked(entry)
+                && let Some(member) = self.masked(at)
             {
                 // The key is replaced too.
                 self.tape.entries[at].value = self.tape.entries[at].start;
@@ -51,7 +53,8 @@ impl Splicer<'_> {
 
     /// The key and value that stand for a removed member. A primitive is masked in its `_` sibling,
     /// and needs no mask while one of the two stays.
-    fn masked(&self, member: &Entry) -> Option<String> {
+    fn masked(&self, at: usize) -> Option<String> {
+        let member = &self.tape.entries[at];
         let (bytes, key) = (self.text.as_bytes(), self.key(member));
         let is_list = bytes[member.value as usize] == b'[';
         let first = bytes[scan::space(bytes, member.value as usize + usize::from(is_list))];
@@ -67,11 +70,23 @@ impl Splicer<'_> {
         if let Some(text) = self.choice_as_text(member).filter(|_| name != key) {
             return Some(format!("\"{text}\":\"masked\",\"_{text}\":{MASKED}"));
         }
-        Some(if is_list {
-            format!("\"{name}\":[{MASKED}]")
-        } else {
-            format!("\"{name}\":{MASKED}")
-        })
+        let value = self.masked_object(if is_list { self.members(at).next() } else { Some(at) });
+        Some(if is_list { format!("\"{name}\":[{value}]") } else { format!("\"{name}\":{value}") })
+    }
+
+    /// What stands for an emptied object. One with required members is valid only with their masks.
+    fn masked_object(&self, object: Option<usize>) -> String {
+        let is_required = |at: &usize| {
+            let member = &self.tape.entries[*at];
+            member.required && member.fate == Fate::Cut && self.can_mask(member)
+        };
+        let required = object.into_iter().flat_map(|at| self.members(at)).filter(is_required);
+        // A primitive and its `_` sibling have the same mask.
+        let masks: BTreeSet<String> = required.filter_map(|at| self.masked(at)).collect();
+        if masks.is_empty() {
+            return MASKED.to_owned();
+        }
+        format!("{{{}}}", Vec::from_iter(masks).join(","))
     }
 
     /// The property of type `string` of a resource's required choice, such as `occurrenceString`

@@ -261,6 +261,11 @@ impl Splicer<'_> {
         if content.is_screened() && self.rules[rule as usize].transform.is_none() {
             return Ok(self.screen(&entry, content));
         }
+        if content == Content::Text
+            && self.work.review.as_ref().is_some_and(|review| review.withholds_comments)
+        {
+            return Ok(Effect::Removed);
+        }
         if content == Content::Result
             && Model::r4().instance_name(self.automaton.ty(state)) == "string"
             && self.answers_with_identifier(&entry)
@@ -305,11 +310,15 @@ impl Splicer<'_> {
 
     /// The entry of the member with this key, in the object with the entry `object`.
     pub(super) fn member_entry(&self, object: u32, key: &str) -> Option<usize> {
+        self.members(object as usize).find(|at| self.key(&self.tape.entries[*at]) == key)
+    }
+
+    /// The entries directly inside an object or a list.
+    pub(super) fn members(&self, container: usize) -> impl Iterator<Item = usize> {
         let entries = &self.tape.entries;
-        let next = |at: &usize| entries.get(*at).map(|entry| entry.after as usize);
-        std::iter::successors(Some(object as usize + 1), next)
-            .take_while(|at| *at < entries[object as usize].after as usize)
-            .find(|at| self.key(&entries[*at]) == key)
+        let next = move |at: &usize| entries.get(*at).map(|entry| entry.after as usize);
+        let end = entries[container].after as usize;
+        std::iter::successors(Some(container + 1), next).take_while(move |at| *at < end)
     }
 
     /// Applies a rule to a value. If it is replaced, the new text is `work.value`.

@@ -8,6 +8,7 @@ use medveil_deid_core::action::{Document, Effect};
 use medveil_deid_core::detect::header_kind;
 use medveil_deid_core::input;
 use medveil_deid_core::kind::Kind;
+use medveil_documents::cda::Cda;
 use medveil_documents::{Container, decode_markup};
 
 use crate::node::Node;
@@ -128,7 +129,7 @@ struct Text {
     omitted: usize,
 }
 
-/// `None` for broken base64, images, and structured data such as CDA, in which names have no
+/// `None` for broken base64, images, and structured data other than CDA, in which names have no
 /// context that the text model knows.
 fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
     if encoded.len() > MAX_ATTACHMENT {
@@ -144,6 +145,7 @@ fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
     };
     match Container::detect(name, &bytes[..bytes.len().min(64 << 10)]) {
         Some(Container::Html) => read_html(&bytes),
+        Some(Container::Cda) => read_cda(&bytes),
         Some(container) => extract(container, &bytes),
         None => {
             let text = input::decode(&bytes).ok()?;
@@ -158,6 +160,12 @@ fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
                 .then_some(Text { text, omitted: 0 })
         }
     }
+}
+
+fn read_cda(bytes: &[u8]) -> Option<Text> {
+    let xml = decode_markup(bytes, &|bytes: &[u8]| input::decode(bytes).ok()).ok()?;
+    let body = Cda::parse(&xml).ok()?.to_cleaned_text();
+    Some(Text { omitted: body.omitted, text: body.text })
 }
 
 fn read_html(bytes: &[u8]) -> Option<Text> {

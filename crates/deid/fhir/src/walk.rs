@@ -445,7 +445,16 @@ impl<'a> Walker<'a> {
         if self.bytes.get(at) != Some(&b'{') {
             return self.remove(place, edge.child, at, depth);
         }
-        let Some(ty) = self.resource_type(at, depth)? else {
+        let ty = match self.resource_type(at, depth) {
+            // One faulty entry need not cost the whole Bundle.
+            Err(Fault { kind: FaultKind::NoResource, .. })
+                if self.review.is_some() && !self.strict =>
+            {
+                None
+            }
+            ty => ty?,
+        };
+        let Some(ty) = ty else {
             if self.strict {
                 return fault(at, FaultKind::UnknownResource);
             }

@@ -6,9 +6,10 @@
 //! numbers there were.
 
 use std::cell::OnceCell;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
+use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::plan::{Invalid, Match, Plan};
@@ -53,6 +54,7 @@ pub struct Executor {
     letters: Option<Letters>,
     /// The fields in which a released message kept an identifier.
     pub(crate) kept: AtomicU32,
+    content: Mutex<ContentTally>,
 }
 
 /// The working memory of one thread.
@@ -68,6 +70,7 @@ pub struct Scratch {
     /// Fingerprints of values that contain no identifier.
     harmless: Vec<u64>,
     pub(crate) tally: Tally,
+    content: ContentTally,
 }
 
 impl Scratch {
@@ -102,6 +105,7 @@ impl Executor {
         };
         Ok(Executor {
             kept: AtomicU32::new(0),
+            content: Mutex::default(),
             rules,
             invalid: plan.head.invalid,
             plan_rules: plan.rules.len(),
@@ -135,6 +139,16 @@ impl Executor {
         self.repeats.iter().flat_map(Repeats::take_fields).collect()
     }
 
+    /// The medicine of the files that were released since the last call.
+    #[doc(hidden)]
+    pub fn take_content(&self) -> ContentTally {
+        std::mem::take(&mut self.content.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(crate) fn add_content(&self, scratch: &Scratch) {
+        self.content.lock().unwrap_or_else(PoisonError::into_inner).add(&scratch.content);
+    }
+
     /// Sets the function that recodes each patient's attributes after the rules. While it is set,
     /// the values that repeat these attributes are removed.
     pub fn set_recoder(&mut self, recoder: Option<Recoder>) {
@@ -162,7 +176,7 @@ impl Executor {
         scratch: &mut Scratch,
         out: &mut Vec<u8>,
     ) -> Result<bool, MessageError> {
-        let start = out.len();
+        let (start, content) = (out.len(), scratch.content);
         let mut lines = std::mem::take(&mut scratch.lines);
         let done =
             Message::open(bytes, self.letters, &mut lines).map_err(|(at, fault)| (at, None, fault));
@@ -173,6 +187,8 @@ impl Executor {
             Ok(false) => {
                 out.truncate(start);
                 scratch.tally.dropped += 1;
+                // A rule has dropped it on purpose.
+                scratch.content = content;
                 Ok(false)
             }
             Err((at, place, fault)) => {

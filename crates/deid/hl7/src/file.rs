@@ -114,6 +114,7 @@ pub fn deidentify(
     let mut tally = Tally::default();
     for scratch in scratches.into_inner().unwrap_or_default() {
         tally.add(&scratch.tally);
+        terms.executor.add_content(&scratch);
     }
     let records_in = tree.count();
     if records_in == 0 {

@@ -27,7 +27,7 @@
 //! | `clean`, `recode` | the new message; its locally recoded patient |
 //! | `observation` | the kind of a value in OBX-5 |
 //! | `survey`, `reading` | the kinds of identifiers in messages; single values |
-//! | `tally`, `fault` | the counts of a run; errors |
+//! | `tally`, `content`, `fault` | the counts of a run; the fields with medicine; errors |
 //!
 //! ```
 //! use medveil_deid_core::plan::Plan;
@@ -58,6 +58,7 @@
 
 mod batch;
 mod clean;
+mod content;
 mod escape;
 mod fault;
 mod file;

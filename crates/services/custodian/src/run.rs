@@ -348,6 +348,7 @@ pub(crate) fn deidentify(
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
     let extract = models.extract(|file| settled.contains_key(file), facts);
+    let extract = extract.with_comments_withheld(!scope.covers_notes());
     let inputs = [PathBuf::from(input)];
     let request = Request {
         inputs: &inputs,

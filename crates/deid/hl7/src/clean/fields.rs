@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::{Left, SHORTEST, Stop, Walk};
+use crate::content::content_kind;
 use crate::message::{FRAME, FRAME_END, Line, find, is_header};
 use crate::model::{Name, kind_of_number};
 use crate::place::Place;
@@ -36,6 +37,7 @@ impl Walk<'_, '_> {
         let shape = &self.message.shape[..line.end];
         // MSH-1 is the separator itself, and MSH-2 contains the others.
         let (mut at, mut number) = (line.start + 4, if is_header(name) { 2 } else { 1 });
+        let mut value_type: &[u8] = &[];
         while at <= line.end {
             let end = find(shape, at..line.end, separator);
             if at < end {
@@ -54,6 +56,13 @@ impl Walk<'_, '_> {
                 {
                     self.copy(end);
                     self.out.truncate(first);
+                }
+                if number == 2 {
+                    value_type = &shape[at..end];
+                }
+                if let Some(kind) = content_kind(name, number, value_type) {
+                    let is_empty = self.copied == end && self.out.len() == first;
+                    self.scratch.content.count(kind, is_empty);
                 }
                 if self.misplaced > 0 {
                     let field = if number <= LAST_FIELD { number } else { 0 };

@@ -4,20 +4,21 @@ use std::collections::BTreeMap;
 use std::io;
 
 use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
+use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::detect::{self, ColumnFinding, TableScanner};
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle;
-use medveil_documents::cda::{ATTRIBUTES, Cda, People, number_rank};
+use medveil_documents::cda::{ATTRIBUTES, Cda, People};
 use medveil_documents::{Container, Reading};
 use medveil_fhir::recode::Recoder;
 
-use super::cda_content::Content;
 use super::cda_rules::{Outcome, Rules};
 use super::{documents, text_names, texts};
 use crate::error::DatasetError;
+use crate::identity::documents::DocumentPatients;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, Task};
 use crate::request::Request;
@@ -26,19 +27,13 @@ use crate::source::Source;
 /// The format, for receipts and reports.
 pub(super) const FORMAT: &str = "cda r2";
 
-type Number = (Kind, String);
-
 /// The CDA documents of a run.
 pub(super) struct CdaDocuments {
     rules: Rules,
     recoder: Option<Recoder>,
-    /// For a number, the better one that some document has beside it. In WS/T 500 only the front
-    /// page has the record number, and all documents of a stay must shift by the same offset.
-    better: BTreeMap<Number, Number>,
-    /// For a best number, the patient whom other files know by a number of one of its documents.
-    known: BTreeMap<Number, String>,
+    links: DocumentPatients,
     patients: Assessor,
-    pub(super) content: Content,
+    pub(super) content: ContentTally,
     identified: Vec<String>,
     count: u64,
 }
@@ -53,32 +48,19 @@ impl CdaDocuments {
         if !sources.iter().copied().any(is_cda) {
             return Ok(None);
         }
-        let mut better: BTreeMap<Number, Number> = BTreeMap::new();
-        let sources = sources.iter().take_while(|_| job.check().is_ok());
-        let (reading, mut linked) = (documents::reading(request), Vec::new());
-        for source in sources {
-            let Some(people) = people(source, reading, job) else { continue };
-            let Some((best, others)) = people.numbers.split_first() else { continue };
-            linked
-                .extend(source.patient.as_ref().map(|found| (best.clone(), found.number.clone())));
-            for number in others.iter().filter(|other| other.0 != best.0 && is_link(other)) {
-                let known = better.entry(number.clone()).or_insert_with(|| best.clone());
-                if (number_rank(best.0), &best.1) < (number_rank(known.0), &known.1) {
-                    known.clone_from(best);
-                }
-            }
-        }
-        let best =
-            |(number, patient): (Number, String)| (best_number(&better, &number).clone(), patient);
-        let known = linked.into_iter().filter(|(number, _)| is_link(number)).map(best).collect();
+        let (sources, reading) =
+            (sources.iter().take_while(|_| job.check().is_ok()), documents::reading(request));
+        let links = DocumentPatients::new(sources.filter_map(|source| {
+            let found = source.patient.as_ref().map(|found| found.number.as_str());
+            Some((people(source, reading, job)?.numbers, found))
+        }));
         let (rules, patients) = (Rules::new(request)?, Assessor::new(spec()));
         Ok(Some(Self {
             rules,
             recoder: None,
-            better,
-            known,
+            links,
             patients,
-            content: Content::default(),
+            content: ContentTally::default(),
             identified: Vec::new(),
             count: 0,
         }))
@@ -95,7 +77,7 @@ impl CdaDocuments {
         part.row_of(&outcome.patient, self.count, |at| outcome.before[at].as_str(), released);
         self.patients.absorb(part);
         self.count += 1;
-        self.content.absorb(outcome.content);
+        self.content.add(&outcome.content);
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();
@@ -128,13 +110,12 @@ impl CdaDocuments {
         let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
         let document = document.with_reading(reading);
         let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
-        let number = people.numbers.first().map(|number| best_number(&self.better, number));
         let found = source.patient.as_deref();
-        let known = found.map(|found| &found.number).or_else(|| self.known.get(number?));
         let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));
+        let given = found.map(|found| &found.number).or(by_path.as_ref().map(|(_, number)| number));
+        let number = given.map(String::as_str).or_else(|| self.links.patient(&people.numbers));
         // A document without a number counts as a patient of its own.
-        let patient = by_path.as_ref().or(number).map_or(&source.name, |(_, number)| number);
-        let patient = request.study.patient(known.unwrap_or(patient));
+        let patient = request.study.patient(number.unwrap_or(&source.name));
         let record = keys.noise.record(0, leaf);
         let elsewhere = found.into_iter().flat_map(|found| &found.identifiers);
         record.tell(|| people.everybody.iter().chain(&by_path).chain(elsewhere).cloned().collect());
@@ -167,17 +148,6 @@ impl Recodable for CdaDocuments {
 
 pub(crate) fn is_cda(source: &Source) -> bool {
     source.container == Some(Container::Cda)
-}
-
-fn best_number<'a>(better: &'a BTreeMap<Number, Number>, number: &'a Number) -> &'a Number {
-    // INVARIANT: each step leads to a better kind, so the chain ends.
-    std::iter::successors(Some(number), |number| better.get(number)).last().unwrap_or(number)
-}
-
-/// Whether a number ties documents together. Placeholders such as `000000` would tie strangers.
-pub(crate) fn is_link((_, number): &Number) -> bool {
-    let mut digits = number.bytes().filter(u8::is_ascii_digit);
-    number.len() >= 4 && digits.next().is_some_and(|first| digits.any(|digit| digit != first))
 }
 
 /// The people of a CDA source. Faults are left to the release, which reports them.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use medveil_deid_core::action::{Cell, Change, Effect, Refusal, Secret};
 use medveil_deid_core::cell::identity;
+use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::detect::hidden_identifier;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Counts;
@@ -18,7 +19,6 @@ use medveil_fhir::recode::Recoder;
 use medveil_identifiers::find_spans;
 use medveil_notes::Known;
 
-use super::cda_content::Content;
 use super::texts::BoundRule;
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -38,7 +38,7 @@ pub(super) struct Outcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
-    pub(super) content: Content,
+    pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
     /// The patient's attributes in the input and in the release.
@@ -106,7 +106,9 @@ impl Rules {
             (_, Some(kind)) if repeats(kind) => pass.remove(),
             _ => {
                 let new = pass.decide(field);
-                pass.outcome.content.count(field.kind, new.is_some());
+                if let Some(kind) = field.kind.and_then(content_kind) {
+                    pass.outcome.content.count(kind, new.is_none());
+                }
                 new
             }
         });
@@ -228,5 +230,14 @@ impl Pass<'_> {
         let subject = Some(Secret(&self.outcome.patient));
         rule.action
             .apply(&Cell { value: Secret(&value), subject, record: self.record, occurrence }, out)
+    }
+}
+
+fn content_kind(kind: Kind) -> Option<ContentKind> {
+    match kind {
+        Kind::LaboratoryValue | Kind::Measure => Some(ContentKind::Result),
+        Kind::DiagnosisCode | Kind::Drug | Kind::Procedure => Some(ContentKind::Concept),
+        Kind::FreeText => Some(ContentKind::Text),
+        _ => None,
     }
 }

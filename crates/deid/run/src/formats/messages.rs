@@ -11,6 +11,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::cell::identity;
+use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
@@ -24,10 +25,10 @@ use medveil_report::{IDENTIFIERS_REMOVED, Warning};
 use medveil_table::Written;
 use medveil_words::{Words, counted};
 
-use super::FormatError;
 use super::contract::{Facts, FileFormat, Structure};
 use super::layout::{InMemory, Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::Unknown;
+use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
@@ -141,6 +142,8 @@ struct Messages {
     executor: Executor,
     patients: Assessor,
     tally: Tally,
+    /// `None` under earlier rules, which must give the same report.
+    content: Option<ContentTally>,
 }
 
 impl Messages {
@@ -151,6 +154,7 @@ impl Messages {
             executor: if in_parts { executor.for_parts() } else { executor },
             patients: Assessor::new(medveil_hl7::spec()),
             tally: Tally::default(),
+            content: request.rules().checks_release.then(ContentTally::default),
         })
     }
 }
@@ -188,6 +192,8 @@ impl RecordFormat for Messages {
 
     fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
         let (executor, patients) = (&self.executor, &mut self.patients);
+        // Dry runs have counted too.
+        executor.take_content();
         let done = task.write(true, job, |input, outgoing, order| {
             let (suite, keys) = (task.request.study.suite(), task.keys);
             let terms = Terms { executor, suite, keys, order };
@@ -196,6 +202,9 @@ impl RecordFormat for Messages {
             })
         })?;
         self.tally.add(&done.tally);
+        if let Some(content) = &mut self.content {
+            content.add(&executor.take_content());
+        }
         Ok(Changes {
             format: FORMAT,
             rules: done.rule_counts(),
@@ -209,6 +218,10 @@ impl RecordFormat for Messages {
             warnings: misplaced(&done.tally).into_iter().chain(repeated(executor)).collect(),
             notes: no_segments(&done.tally).into_iter().collect(),
         })
+    }
+
+    fn warnings(&self) -> Vec<Warning> {
+        self.content.iter().filter_map(|tally| content_report::losses("HL7 v2", tally)).collect()
     }
 
     fn finish(self: Box<Self>) -> Patients {

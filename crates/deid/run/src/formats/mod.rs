@@ -6,9 +6,9 @@
 //! | `layout` | those that it answers for a custodian and an auditor, about single records |
 //! | `recognise` | finds the format of a file, and refuses files that only look like data |
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
-//! | `documents`, `cda`, `cda_*` | notes in containers; CDA, its rules and its losses |
+//! | `documents`, `cda`, `cda_rules` | notes in containers; CDA and its rules |
 //! | `text_names` | the patients of texts, and the names under which texts are released |
-//! | `pixel_report`, `resource_report` | warnings about what images and FHIR have lost |
+//! | `pixel_report`, `content_report` | warnings about what images and records have lost |
 //! | `sheets` | workbooks, whose sheets become CSV |
 //! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
 
@@ -25,8 +25,8 @@ use crate::error::DatasetError;
 use crate::records::Patients;
 
 pub(super) mod cda;
-mod cda_content;
 mod cda_rules;
+mod content_report;
 mod contract;
 mod csv;
 pub(super) mod documents;
@@ -36,7 +36,6 @@ pub(super) mod messages;
 mod parquet;
 mod pixel_report;
 pub(super) mod recognise;
-mod resource_report;
 mod resources;
 pub(super) mod sheets;
 pub(super) mod statistical;

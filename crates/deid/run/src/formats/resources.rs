@@ -26,7 +26,7 @@ use medveil_words::Words;
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::Unknown;
-use super::{FormatError, resource_report};
+use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
@@ -353,7 +353,7 @@ impl RecordFormat for Resources {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        let warn = |counts| resource_report::warnings(&counts, self.tally.unknown_types);
+        let warn = |counts| content_report::fhir_warnings(&counts, self.tally.unknown_types);
         self.executor.content().map(warn).unwrap_or_default()
     }
 

@@ -29,7 +29,7 @@ use super::cda::{self, CdaDocuments};
 use super::contract::{Extent, Facts, FileFormat};
 use super::documents::{self, Opened};
 use super::recognise::Unknown;
-use super::{FormatError, text_names};
+use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
@@ -254,7 +254,9 @@ impl RecordFormat for Texts {
 
     fn warnings(&self) -> Vec<Warning> {
         let documents = self.cda.iter().filter(|_| self.reports_losses);
-        documents.filter_map(|documents| documents.content.warning()).collect()
+        documents
+            .filter_map(|documents| content_report::losses("CDA", &documents.content))
+            .collect()
     }
 
     fn finish(self: Box<Self>) -> Patients {

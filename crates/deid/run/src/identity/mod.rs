@@ -1,5 +1,7 @@
 //! The identity stage: reads the patients of all sources before any is changed, and links them.
 
+mod clues;
+pub(super) mod documents;
 pub(super) mod files;
 pub(super) mod notes;
 mod registry;

@@ -9,6 +9,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Cells, Column, Table};
 
+use super::clues::Clues;
+use super::documents::{Number, is_link};
 use super::tables::{RECORD_NUMBERS, is_listed};
 use crate::error::DatasetError;
 use crate::formats::Format;
@@ -30,6 +32,8 @@ pub(super) struct Registry<'a> {
 pub(super) struct Entry<'a> {
     /// A table, its patient column, and the value there.
     pub(super) cell: Option<(&'a Table, &'a Column, String)>,
+    /// The number that gets a pseudonym, if only CDA documents know the patient.
+    pub(super) in_document: Option<Number>,
     pub(super) identifiers: BTreeSet<(Kind, String)>,
 }
 
@@ -77,6 +81,18 @@ impl<'a> Registry<'a> {
             })?;
         }
         Ok(Registry { owners, patients })
+    }
+
+    /// Adds a CDA document of a patient. `shown` is the number whose pseudonym it will have.
+    pub(super) fn add_document(&mut self, patient: &str, clues: &Clues, shown: Option<&Number>) {
+        for (kind, number) in clues.own_numbers.iter().filter(|number| is_link(number)) {
+            self.owners.entry(key(number)).or_default().insert((patient.to_owned(), Some(*kind)));
+        }
+        let new = || Entry { in_document: shown.cloned(), ..Entry::default() };
+        let entry = self.patients.entry(patient.to_owned()).or_insert_with(new);
+        let personal = clues.identifiers.iter().filter(|(kind, _)| is_personal(*kind));
+        let values: Vec<_> = personal.map(|(kind, value)| (*kind, &**value, false)).collect();
+        entry.add(&Record { patient, column: None, values: &values });
     }
 
     /// The patients who have a number. `kind` is its kind, if that is known.

@@ -108,6 +108,7 @@ fn extract(
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
+        .with_comments_withheld(given.withholds_comments())
         .with_selected(given.selected().clone())
         .with_waived(given.waived().clone())
         .with_open_questions(questions.or(given.open_questions()))

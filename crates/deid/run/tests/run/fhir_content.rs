@@ -4,6 +4,7 @@ use std::fs;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::action::Document;
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::{Plan, builtin};
 use serde_json::{Value, json};
 
@@ -233,4 +234,71 @@ fn a_vcf_is_withheld_and_not_taken_for_a_table() {
     let Release { warnings, folder, .. } = release(SAFE_HARBOR, &[], &[("calls.tsv", vcf)]);
     assert!(!folder.path().join("out/calls.tsv").exists());
     assert!(warnings.contains("1 other input file was withheld"), "{warnings}");
+}
+
+#[test]
+fn a_masked_object_has_masks_for_its_own_required_members() {
+    let image = json!({ "contentType": "image/png", "data": "AAAA" });
+    let inputs = [
+        resource("DocumentReference", json!({ "content": [{ "attachment": image }] })),
+        json!({ "resourceType": "MessageHeader", "source": { "endpoint": "urn:x:lab" } }),
+        json!({ "resourceType": "Provenance", "agent": [{ "who": { "display": "a clerk" } }] }),
+    ];
+    let released = release(SAFE_HARBOR, &inputs, &[]).resources;
+    assert!(is_masked(&released[0]["content"][0]["attachment"]), "{}", released[0]);
+    assert!(is_masked(&released[1]["source"]["_endpoint"]), "{}", released[1]);
+    assert!(is_masked(&released[2]["agent"][0]["who"]), "{}", released[2]);
+}
+
+#[test]
+fn an_entry_without_a_type_is_withheld_and_the_rest_of_its_bundle_stays() {
+    let entries =
+        json!([{ "resource": { "name": "Sunny" } }, { "resource": result("RPR", "negative") }]);
+    let bundle = json!({ "resourceType": "Bundle", "type": "collection", "entry": entries });
+    let Release { resources, warnings, .. } = release(LIMITED, &[bundle], &[]);
+    assert_eq!(resources[0]["entry"].as_array().unwrap().len(), 1);
+    assert_eq!(resources[0]["entry"][0]["resource"]["valueString"], "negative");
+    assert!(warnings.contains("1 without a type of FHIR R4"), "{warnings}");
+}
+
+#[test]
+fn an_attached_cda_document_becomes_text_without_the_people_of_its_header() {
+    let xml = "<ClinicalDocument><author><name><family>Meadow</family></name></author><section>\
+        <title>Plan</title><text>The Meadow team will review the wound.</text></section>\
+        </ClinicalDocument>";
+    let attachment = json!({ "contentType": "application/xml", "data": Document::write(xml) });
+    let reference =
+        resource("DocumentReference", json!({ "content": [{ "attachment": attachment }] }));
+    let released = release(LIMITED, &[reference], &[]).resources;
+    let data = released[0]["content"][0]["attachment"]["data"].as_str().unwrap();
+    let document = Document::read(data).unwrap();
+    assert_eq!(document.text(), "Plan\nThe [person-name] team will review the wound.\n");
+}
+
+#[test]
+fn comments_outside_a_grant_are_removed_and_their_resource_stays() {
+    let folder = tempfile::tempdir().unwrap();
+    let (inputs, out) = ([folder.path().join("a.ndjson")], folder.path().join("out"));
+    let mut observation = result("RPR", "negative");
+    observation["note"] = json!([{ "text": "repeat in a week" }]);
+    fs::write(&inputs[0], observation.to_string()).unwrap();
+    let plan = Plan::from_toml(builtin::text(LIMITED).unwrap()).unwrap();
+    let study =
+        runs::study(&plan, "s").with_extract(Extract::default().with_comments_withheld(true));
+    let cancelled = AtomicBool::new(false);
+    runs::release_for(&plan, &study, [1; 32], &inputs, &out, &runs::job(&cancelled));
+    let released = fs::read_to_string(out.join("a.ndjson")).unwrap();
+    assert!(released.contains("negative") && !released.contains("repeat"), "{released}");
+}
+
+#[test]
+fn messages_report_their_losses_as_resources_do() {
+    let message = "MSH|^~\\&|||||||ORU^R01|1|P|2.5\rPID|1||7310492\r\
+        OBX|1|NM|K^Potassium||4.1|mmol/L\rOBX|2|ST|C^Culture||mixed skin flora as before\r\
+        OBX|3|ED|R^Report||^AP^PDF^Base64^AAAA\rNTE|1||repeat in a week\r";
+    let lost = "HL7 v2 content removed from all files: 1 of 2 results; 1 of 1 texts; 1 of 1 \
+        attachments";
+    let warnings = |plan| release(plan, &[], &[("lab.hl7", message)]).warnings;
+    assert!(warnings(SAFE_HARBOR).contains(lost), "{}", warnings(SAFE_HARBOR));
+    assert!(!warnings("hipaa-safe-harbor@3").contains("content removed"));
 }

@@ -216,3 +216,21 @@ fn notes_and_documents_get_the_pseudonym_the_shift_and_the_record_of_their_patie
     assert!(out.join("note-2.txt").exists(), "a note about two patients is given to neither");
     assert!(!release("@3", &files, home.path()).join("patients").exists());
 }
+
+#[test]
+fn a_note_finds_a_patient_whom_only_a_cda_document_knows() {
+    let document = "<ClinicalDocument xmlns='urn:hl7-org:v3'><effectiveTime value='20230612'/>\
+        <recordTarget><patientRole><id root='2.999.1' extension='7310492'/><patient><name>\
+        <given>Ilse</given><family>Meadow</family></name><birthTime value='19510203'/></patient>\
+        </patientRole></recordTarget></ClinicalDocument>";
+    let note = "MRN: 7310492\nAdmitted on 2023-06-12 with a cough. The Meadow family was told.";
+    let files = [("summary.xml", document), ("note.txt", note)];
+    let home = tempfile::tempdir().unwrap();
+    let out = release("", &files.map(|(name, text)| (name.to_owned(), text.into())), home.path());
+    let xml = std::fs::read_to_string(out.join("summary.xml")).unwrap();
+    let after = |mark: &str| xml.split(mark).nth(1).unwrap().split('"').next().unwrap();
+    let folder = out.join("patients").join(after("extension=\""));
+    let note = std::fs::read_to_string(folder.join("note.txt")).unwrap();
+    assert!(note.replace('-', "").contains(after("<effectiveTime value=\"")), "{note}");
+    assert!(note.contains("cough") && !note.contains("Meadow"), "{note}");
+}

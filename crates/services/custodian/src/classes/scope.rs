@@ -37,6 +37,11 @@ impl Scope<'_> {
         !self.selection.is_some_and(Selection::has_criteria) || file.is_reference(self.patient)
     }
 
+    /// Whether free text is granted. Without it, a FHIR record is released without its comments.
+    pub(crate) fn covers_notes(&self) -> bool {
+        self.granted.contains(&DataClass::Notes)
+    }
+
     pub(crate) fn covers_record(&self, file: &SchemaFile, record: &[u8]) -> bool {
         self.covers_file(file).unwrap_or_else(|| self.covers(records::classify(file, record)))
     }
