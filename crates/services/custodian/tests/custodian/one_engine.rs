@@ -211,6 +211,28 @@ fn cleaned_screened_and_withheld_resources_pass_an_audit() {
 }
 
 #[test]
+fn comments_of_resources_need_a_grant_of_notes_and_pass_an_audit() {
+    let observation = |number: u8| {
+        let result = serde_json::json!({
+            "resourceType": "Observation", "code": { "text": "Culture" },
+            "subject": { "reference": format!("Patient/{}", patient(number)) },
+            "valueString": "No growth", "note": [{ "text": "repeat in a week" }],
+        });
+        format!("{result}\n")
+    };
+    let files = [("Observation.ndjson".to_owned(), (1..=30).map(observation).collect::<String>())];
+    let without_notes = [DataClass::Observations];
+    for (classes, comments) in [(&without_notes[..], 0), (DataClass::ALL, 30)] {
+        let world = World::new(1).holding(files.clone(), builtin::text(PLAN).unwrap());
+        let request = release(&world, classes, ConsentMode::OptOut);
+        let results = text(&world, request, "Observation.ndjson");
+        assert_eq!(results.matches("No growth").count(), 30);
+        assert_eq!(results.matches("repeat in a week").count(), comments);
+        passes(&world, request, 30);
+    }
+}
+
+#[test]
 fn a_number_that_two_tables_share_gets_the_same_noise_and_passes_an_audit() {
     let mut visits = "visit_id,patient_id,glucose\n".to_owned();
     let mut labs = "visit_id,patient_id,result\n".to_owned();
