@@ -183,6 +183,8 @@ impl<'a> Cleaner<'a> {
             context.complete_names(&mut found);
             found.extend(self.across_line_breaks(context, text));
             context.keep_cells_apart(&mut found);
+            let rests = found.iter().filter_map(|number| context.rest_of_telephone(number));
+            found.extend(rests.collect::<Vec<_>>());
         }
         let taken = context.map(|_| merged(found.clone())).unwrap_or_default();
         found.retain(|finding| !self.kept.contains(finding.kind));

@@ -155,6 +155,10 @@ fn a_cell_has_the_kind_of_the_heading_above_or_beside_it() {
 #[test]
 fn a_wrapped_line_keeps_its_title_and_its_number() {
     check_corrected(&["Discussed with Dr.\n<Bright>, who is at <614-555-\n0177>. No ascites."]);
+    check_corrected(&[
+        "Tel: <020 7946>\tbring the slip\n<0318>\tby hand",
+        "bring the slip\tTel: <020 7946>\n250\t<0318>",
+    ]);
 }
 
 #[test]

@@ -10,7 +10,28 @@ use crate::token::Sort;
 /// The tokens that are read on each side of a break.
 const REACH: At = 8;
 
+/// The bytes of a row that are searched for its cells.
+const MAX_ROW: usize = 1000;
+
 impl Context<'_> {
+    /// The last digits of a short telephone number, which stand alone in the cell below it.
+    pub(crate) fn rest_of_telephone(&self, number: &Finding) -> Option<Finding> {
+        let (before, after) = (&self.text[..number.start], &self.text[number.end..]);
+        let digits = self.text[number.start..number.end].matches(char::is_numeric).count();
+        if !self.is_corrected || number.kind != Kind::Phone || digits >= 10 {
+            return None;
+        }
+        let row = before.bytes().rev().take(MAX_ROW).take_while(|byte| *byte != b'\n');
+        let column = row.filter(|byte| *byte == b'\t').count();
+        let after = &after[..after.floor_char_boundary(MAX_ROW)];
+        let (rest, below) = after.split_once('\n').filter(|_| after.starts_with(['\t', '\n']))?;
+        let mut cells = below.lines().next()?.split('\t');
+        let skipped: usize = cells.by_ref().take(column).map(|cell| cell.len() + 1).sum();
+        let (cell, start) = (cells.next()?, number.end + rest.len() + 1 + skipped);
+        let is_rest = (2..=4).contains(&cell.len()) && cell.bytes().all(|b| b.is_ascii_digit());
+        is_rest.then_some(Finding { start, end: start + cell.len(), ..*number })
+    }
+
     /// What the rules find if a single line break is read as a space, or after a hyphen as nothing.
     pub(super) fn across_wraps(&self) -> Vec<Finding> {
         let breaks = (0..self.tokens.len().cast_signed()).filter(|at| self.may_be_wrap(*at));
