@@ -279,8 +279,14 @@ impl<'a> Builder<'a> {
         let unknown = Field { ty: "", meaning: Meaning::Unknown };
         let mut fields = Vec::new();
         for number in 1..=known.max(named.unwrap_or(0)) {
-            let field = Model::get().field(name, number).unwrap_or(&unknown);
-            fields.push(self.field(&place(number), field)?);
+            let mut field = *Model::get().field(name, number).unwrap_or(&unknown);
+            // Many senders write a reference range like a structured number: `>^11.0`.
+            if (name, number) == (b"OBX", 7)
+                && medveil_deid_core::rules::Rules::of_plan(self.plan).corrects_documents
+            {
+                field.ty = "SN";
+            }
+            fields.push(self.field(&place(number), &field)?);
         }
         let beyond = self.field(&place(usize::MAX), &unknown)?;
         let removed = |at: &u16| {

@@ -119,3 +119,10 @@ fn a_telephone_number_is_found_without_its_area_code() {
         OBX|1|NM|1^Answer||5550142\r";
     assert!(!text(&built_in("hipaa-safe-harbor"), message).contains("0142"));
 }
+
+#[test]
+fn a_reference_range_keeps_its_components() {
+    let message = "MSH|^~\\&|||||||ORU^R01|7|P|2.5\rOBX|1|NM|1^Haemoglobin||12|g/dL|>^11.0\r";
+    let out = text(&built_in("hipaa-safe-harbor"), message);
+    assert!(out.contains("|12|g/dL|>^11.0"), "{out}");
+}
