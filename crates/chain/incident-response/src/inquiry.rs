@@ -142,7 +142,7 @@ impl<'a, A: Api> Inquiry<'a, A> {
 
     /// Care views have no release to count, so they join the time line and leave the count open.
     fn care_views(&mut self, filter: &str, until: u64) -> Result<(), A::Error> {
-        let mut events = self.list::<Event>(&format!("events?kind=care.opened&{filter}"), true)?;
+        let mut events = self.list::<Event>(&format!("events?kind=care.opened&{filter}"), false)?;
         events.retain(|event| event.height <= until);
         self.dossier.incomplete |= !events.is_empty();
         note(&mut self.past, &events);

@@ -14,6 +14,10 @@ use crate::classes::columns::{VISIT, classify, is_personal, topics};
 use crate::layout::SchemaFile;
 
 const ALLERGY: &str = "allerg intoleran 过敏";
+/// Headers of drugs that the patient must not get.
+const HARM: &str = "adverse contraindic 不良反应 禁忌";
+/// Headers of diseases or drugs that the patient may not have.
+const DOUBT: &str = "family exclu ruled differential suspect 家族 排除 鉴别 疑似";
 const CODE: &str = "code loinc atc icd snomed concept sourcevalue 代码 编码";
 const NAME: &str = "item test name description display title analyte drug medication allergen \
                     substance 项目 名称 药品 过敏原";
@@ -48,6 +52,11 @@ impl Column {
 
     pub(super) fn has(&self, words: &str) -> bool {
         has_word(&self.name, words)
+    }
+
+    /// Its cells are often of the kind `drug`, and must never be listed as medication.
+    fn is_allergy(&self) -> bool {
+        (self.has(ALLERGY) || self.has(HARM)) && self.kind != Some(Kind::EventDate)
     }
 
     /// The URI of the code system that its header names.
@@ -99,17 +108,23 @@ impl Unassigned<'_> {
     }
 }
 
+/// Whether a table's diseases and drugs must not be listed as the patient's own, because they are
+/// a relative's or did harm.
+fn is_apart(file: &str) -> bool {
+    let name = table_name(file);
+    has_word(name, "family 家族") || has_word(name, HARM) && !has_word(name, ALLERGY)
+}
+
 /// The section of a table's rows. It does not depend on what is withheld.
 pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
     let name = table_name(&file.path);
     let topics = file.classes.get("*").cloned().unwrap_or_else(|| topics(name));
     let is_about = |classes: &[DataClass]| classes.iter().any(|class| topics.contains(class));
-    let clinical = || columns.iter().filter(|column| column.is_clinical);
+    let clinical = || columns.iter().filter(|column| column.is_clinical && !column.is_allergy());
     let has_kind = |kind| clinical().any(|column| column.kind == Some(kind));
     let has = |words| clinical().any(|column| column.has(words));
     match () {
-        // A relative's disease must not be listed as the patient's.
-        () if has_word(name, "family 家族") => CareSection::Other,
+        () if is_apart(&file.path) => CareSection::Other,
         () if has_word(name, ALLERGY) => CareSection::Allergies,
         () if is_about(&[DataClass::Imaging, DataClass::Pathology, DataClass::Notes]) => {
             CareSection::Reports
@@ -130,11 +145,17 @@ pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
 impl Roles {
     pub(super) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
         let (mut free, mut roles) = (Unassigned(visible), Self::default());
+        let is_apart = is_apart(file);
         let is_date = |column: &Column| column.kind == Some(Kind::EventDate);
         roles.date = free
             .take(|column| is_date(column) && column.has("collect sampl 采样 采集"))
             .or_else(|| free.take(|column| is_date(column) && !column.has(LATER_DATE)))
             .or_else(|| free.take(|column| is_date(column) && column.has("onset 发病")));
+        let is_own_allergy =
+            |column: &Column| section != CareSection::Allergies && !is_apart && column.is_allergy();
+        while let Some(column) = free.take(is_own_allergy) {
+            roles.extras.push(Extra { section: CareSection::Allergies, column, code: None });
+        }
         if section == CareSection::Results {
             roles.assign_result(&mut free);
         }
@@ -145,7 +166,7 @@ impl Roles {
         if !is_wide {
             roles.assign_name(section, &mut free);
         }
-        if !has_word(table_name(file), "family 家族") {
+        if !is_apart {
             roles.assign_extras(section, is_wide, &mut free);
         }
         roles.details = free.all(|_| true);
@@ -194,6 +215,7 @@ impl Roles {
         let is_own = |column: &Column| {
             let is_diagnosis = column.has("diagnos dx 诊断");
             !column.has(ASIDE)
+                && !column.has(DOUBT)
                 && !column.has(UNIT)
                 && column.kind != Some(Kind::EventDate)
                 && (!is_diagnosis || section == CareSection::Diagnoses)
@@ -218,13 +240,6 @@ impl Roles {
 
     fn assign_extras(&mut self, section: CareSection, is_wide: bool, free: &mut Unassigned<'_>) {
         let mut add = |section, column, code| self.extras.push(Extra { section, column, code });
-        if section != CareSection::Allergies {
-            let is_allergy =
-                |column: &Column| column.has(ALLERGY) && column.kind != Some(Kind::EventDate);
-            while let Some(column) = free.take(is_allergy) {
-                add(CareSection::Allergies, column, None);
-            }
-        }
         let is_measure = |column: &Column| {
             let is_number = is_wide && column.value_type == ValueType::Number;
             (column.kind == Some(Kind::LaboratoryValue) || is_number)
@@ -238,7 +253,9 @@ impl Roles {
             // These also stay details, so that the timeline says what a visit was for. OMOP's
             // concept would be the row's own diagnosis again.
             let of_kind = |kind| {
-                free.all(|column| column.kind == Some(kind) && !column.has("family 家族 concept"))
+                free.all(|column| {
+                    column.kind == Some(kind) && !column.has(DOUBT) && !column.has("concept")
+                })
             };
             let (names, codes) = (of_kind(Kind::Diagnosis), of_kind(Kind::DiagnosisCode));
             let are_pairs = names.len() == codes.len();

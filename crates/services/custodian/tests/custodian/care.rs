@@ -65,10 +65,11 @@ fn hospital() -> Hospital {
         (
             "patients.csv",
             format!(
-                "patient_id,姓名,性别,出生日期,联系电话\n{first},周明华,男,1958-11-19,13812345678\n\
-                 {second},吴秀兰,女,1971-02-03,13912345670\n\
-                 {third},孙志强,男,1980-05-06,13712345671\n\
-                 {third},徐永梅,女,1990-07-08,13612345672\n"
+                "patient_id,姓名,性别,出生日期,联系电话,过敏药物\n\
+                 {first},周明华,男,1958-11-19,13812345678,青霉素\n\
+                 {second},吴秀兰,女,1971-02-03,13912345670,头孢呋辛\n\
+                 {third},孙志强,男,1980-05-06,13712345671,头孢呋辛\n\
+                 {third},徐永梅,女,1990-07-08,13612345672,头孢呋辛\n"
             ),
         ),
         (
@@ -165,7 +166,8 @@ fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
     let view = hospital.open(code).unwrap();
     assert_eq!(hospital.world.applied("care.open"), 1);
     let sections: Vec<_> = view.entries.iter().map(|entry| entry.section).collect();
-    assert_eq!(sections, [CareSection::Results, CareSection::Diagnoses], "{}", text(&view));
+    let expected = [CareSection::Results, CareSection::Diagnoses, CareSection::Allergies];
+    assert_eq!(sections, expected, "{}", text(&view));
     let result = &view.entries[0];
     let shown = [&result.date, &result.value, &result.range].map(|part| part.as_deref().unwrap());
     assert_eq!(shown, ["2025-08-07", "8.40", "4 – 6"]);
