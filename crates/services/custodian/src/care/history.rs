@@ -40,6 +40,8 @@ pub(super) struct History {
     entries: Vec<CareEntry>,
     /// The headers of the columns with free text.
     narratives: BTreeSet<String>,
+    /// The headers of the columns of drugs, whose codes can look like telephone numbers.
+    drugs: BTreeSet<String>,
     has_records: bool,
     pub(super) unclassified: BTreeSet<String>,
     pub(super) unshown: u64,
@@ -52,6 +54,7 @@ impl History {
             person: Person::default(),
             entries: Vec::new(),
             narratives: BTreeSet::new(),
+            drugs: BTreeSet::new(),
             has_records: false,
             unclassified: BTreeSet::new(),
             unshown: 0,
@@ -102,6 +105,8 @@ impl History {
             }
             if column.kind == Some(Kind::FreeText) {
                 self.narratives.insert(column.name.clone());
+            } else if column.kind == Some(Kind::Drug) {
+                self.drugs.insert(column.name.clone());
             }
         }
         let order = file.latest_model().and_then(|model| model.date_order);
@@ -169,7 +174,7 @@ impl History {
 
     /// The patient and their entries, the newest first, with identifiers masked.
     pub(super) fn finish(self, is_identified: bool, now_ms: u64) -> (CarePatient, Vec<CareEntry>) {
-        let Self { classes, person, mut entries, narratives, .. } = self;
+        let Self { classes, person, mut entries, narratives, drugs, .. } = self;
         let has_demographics = classes.contains(&DataClass::Demographics);
         let is_identified = is_identified && has_demographics;
         let is_masked = |kind: Kind| match is_identified {
@@ -210,7 +215,11 @@ impl History {
             for detail in &mut entry.details {
                 let is_narrative =
                     narratives.contains(&detail.label) || detail.label == "conclusion";
-                mask(&mut detail.value, is_narrative);
+                let is_drug_code = drugs.contains(&detail.label)
+                    && detail.value.bytes().all(|byte| byte.is_ascii_digit());
+                if !is_drug_code || known.occurs_in(&detail.value) {
+                    mask(&mut detail.value, is_narrative);
+                }
             }
         }
         drop_repeated_diagnoses(&mut entries);

@@ -15,6 +15,8 @@ pub(super) fn withhold(entries: &mut Vec<CareEntry>) {
         let is_coded = entry.code.as_deref().is_some_and(|code| match entry.section {
             CareSection::Diagnoses => is_diagnosis_code(code),
             CareSection::Medications => is_drug_code(code),
+            // Cancelled diagnoses and orders are among these.
+            CareSection::Other => is_diagnosis_code(code) || is_drug_code(code),
             _ => false,
         });
         !is_coded && !is_named(&entry.title) && !entry.value.as_deref().is_some_and(is_named)

@@ -18,6 +18,7 @@ const ALLERGY: &str = "allerg intoleran 过敏";
 const HARM: &str = "adverse contraindic 不良反应 禁忌";
 /// Headers of diseases or drugs that the patient may not have.
 const DOUBT: &str = "family exclu ruled differential suspect 家族 排除 鉴别 疑似";
+const CANCELLED: &str = "cancel entered-in-error 作废 取消 撤销";
 const CODE: &str = "code loinc atc icd snomed concept sourcevalue 代码 编码";
 const NAME: &str = "item test name description display title analyte drug medication allergen \
                     substance 项目 名称 药品 过敏原";
@@ -52,6 +53,24 @@ impl Column {
 
     pub(super) fn has(&self, words: &str) -> bool {
         has_word(&self.name, words)
+    }
+
+    /// Whether the header has one of these parts. Many run their words together, as in `labresult`.
+    fn contains(&self, parts: &str) -> bool {
+        let name = self.name.to_lowercase();
+        parts.split(' ').any(|part| name.contains(part))
+    }
+
+    fn names_item(&self) -> bool {
+        self.has(NAME) || self.name.to_lowercase().ends_with("name")
+    }
+
+    /// Whether this cell says that its row never took place.
+    pub(super) fn cancels(&self, cell: &str) -> bool {
+        let cell = cell.to_lowercase();
+        let is_set = ["yes", "y", "true", "t", "1", "是"].contains(&cell.as_str());
+        let is_cancelled = || CANCELLED.split(' ').any(|word| cell.contains(word));
+        is_set && self.contains(CANCELLED) || self.contains("status 状态") && is_cancelled()
     }
 
     /// Its cells are often of the kind `drug`, and must never be listed as medication.
@@ -178,8 +197,12 @@ impl Roles {
             column.kind != Some(Kind::EventDate)
                 && ![CODE, UNIT, RANGE, FLAG, ASIDE].iter().any(|words| column.has(words))
         };
-        let is_value = |column: &Column| is_plain(column) && column.has(VALUE);
-        let names = free.all(|column| !is_value(column) && (column.has(NAME) || column.has(CODE)));
+        let is_value = |column: &Column| {
+            let is_measured = column.kind == Some(Kind::LaboratoryValue) && column.contains(VALUE);
+            is_plain(column) && (column.has(VALUE) || is_measured)
+        };
+        let names =
+            free.all(|column| !is_value(column) && (column.names_item() || column.has(CODE)));
         if names.is_empty() {
             return;
         }
@@ -225,7 +248,7 @@ impl Roles {
         let is_name = |column: &Column| is_own(column) && !is_code(column);
         self.title = free
             .take(|column| is_name(column) && own_kind.is_some() && column.kind == own_kind)
-            .or_else(|| free.take(|column| is_name(column) && column.has(NAME)))
+            .or_else(|| free.take(|column| is_name(column) && column.names_item()))
             .or_else(|| {
                 let is_allergy = section == CareSection::Allergies;
                 free.take(|column| is_allergy && is_name(column) && column.has(ALLERGY))

@@ -116,6 +116,14 @@ impl Table<'_> {
             }
             entries.push(extra);
         }
+        // This counts even if its column is withheld: a cancelled order is no medication.
+        let mut cells = self.columns.iter().zip(row);
+        if cells.any(|(column, cell)| cell.as_deref().is_some_and(|cell| column.cancels(cell))) {
+            for entry in entries.iter_mut().filter(|one| one.section != CareSection::Allergies) {
+                entry.section = CareSection::Other;
+                entry.details.insert(0, detail("status", "cancelled".to_owned()));
+            }
+        }
         entries
     }
 }

@@ -60,6 +60,11 @@ struct Hospital {
 
 /// Patient 1 has a history, and the number of patient 3 was given twice.
 fn hospital() -> Hospital {
+    hospital_with(&[])
+}
+
+/// The same with further tables.
+fn hospital_with(more: &[(&'static str, String)]) -> Hospital {
     let [first, second, third] = [1, 2, 3].map(patient);
     let tables = [
         (
@@ -92,7 +97,7 @@ fn hospital() -> Hospital {
     let world = World::new(3);
     let data = world.home.path().join("data");
     std::fs::remove_file(data.join("visits.csv")).unwrap();
-    for (name, text) in tables {
+    for (name, text) in tables.iter().chain(more) {
         std::fs::write(data.join(name), text).unwrap();
     }
     world.chain().adopt_newest_rules();
@@ -195,6 +200,25 @@ fn a_new_result_is_shown_and_a_missing_export_is_flagged() {
     assert_eq!(hospital.open(code).unwrap().entries[0].value.as_deref(), Some("9.9"));
     std::fs::remove_dir_all(data).unwrap();
     assert!(hospital.open(code).unwrap().outdated);
+}
+
+#[test]
+fn a_result_has_its_name_and_a_cancelled_order_is_no_medication() {
+    let first = patient(1);
+    let results = format!("patient_id,labname,labresult\n{first},potassium,6.9\n");
+    let orders = format!(
+        "patient_id,drug_name,ordercancelled\n{first},warfarin,Yes\n{first},metformin,No\n"
+    );
+    let hospital = hospital_with(&[("lab.csv", results), ("medication.csv", orders)]);
+    hospital.form(1, "consent", Purpose::Referral);
+    let view = hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap();
+    let entry = |title: &str| {
+        let found = view.entries.iter().find(|entry| entry.title == title);
+        found.unwrap_or_else(|| panic!("{}", text(&view)))
+    };
+    assert_eq!(entry("potassium").value.as_deref(), Some("6.9"));
+    assert_eq!(entry("metformin").section, CareSection::Medications);
+    assert_eq!(entry("warfarin").section, CareSection::Other);
 }
 
 #[test]
