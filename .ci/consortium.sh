@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # Runs the consortium tutorial from its text, and checks what it promises:
-#   consortium.sh PAGE SYNTHEA    (in an empty folder, with `medveil` on the path)
+#   consortium.sh PAGE    (in an empty folder, with `medveil` on the path)
 set -euo pipefail
 trap 'jobs -p | xargs -r kill; wait' EXIT
 trap 'echo "failed: $BASH_COMMAND" >&2; tail -n 5 ./*.log >&2' ERR
-cp -r "$2" synthea
 
 eventually() {
   local deadline=$((SECONDS + 120))
@@ -24,14 +23,19 @@ pause() {
 }
 
 commands=$(awk '/^```/ { if (inside) print "pause"; inside = $0 == "```sh"; next } inside' "$1")
-(($(grep -c '^medveil ' <<<"$commands") <= 25))
+# From founding to the withdrawal, without the command that makes up the data.
+(($(grep '^medveil ' <<<"$commands" | grep -vc '^medveil synth ') <= 25))
 eval "$commands"
 
-(($(wc -l <release/patients.csv) == 1 + 25))
-[[ -s release/conditions.csv ]]
-grep -q 'tables omitted.*): procedures' release/report.json
-if tail -n +2 synthea/patients.csv | cut -d, -f1 | grep -rlFf - release; then exit 1; fi
+(($(wc -l <release/patients.csv) == 1 + 98))
+[[ -s release/diagnoses.csv ]]
+# No patient's id or resident number is released.
+if tail -n +2 extract/patients.csv | cut -d, -f1,6 | tr , '\n' | grep . | grep -rlFf - release; then
+  exit 1
+fi
 if medveil contract freeze hospital-1/research --account anna.key 2>/dev/null; then exit 1; fi
-eventually medveil release fetch hospital-1/research --out renewed \
-  --account institute/keys/administrator.key
-(($(wc -l <renewed/patients.csv) == 1 + 24))
+
+# The last step shows its commands after prompts. The first succeeds once the delivery is made.
+eval "$(sed -n 's/^\$ medveil /eventually medveil /p; s/^\$ //p' "$1")"
+(($(wc -l <release/patients.csv) == 1 + 97))
+(($(wc -l <release/delivery-withdrawn.lst) == 1))
