@@ -198,8 +198,9 @@ fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
         ),
         Notice::ImpliedAge => (
             "implied-ages",
-            "removed the ages of patients whom later dates show to be among the oldest".to_owned(),
-            "部分患者的年龄结合之后的日期可推出其属于最高龄组，已删除这些年龄".to_owned(),
+            "removed the ages or births of patients whom later dates show to be among the oldest"
+                .to_owned(),
+            "部分患者的年龄或出生日期结合之后的日期可推出其属于最高龄组，已删除这些值".to_owned(),
         ),
         _ if Rules::of_plan(plan).escapes_formulas => (
             "formulas",

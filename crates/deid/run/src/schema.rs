@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
@@ -97,8 +98,9 @@ impl<'a> Tables<'a> {
         plan: Option<&Plan>,
     ) -> Result<(Indexer, AgesByFile), DatasetError> {
         let mut high_ages = AgesByFile::new();
-        let has_ages =
-            schema.tables().iter().flat_map(|table| &table.columns).any(|c| c.at.is_some());
+        let tells_age =
+            |column: &Column| column.at.is_some() || column.kind == Some(Kind::BirthDate);
+        let has_ages = schema.tables().iter().flat_map(|table| &table.columns).any(tells_age);
         let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
         let mut indexer = Indexer::new(schema).with_implied_ages(has_ages && hides_oldest);
         for table in schema.parents_first().map_err(invalid)? {

@@ -12,7 +12,7 @@ use crate::common_dates::DayCounts;
 use crate::dates;
 use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
-use crate::lifespans::Lifespans;
+use crate::lifespans::{Lifespan, Lifespans};
 use crate::model::{Column, Schema, Table, ValueType};
 use crate::profile::{Cells, runs};
 use crate::sample::{Map, hash};
@@ -29,8 +29,8 @@ pub struct Index {
     /// Those of a whole dataset, for a run on some of its records. They replace `identifiers`.
     of_dataset: Option<Arc<Identifiers>>,
     joins: Vec<Join>,
-    /// For old patients, by hash: the highest age that a row states, and that which dates imply.
-    pub(crate) implied_ages: BTreeMap<u64, (i16, i16)>,
+    /// The old patients, by hash.
+    pub(crate) implied_ages: BTreeMap<u64, Lifespan>,
 }
 
 /// Builds an [`Index`]. Tables must come in the order of [`Schema::parents_first`].
@@ -53,7 +53,7 @@ impl Index {
     #[doc(hidden)]
     #[must_use]
     pub fn with_outliving(mut self, patients: impl IntoIterator<Item: AsRef<str>>) -> Index {
-        let entry = |patient: &str| (hash(patient), (0, i16::MAX));
+        let entry = |patient: &str| (hash(patient), Lifespan::OLDEST);
         self.implied_ages.extend(patients.into_iter().map(|patient| entry(patient.as_ref())));
         self
     }
@@ -102,8 +102,14 @@ impl Index {
     /// that the patient has reached it.
     #[doc(hidden)]
     pub fn outlives(&self, patient: &str, top: f64) -> bool {
-        let ages = self.implied_ages.get(&hash(patient));
-        ages.is_some_and(|(stated, reached)| f64::from(*stated) < top && f64::from(*reached) >= top)
+        self.implied_ages.get(&hash(patient)).is_some_and(|span| span.outlives_ages(top))
+    }
+
+    /// Whether a patient's birth is less than `top` years before `year`, but not before one of the
+    /// patient's events. That happens in data whose dates were moved into the future.
+    #[doc(hidden)]
+    pub fn outlives_birth(&self, patient: &str, top: f64, year: i32) -> bool {
+        self.implied_ages.get(&hash(patient)).is_some_and(|span| span.outlives_birth(top, year))
     }
 
     /// The identifiers of the extract's people.

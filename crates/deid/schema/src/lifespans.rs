@@ -1,6 +1,6 @@
-//! Finds the patients whose age, together with a later date in any table, shows them to be very
-//! old: 88 at enrolment in 2010, and a visit in 2022. 45 CFR 164.514(b)(2)(i)(C) covers all dates
-//! "indicative of such age".
+//! Finds the patients whose age or birth, together with a later date in any table, shows them to be
+//! very old: 88 at enrolment in 2010, and a visit in 2022. 45 CFR 164.514(b)(2)(i)(C) covers all
+//! dates "indicative of such age".
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,13 +18,40 @@ use crate::{dates, screen, text};
 pub(crate) struct Lifespans(Map<u64, Lifespan>);
 
 #[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
-struct Lifespan {
+pub(crate) struct Lifespan {
+    /// The earliest year in a column of birth dates.
+    birth: i16,
     /// The earliest year that an age and its date give for the birth.
     born: i16,
     /// The latest year of an event.
     seen: i16,
     /// The highest age that a row states.
     stated: i16,
+}
+
+impl Lifespan {
+    /// That of a patient of whom only the great age is known.
+    pub(crate) const OLDEST: Lifespan =
+        Lifespan { birth: 9999, born: 0, seen: i16::MAX, stated: 0 };
+
+    /// Whether all stated ages are below `top`, but one of them and a later date have reached it.
+    pub(crate) fn outlives_ages(self, top: f64) -> bool {
+        f64::from(self.stated) < top && f64::from(self.reached()) >= top
+    }
+
+    /// Whether the patient is younger than `top` in `year`, but not at an event after that year.
+    pub(crate) fn outlives_birth(self, top: f64, year: i32) -> bool {
+        f64::from(year - i32::from(self.birth)) < top && f64::from(self.years_seen()) >= top
+    }
+
+    /// The birthday may be late in the one year, and the event early in the other.
+    fn reached(self) -> i16 {
+        self.seen.saturating_sub(self.born).saturating_sub(1)
+    }
+
+    fn years_seen(self) -> i16 {
+        self.seen.saturating_sub(self.birth)
+    }
 }
 
 impl Lifespans {
@@ -37,14 +64,18 @@ impl Lifespans {
         let year = |row: usize, at: usize| year(table.columns[at].value_type, block.text(row, at));
         let rows = || patients.iter().enumerate().filter(|(_, patient)| !patient.is_empty());
         for (at, column) in table.columns.iter().enumerate() {
-            if column.kind == Some(Kind::EventDate) && has_year(column.value_type) {
+            if column.is_date() && has_year(column.value_type) {
                 let mut last = ("", None);
                 for (row, patient) in rows() {
                     if block.text(row, at) != last.0 {
                         last = (block.text(row, at), year(row, at));
                     }
-                    let Some(seen) = last.1 else { continue };
-                    self.merge(hash(patient), Lifespan { seen, ..UNKNOWN });
+                    let Some(year) = last.1 else { continue };
+                    let found = match column.kind {
+                        Some(Kind::BirthDate) => Lifespan { birth: year, ..UNKNOWN },
+                        _ => Lifespan { seen: year, ..UNKNOWN },
+                    };
+                    self.merge(hash(patient), found);
                 }
             }
             let Some(dates) = column.at.as_ref().and_then(|name| table.position(name)) else {
@@ -69,19 +100,15 @@ impl Lifespans {
         later.0.into_iter().for_each(|(patient, lifespan)| self.merge(patient, lifespan));
     }
 
-    /// For each patient who has certainly reached an old age, above all that are stated: the
-    /// highest stated age, and the age reached.
-    pub(crate) fn finish(self) -> BTreeMap<u64, (i16, i16)> {
-        let ages = |(patient, Lifespan { born, seen, stated })| {
-            // The birthday may be late in the one year, and the event early in the other.
-            let reached = seen.saturating_sub(born).saturating_sub(1);
-            (reached > stated && reached >= LOWEST_TOP).then_some((patient, (stated, reached)))
-        };
-        self.0.into_iter().filter_map(ages).collect()
+    /// The patients who have reached an old age.
+    pub(crate) fn finish(self) -> BTreeMap<u64, Lifespan> {
+        let is_old = |span: &Lifespan| span.reached().max(span.years_seen()) >= LOWEST_TOP;
+        self.0.into_iter().filter(|(_, span)| is_old(span)).collect()
     }
 
     fn merge(&mut self, patient: u64, more: Lifespan) {
         let known = self.0.entry(patient).or_insert(UNKNOWN);
+        known.birth = known.birth.min(more.birth);
         known.born = known.born.min(more.born);
         known.seen = known.seen.max(more.seen);
         known.stated = known.stated.max(more.stated);
@@ -115,6 +142,6 @@ fn youngest(cell: &str) -> Option<f64> {
     Some(text::number(&cell[..end])? / screen::units_per_year(unit).unwrap_or(1.0))
 }
 
-const UNKNOWN: Lifespan = Lifespan { born: i16::MAX, seen: 0, stated: 0 };
+const UNKNOWN: Lifespan = Lifespan { birth: i16::MAX, born: i16::MAX, seen: 0, stated: 0 };
 /// No plan pools ages below this one as the oldest.
 const LOWEST_TOP: i16 = 65;

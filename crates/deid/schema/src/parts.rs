@@ -15,7 +15,7 @@ use crate::common_dates::DayCounts;
 use crate::identifiers::FILTER_WORDS;
 use crate::items::Item;
 use crate::joins::Joins;
-use crate::lifespans::Lifespans;
+use crate::lifespans::{Lifespan, Lifespans};
 use crate::profile::{ColumnProfile, ROWS};
 use crate::redcap::Dictionary;
 use crate::sample::{Map, Sample, hash, shard};
@@ -114,7 +114,7 @@ impl Indexer {
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub struct SharedIndex {
     common_days: BTreeMap<String, Vec<i32>>,
-    implied_ages: BTreeMap<u64, (i16, i16)>,
+    implied_ages: BTreeMap<u64, Lifespan>,
     identifiers: IdentifierShard,
 }
 

@@ -20,6 +20,7 @@ use medveil_run::{Request, check_dataset, index_dataset};
 use medveil_schema::{Column, Identifiers, Index, Schema, ValueType};
 use serde::{Deserialize, Serialize};
 
+use crate::credential_records::this_year;
 use crate::custodian::Custodian;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
@@ -192,7 +193,7 @@ impl TableAmendments {
     }
 }
 
-/// The patients of a table with ages who are among the oldest by a later date.
+/// The patients of a table with ages or births who are among the oldest by a later date.
 fn outliving(
     plan: &Plan,
     (dataset, at): (&Dataset, usize),
@@ -202,12 +203,15 @@ fn outliving(
 ) -> Result<BTreeSet<String>, Reason> {
     let (file, mut found) = (&dataset.schema[at], BTreeSet::new());
     let mut columns = file.model(plan).into_iter().flat_map(|model| &model.columns);
-    let has_ages = columns.any(|column| column.kind == Some(Kind::Age));
+    let has_ages = columns.any(|column| matches!(column.kind, Some(Kind::Age | Kind::BirthDate)));
     let top = plan.top_implied_age().filter(|_| has_ages);
     let Some((top, key)) = top.zip(models.patient_key(&file.path)) else { return Ok(found) };
-    let mut add = |id: Option<&str>| {
-        found.extend(id.filter(|id| index.outlives(&key.identity(id), top)).map(str::to_owned));
+    let year = this_year();
+    let outlives = |id: &&str| {
+        let id = key.identity(id);
+        index.outlives(&id, top) || index.outlives_birth(&id, top, year)
     };
+    let mut add = |id: Option<&str>| found.extend(id.filter(outlives).map(str::to_owned));
     if models.through(&file.path).is_some() {
         RecordPatients::read(dataset, patient)?.runs(at).for_each(|(_, id)| add(id));
     } else {

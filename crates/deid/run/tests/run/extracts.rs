@@ -434,6 +434,19 @@ fn age_that_a_later_visit_puts_over_89_is_removed() {
 }
 
 #[test]
+fn birth_that_an_event_in_the_future_puts_over_89_is_removed() {
+    let folder = Folder::new()
+        .table("people", "patient_id,birth_date", |n| {
+            format!("{n},{}-03-{:02}", [2056, 2090, 1801][n % 3], n + 2)
+        })
+        .table("visits", "patient_id,seen", |n| format!("{n},2147-05-{:02}", n + 1));
+    assert!(folder.release(SAFE_HARBOR).contains("implied-ages"));
+    let births = folder.out("people.birth_date");
+    assert_eq!(births[..2], ["", "2090"]);
+    assert!(births[2].starts_with("<="));
+}
+
+#[test]
 fn small_areas_and_parts_of_dates_go_and_dose_ranges_stay() {
     let folder = Folder::new().table("t", "patient_id,precinct,stay_qtr,dose", |n| {
         format!("{n},{},2022Q{},{}", 11 + n % 3, 1 + n % 4, ["5", "500-1500", "20"][n / 8])

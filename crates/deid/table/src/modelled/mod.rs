@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use medveil_deid_core::action;
 use medveil_deid_core::action::{Action, Change, ParameterError, Site, Transform};
+use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::{ColumnFinding, revise};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
@@ -42,6 +43,8 @@ pub(super) struct Modelled {
     pub(super) link: Option<usize>,
     /// The age that no dates may imply.
     top_age: Option<f64>,
+    /// The year for which the run computes ages.
+    year: i32,
 }
 
 impl Modelled {
@@ -67,6 +70,7 @@ impl Modelled {
             table,
             link,
             top_age: plan.top_implied_age(),
+            year: study.day().year(),
         }))
     }
 
@@ -179,8 +183,8 @@ impl Modelled {
         }
     }
 
-    /// The rows whose age must go, because it and a later date show the patient to be among the
-    /// oldest. `patients` has the patient of each row.
+    /// The rows whose age or birth must go, because it and a later date show the patient to be
+    /// among the oldest. `patients` has the patient of each row.
     pub(super) fn telling_ages(
         &self,
         at: usize,
@@ -189,11 +193,22 @@ impl Modelled {
         records: &[Record<'_>],
     ) -> Vec<usize> {
         let column = &self.table.columns[at];
-        let Some(top) = self.top_age.filter(|_| column.kind == Some(Kind::Age)) else {
+        let is_birth = column.kind == Some(Kind::BirthDate);
+        let Some(top) = self.top_age.filter(|_| is_birth || column.kind == Some(Kind::Age)) else {
             return Vec::new();
         };
-        let tells = |row: &usize| {
-            !rows.text(*row, at).is_empty() && self.extract.index().outlives(&patients[*row], top)
+        let index = self.extract.index();
+        // An earlier birth is pooled with those of all the oldest, and tells no age.
+        let is_pooled = |cell: &str| {
+            Date::parse(cell.trim())
+                .is_some_and(|born| f64::from(self.year - born.date.year()) >= top)
+        };
+        let tells = |row: &usize| match (rows.text(*row, at), &patients[*row]) {
+            ("", _) => false,
+            (cell, patient) if is_birth => {
+                index.outlives_birth(patient, top, self.year) && !is_pooled(cell)
+            }
+            (_, patient) => index.outlives(patient, top),
         };
         let telling: Vec<usize> = (0..patients.len()).filter(tells).collect();
         if let Some(first) = telling.first().and_then(|row| records.get(*row)) {
