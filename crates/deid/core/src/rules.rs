@@ -63,6 +63,8 @@ pub struct Rules {
     pub withholds_emptied_documents: bool,
     /// Whether `pseudonymize` gives a UID the new UID that it has in images.
     pub renumbers_uids: bool,
+    /// Whether a patient's date shift follows from the code that all hospitals of a study share.
+    pub shares_shifts: bool,
     /// Whether the report repeats the steward's notes on tables.
     pub reports_table_notes: bool,
     /// Whether comment lines above a header, cut characters and ranges of doses are recognised, and
@@ -133,6 +135,7 @@ impl Rules {
             judges_fhir_content: version >= 4,
             withholds_emptied_documents: version >= 4,
             renumbers_uids: version >= 4,
+            shares_shifts: version >= 4 && plan.links(),
             reports_table_notes: version >= 3,
             corrects_reading: version >= 4,
             corrects_documents: version >= 4,

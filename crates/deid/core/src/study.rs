@@ -192,6 +192,7 @@ pub struct Study {
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     is_registered: bool,
+    shares_shifts: bool,
 }
 
 /// Where the record of a study's choices is kept.
@@ -242,6 +243,7 @@ impl Study {
             workload: None,
             image_review: None,
             is_registered: false,
+            shares_shifts: false,
         }
     }
 
@@ -372,6 +374,18 @@ impl Study {
     /// The random codes that are stored with the key.
     pub(crate) fn codes(&self) -> Option<&Arc<CodeTable>> {
         self.codes.as_ref()
+    }
+
+    /// Sets whether date shifts follow from the patients' linked codes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sharing_shifts(self, shares_shifts: bool) -> Self {
+        Study { shares_shifts, ..self }
+    }
+
+    /// The linked codes, if date shifts follow from them.
+    pub(crate) fn shift_codes(&self) -> Option<&Arc<CodeTable>> {
+        self.codes.as_ref().filter(|_| self.shares_shifts)
     }
 
     pub(crate) fn used_codes(&self) -> &Arc<UsedCodes> {

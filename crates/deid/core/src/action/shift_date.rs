@@ -4,6 +4,10 @@
 //! The offset is HMAC(key of the study, patient). It is uniform over the non-zero days within
 //! `max-days` (multiples of 7 with `keep-weekday`).
 //!
+//! Under a plan that links patients, the offset follows from the patient's
+//! [code](crate::linked_codes) instead, so it is the same in all hospitals of the study. The
+//! pseudonym is another one-way function of that code, and reveals nothing of the offset.
+//!
 //! Only days are shifted. The time of day stays, unless `keep-time = false` sets it to midnight. A
 //! time with seconds distinguishes a visit from all others.
 //!
@@ -11,6 +15,7 @@
 //! it is.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -20,8 +25,10 @@ use super::{
     Site, Tagged, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
+use crate::codes::CodeTable;
 use crate::kind::Text;
-use crate::study::{Prf, RecentPrf};
+use crate::linked_codes::digests;
+use crate::study::{Prf, RecentPrf, Suite};
 
 /// Moves dates by the patient's offset.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,8 +110,14 @@ impl Action for ShiftDate {
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
+        let shared = site.study.shift_codes().cloned().map(SharedOffsets::new);
+        let prf = match shared {
+            Some(_) => digests(site.study),
+            None => site.study.prf(&["date-offset"]),
+        };
         Ok(Box::new(Shifter {
-            prf: RecentPrf::new(site.study.prf(&["date-offset"])),
+            prf: RecentPrf::new(prf),
+            shared,
             max_days: u64::from(self.max_days),
             keep_weekday: self.keep_weekday,
             keep_time: self.keep_time,
@@ -114,13 +127,35 @@ impl Action for ShiftDate {
 
 struct Shifter {
     prf: RecentPrf,
+    shared: Option<SharedOffsets>,
     max_days: u64,
     keep_weekday: bool,
     keep_time: bool,
 }
 
+/// Derives offsets from the codes that all hospitals of a study have for a patient.
+struct SharedOffsets {
+    codes: Arc<CodeTable>,
+    /// Its key is public. The code is the secret.
+    prf: Prf,
+}
+
+impl SharedOffsets {
+    fn new(codes: Arc<CodeTable>) -> Self {
+        let prf = Prf::new(Suite::International, b"medveil/codes/shared/date/shifts");
+        SharedOffsets { codes, prf }
+    }
+
+    /// `None` for a record whose patient has no code. The digest is secret too, and serves instead.
+    fn tag(&self, digest: &[u8; 32]) -> Option<[u8; 32]> {
+        let code = self.codes.linked(&std::array::from_fn(|at| digest[at]))?;
+        Some(self.prf.tag(&[code.0.as_slice()]))
+    }
+}
+
 impl Shifter {
     fn offset(&self, tag: &[u8; 32]) -> i32 {
+        let tag = self.shared.as_ref().and_then(|shared| shared.tag(tag)).unwrap_or(*tag);
         let word = u64::from_be_bytes(tag[..8].try_into().expect("8 of 32 bytes"));
         let step = if self.keep_weekday { 7 } else { 1 };
         let range = self.max_days / step;
@@ -215,7 +250,9 @@ mod tests {
 
     use super::super::tests::{apply_at, run_in};
     use super::*;
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::action::Secret;
+    use crate::linked_codes::{KnownBy, LinkedCode};
+    use crate::study::{MasterKey, Study};
 
     fn shift(
         study: &str,
@@ -249,6 +286,26 @@ mod tests {
         assert_eq!(of("s", "p1"), of("s", " p1 "));
         assert_ne!(of("s", "p1"), of("s", "p2"));
         assert_ne!(of("s", "p1"), of("t", "p1"));
+    }
+
+    #[test]
+    fn a_linked_patient_has_one_shift_in_all_hospitals() {
+        let shifted = |key: u8, number: &str, person: u8, is_shared: bool| {
+            let key = MasterKey::from_bytes([key; 32]);
+            let study = |key: &MasterKey| Study::new(key, "s", Suite::International, None);
+            let code = LinkedCode::new(&[person; 32], KnownBy::Id);
+            let codes = CodeTable::of_linked([(LinkedCode::digest(&study(&key), number), code)]);
+            let study = study(&key.with_codes(codes)).sharing_shifts(is_shared);
+            let site = Site { study: &study, kind: None, label: "date" };
+            let (noise, mut out) = (study.noise("f"), String::new());
+            let (value, subject) = (Secret("2024-01-05"), Some(Secret(number)));
+            let cell = Cell { value, subject, record: &noise.record(0, [0; 32]), occurrence: 0 };
+            ShiftDate::default().prepare(&site).unwrap().apply(&cell, &mut out).unwrap();
+            out
+        };
+        assert_eq!(shifted(1, "A17", 9, true), shifted(2, "0042", 9, true));
+        assert_ne!(shifted(1, "A17", 9, true), shifted(1, "A17", 8, true));
+        assert_ne!(shifted(1, "A17", 9, false), shifted(2, "0042", 9, false));
     }
 
     #[test]
@@ -287,6 +344,7 @@ mod tests {
         let study = Study::new(&MasterKey::from_bytes([1; 32]), "s", Suite::International, None);
         let shifter = Shifter {
             prf: RecentPrf::new(study.prf(&["date-offset"])),
+            shared: None,
             max_days: 7,
             keep_weekday: false,
             keep_time: true,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_report::Warning;
 use medveil_schema::{Index, Inference, Schema as Model};
@@ -47,6 +48,7 @@ impl<'a> Schema<'a> {
             identity::resolve(request, &sources.files, extract.schema(), job)?;
         let study = study
             .for_receipt()
+            .sharing_shifts(Rules::of_plan(request.plan).shares_shifts)
             .reading_tables_as_stored(sources.files.iter().any(|source| source.as_stored))
             .with_extract(Arc::clone(&extract));
         if study.patients().is_some() {
