@@ -34,12 +34,14 @@ const BINARY: [(&str, Binary); 2] = [
     ("years_between", |from, to| Some(day(from)?.years_until(day(to)?).into())),
 ];
 
-pub(crate) fn is_allowed(name: &str) -> bool {
+/// Whether an expression may call the function with this name.
+pub fn is_allowed(name: &str) -> bool {
     let own = UNARY.iter().map(|(name, _)| *name).chain(BINARY.iter().map(|(name, _)| *name));
     BUILT_IN.split(' ').chain(own).chain(["date"]).any(|known| known.eq_ignore_ascii_case(name))
 }
 
-pub(crate) fn register(connection: &Connection) -> rusqlite::Result<()> {
+/// Adds the functions that SQLite lacks, and replaces those that are not pure.
+pub fn register(connection: &Connection) -> rusqlite::Result<()> {
     let flags = || FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
     for (name, function) in UNARY {
         connection.create_scalar_function(name, 1, flags(), move |call| {

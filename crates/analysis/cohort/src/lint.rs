@@ -97,7 +97,7 @@ pub(crate) fn check(sql: &str) -> Result<(), String> {
     Ok(())
 }
 
-fn tokens(mut rest: &str) -> Result<Vec<&str>, String> {
+pub(crate) fn tokens(mut rest: &str) -> Result<Vec<&str>, String> {
     let mut tokens = Vec::new();
     while let Some(first) = rest.chars().next() {
         let length = match first {

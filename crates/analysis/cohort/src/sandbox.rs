@@ -188,7 +188,7 @@ impl Expression<'_> {
 
 /// Makes every division one of reals. SQLite divides counts as integers, which turns a share such
 /// as `sum(value > 7) / count(*)` into 0. The two operators have the same precedence.
-fn with_real_division(sql: &str) -> String {
+pub fn with_real_division(sql: &str) -> String {
     let (mut rewritten, mut quote) = (String::with_capacity(sql.len()), None);
     for letter in sql.chars() {
         match (quote, letter) {
@@ -230,6 +230,7 @@ fn is_text(format: &ColumnFormat) -> bool {
     format.column_type == ColumnType::Text
 }
 
-fn quoted(name: &str) -> String {
+/// A name as SQL writes it.
+pub fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }

@@ -129,6 +129,10 @@ quasi-identifiers are `*`.")]
     #[cfg(feature = "node")]
     #[command(subcommand)]
     Job(medveil_commands::command::job::JobCommand),
+    /// Map data to the OMOP common data model, and pool releases
+    #[cfg(feature = "node")]
+    #[command(subcommand)]
+    Omop(medveil_commands::command::omop::OmopCommand),
     /// Detect outbreaks in case counts by district and syndrome
     #[cfg(feature = "node")]
     #[command(after_help = "Examples:\n  medveil outbreaks counts.csv --out signals\

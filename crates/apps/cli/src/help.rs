@@ -25,6 +25,8 @@ mod membership;
 #[cfg(feature = "node")]
 mod node;
 #[cfg(feature = "node")]
+mod omop;
+#[cfg(feature = "node")]
 mod outbreaks;
 #[cfg(feature = "node")]
 mod pacs;
@@ -76,6 +78,7 @@ const OF_THE_LEDGER: &[&[Texts]] = &[
     contract::TEXTS,
     emergency::TEXTS,
     job::TEXTS,
+    omop::TEXTS,
     outbreaks::TEXTS,
     pacs::TEXTS,
     patient::TEXTS,
@@ -486,6 +489,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ),
             ("patients", "患者人数"),
             ("seed", "种子：相同的种子生成相同的医院"),
+            ("split", "将患者分到三家医院，数据分别为中文表、FHIR 和 OMOP"),
             ("out", "写入此文件夹"),
             (
                 "formats",

@@ -73,6 +73,8 @@ fn main() -> ExitCode {
         #[cfg(feature = "node")]
         Command::Job(command) => command::job::run(&command, &console),
         #[cfg(feature = "node")]
+        Command::Omop(command) => command::omop::run(&command, &console),
+        #[cfg(feature = "node")]
         Command::Outbreaks(args) => command::outbreaks::run(&args, &console),
         #[cfg(feature = "node")]
         Command::Syndromes(args) => command::syndromes::run(&args, &console),

@@ -633,6 +633,9 @@ pub struct SynthArgs {
     /// csv, fhir, hl7v2, dicom (CT), ultrasound (with burnt-in text), notes (labelled free text)
     #[arg(long, value_delimiter = ',', default_value = "csv,fhir")]
     pub formats: Vec<String>,
+    /// Split the patients over three hospitals: Chinese tables, FHIR and OMOP
+    #[arg(long, conflicts_with = "formats")]
+    pub split: bool,
     /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,

@@ -346,6 +346,7 @@ fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
     let is_new = counted.statistics.rows >= FEW && counted.statistics.uniqueness() > 0.99;
     let repeats = findings().find(|other| {
         other.kind.is_some_and(|kind| SUBJECT_KINDS.contains(&kind))
+            && other.statistics.empty < other.statistics.rows
             && other.statistics.uniqueness() < 0.95
     });
     let repeated = repeats.filter(|_| is_new)?;

@@ -67,6 +67,7 @@ mod setup;
 mod source;
 mod spool;
 mod stage;
+mod stream;
 mod studies;
 mod study_record;
 mod tables;

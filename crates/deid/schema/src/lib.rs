@@ -89,3 +89,5 @@ pub use profile::{Cells, Profile};
 pub use redcap::is_dictionary_header;
 #[doc(hidden)]
 pub use sampled::SampledColumn;
+#[doc(hidden)]
+pub use text::is_snomed;

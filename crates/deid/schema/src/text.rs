@@ -175,7 +175,7 @@ pub(crate) fn is_lone_word(text: &str) -> bool {
 }
 
 /// Whether digits are a SNOMED CT concept id: partition `00` or `10`, and a Verhoeff check digit.
-pub(crate) fn is_snomed(text: &str) -> bool {
+pub fn is_snomed(text: &str) -> bool {
     const PERMUTATION: [u8; 10] = [1, 5, 7, 6, 2, 8, 3, 0, 9, 4];
     if !is_digits(text) || !matches!(text.as_bytes(), [_, _, _, .., b'0' | b'1', b'0', _]) {
         return false;

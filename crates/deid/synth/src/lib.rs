@@ -35,6 +35,7 @@
 //! | `prescribe`, `drug`, `note` | prescriptions, and the physician's note of a visit |
 //! | [`csv`], [`fhir`], [`hl7v2`], [`dicom`] | write the patients in each format |
 //! | [`notes`] | notes whose identifiers are labelled, for training and measuring |
+//! | `split` | one population as three hospitals with different shapes of data |
 //! | [`tumours`] | a small tumour registry |
 //! | `dice`, `date` | random choices; days |
 //! | `parallel`, `stream`, `put` | work on all cores; output of a given size; quick writing |
@@ -65,6 +66,8 @@ mod place;
 mod prescribe;
 mod put;
 mod recognition;
+#[doc(hidden)]
+pub mod split;
 mod stream;
 pub mod tumours;
 mod visit;

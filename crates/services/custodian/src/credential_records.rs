@@ -14,16 +14,20 @@ use medveil_deid_core::utility::Column;
 use medveil_errors::phrase;
 use medveil_facts::{Day, Record};
 use medveil_identifiers::number::{Dressed, Mark};
+use medveil_omop::{CODE_SYSTEM, test_name};
 use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_table::{Job, subject_of};
 use serde::Serialize;
 
 /// Headers by which columns are recognised. Of each list, the first that a table has is taken.
 const TEST_NAMES: &[&str] = &["item", "test", "test_name", "检验项目", "项目名称", "项目"];
-const TEST_CODES: &[&str] = &["loinc", "test_code", "项目代码", "项目编码"];
-const VALUES: &[&str] = &["value", "result", "检验结果", "结果值", "结果"];
-const UNITS: &[&str] = &["unit", "units", "单位"];
+const TEST_CODES: &[&str] = &["loinc", "test_code", "项目代码", "项目编码", MAPPED_TEST];
+const VALUES: &[&str] = &["value", "result", "检验结果", "结果值", "结果", "value_as_number"];
+const UNITS: &[&str] = &["unit", "units", "单位", "unit_source_value"];
 const DATES: &[&str] = &["collected_date", "recorded_date", "采样时间", "采样日期", "诊断日期"];
+/// The columns with the standard codes of the common model.
+const MAPPED_TEST: &str = "measurement_source_value";
+const MAPPED_DIAGNOSIS: &str = "condition_source_value";
 
 /// The columns of tables. Those that are not named are recognised.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -157,11 +161,11 @@ impl Found {
                 let unit = units.and_then(filled).unwrap_or_default();
                 let tests =
                     named.test.iter().filter_map(find).map(text).filter(|it| !it.is_empty());
-                read.extend(
-                    tests.map(|test| {
-                        (named.value.as_ref(), result(&test, &unit, &value, mark, day))
-                    }),
-                );
+                // The common model has no names of tests, so a question may use the usual one.
+                let usual = table.column(MAPPED_TEST).and_then(|codes| test_name(&text(codes)));
+                let record = |test: String| result(&test, &unit, &value, mark, day);
+                let tests = tests.chain(usual.map(str::to_owned));
+                read.extend(tests.map(|test| (named.value.as_ref(), record(test))));
             }
             for (test, unit, values, mark) in &measures {
                 read.extend(filled(values).map(|value| {
@@ -203,13 +207,17 @@ impl Columns {
             names => names.iter().filter_map(|name| header(name)).collect(),
         };
         let measure = |(name, unit): &(String, String)| Some((header(name)?, unit.clone()));
+        let diagnoses = match header(CODE_SYSTEM).and(header(MAPPED_DIAGNOSIS)) {
+            Some(mapped) => vec![mapped],
+            None => of_kind(Kind::DiagnosisCode).collect(),
+        };
         Columns {
             // Another column may number patients in another way, so a named one has no stand-in.
             subject: match &self.subject {
                 Some(name) => header(name),
                 None => subject_of(findings).map(str::to_owned),
             },
-            code: several(&self.code, of_kind(Kind::DiagnosisCode).collect()),
+            code: several(&self.code, diagnoses),
             test: several(
                 &self.test,
                 [TEST_NAMES, TEST_CODES].into_iter().filter_map(usual).collect(),

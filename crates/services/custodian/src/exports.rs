@@ -18,6 +18,7 @@ use medveil_run::Source;
 use rusqlite::{OptionalExtension as _, params};
 
 use crate::changes::{self, Snapshot};
+use crate::common_model::is_same_binding;
 use crate::comparison::{Change, compare};
 use crate::conversion::Conversion;
 use crate::custodian::Custodian;
@@ -92,7 +93,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let converted = source.after(&base)?;
         let files = converted.as_ref().map(|converted| live(converted.path())).transpose()?;
         let listed = sources_text(source.sources);
-        let change = compare(&base, files.as_deref().unwrap_or(source.sources))?;
+        let mut change = compare(&base, files.as_deref().unwrap_or(source.sources))?;
+        if change == Change::None && !is_same_binding(&base, source.input)? {
+            change = Change::Altered;
+        }
         match change {
             // Somebody has registered other data, and the source gives no cause to replace them.
             Change::None if export.is_after_loss() => {
@@ -140,8 +144,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Refuses a folder that is still being written. Its tables would not belong together.
-    fn check_quiet(&self, source: &Conversion<'_>, listed: &str) -> Result<(), JobError> {
-        if source.dataset.path.local().is_none() {
+    pub(crate) fn check_quiet(
+        &self,
+        source: &Conversion<'_>,
+        listed: &str,
+    ) -> Result<(), JobError> {
+        if source.dataset.path.local() != Some(source.input) {
             return Ok(());
         }
         let files = live(source.input)?;
@@ -187,7 +195,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let paths =
             |files: &[SchemaFile]| Vec::from_iter(files.iter().map(|file| file.path.clone()));
-        if changes == Changes::default() && paths(&old_files) == paths(&new_files)
+        let is_same = changes == Changes::default() && paths(&old_files) == paths(&new_files);
+        if is_same && is_same_binding(&old_folder, &new_folder)?
             || fingerprint == registered.value.fingerprint
         {
             return Ok(Verdict::Unchanged);

@@ -38,6 +38,8 @@ pub(crate) struct SchemaFile {
     /// The patients whose ages the plan must remove. It is set by an amendment.
     #[serde(skip)]
     pub(crate) outliving: BTreeSet<String>,
+    /// How the dataset was mapped to the common model. One of its files has it.
+    pub(crate) mapping: Option<String>,
     /// The steward's corrections of data classes.
     #[serde(default)]
     pub(crate) classes: BTreeMap<String, BTreeSet<DataClass>>,

@@ -41,6 +41,7 @@
 //! | `fhir_source` | the resources of a FHIR server, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
 //! | `conversion` | joins tables in parts before they are registered |
+//! | `common_model` | maps a source to OMOP before it is registered; publishes its coverage |
 //! | `versions` | registers the present files as a new version |
 //! | `exports`, `source_fault` | a changed source as the next version; why it waits |
 //! | `comparison`, `changes` | whether a source has changed; the counts of its changes |
@@ -90,6 +91,8 @@ mod challenge_answer;
 mod changes;
 pub mod classes;
 mod cohort;
+#[doc(hidden)]
+pub mod common_model;
 mod comparison;
 mod confirmed_schema;
 mod conversion;

@@ -303,6 +303,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut made = run(&dataset, &patients, &purpose, identifiers, &folder, &self.settings)?;
         (made.private.known, made.private.amendments) = (known, amendments);
         make_private(&folder)?;
+        crate::common_model::state_in_release(&dataset.schema, &folder)?;
         if !is_preview {
             self.write_private(id, version, &made.private)?;
         }

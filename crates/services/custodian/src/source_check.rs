@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
+use medveil_omop::Mapped;
 use medveil_protocol::Variable;
 use medveil_run::fingerprint;
 use medveil_vault::store::Buckets;
@@ -13,6 +14,7 @@ use serde::Serialize;
 
 use crate::classes::columns::classify;
 use crate::classes::corrections::Corrections;
+use crate::common_model;
 use crate::conversion::Conversion;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::exports::acceptance_file;
@@ -43,6 +45,10 @@ pub struct Contents {
     pub omitted_variables: usize,
     /// The columns without a data class, by file. Only a grant of every class covers them.
     pub unclassified: BTreeMap<String, Vec<String>>,
+    /// What the dataset's mapping makes of the source. The other fields then describe its result.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mapped: Option<Mapped>,
 }
 
 /// What one file of a source contains.
@@ -134,6 +140,10 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
     if dataset.path.local().is_none() {
         copy_remote(dataset, &settings.buckets, &input)?;
     }
+    let mapping = common_model::load(&settings.plans, dataset.label)?;
+    let map = |mapping| common_model::map((&mapping, dataset.label), &input, settings);
+    let (tables, mapped) = mapping.map(map).transpose()?.unzip();
+    let input = tables.as_ref().map_or(input, |tables| tables.path().to_owned());
     let (sources, scratch) = (&live(&input)?, work.path());
     let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
@@ -179,6 +189,7 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
         variables,
         omitted_variables,
         unclassified,
+        mapped,
     })
 }
 

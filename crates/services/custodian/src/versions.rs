@@ -15,12 +15,14 @@ use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::trail::TrailEntry;
 use medveil_ledger::{Action, DatasetId, Digest, Outcome, Slug, Versioned};
+use medveil_omop::{Binding, Mapping};
 use medveil_run::formats::RecordFault;
 use medveil_run::{Converted, DatasetError, Source, fingerprint};
 use medveil_schema::Classifier;
 use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
+use crate::common_model;
 use crate::comparison::same_bytes;
 use crate::conversion::{Conversion, is_partition};
 use crate::custodian::Custodian;
@@ -99,7 +101,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let corrections = Corrections::read(&self.settings.plans, label)?;
         // The mark makes a source that was listed before parts were joined count as changed.
         let mark = if listing.has_parts() { " joined" } else { "" };
-        let listed = listing.to_text() + mark + &corrections.stamp();
+        let mapping = common_model::load(&self.settings.plans, label)?;
+        let stamps =
+            corrections.stamp() + &mapping.as_ref().map(Mapping::stamp).unwrap_or_default();
+        let listed = listing.to_text() + mark + &stamps;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
         let known = self.store.source(label)?;
         if copied == version && version > 0 && known == Some((listed.clone(), None)) {
@@ -114,11 +119,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(None);
         }
         let (since, is_costly) = (Instant::now(), listing.is_costly());
-        let mut updated = self.update_versions(id, settings, listing, registered, accepted);
+        let source = (listing, mapping.as_ref());
+        let mut updated = self.update_versions(id, settings, source, registered, accepted);
         if matches!(updated, Ok(None)) {
             let joined = self.join_partitions(id, settings);
-            updated =
-                joined.and_then(|()| self.reclassify(id, settings, &corrections)).map(|()| None);
+            let classified = joined.and_then(|()| self.reclassify(id, settings, &corrections));
+            updated = classified.and_then(|()| self.state_shares(id, label)).map(|()| None);
         }
         remove(&arriving)?;
         let fault = as_fault(updated)?;
@@ -162,7 +168,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         &mut self,
         id: DatasetId,
         settings: &DatasetSettings,
-        listing: Listing,
+        (listing, mapping): (Listing, Option<&Mapping>),
         registered: Option<Versioned<Registered>>,
         accepted: Option<&str>,
     ) -> Result<Option<SourceFault>, JobError> {
@@ -170,9 +176,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
-        let sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
-        let input = settings.path.local().unwrap_or(&folder);
+        let mut sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
+        let mut input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
+        let mapped;
+        if let Some(mapping) = mapping {
+            // The mapped tables are new, so the source itself must show that its export has ended.
+            let original = Conversion { dataset: settings, input, sources: &sources, scratch };
+            let listed = live_source::sources_text(&sources);
+            let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
+            check()?;
+            mapped = common_model::map((mapping, settings.label), input, &self.settings)?.0;
+            check()?;
+            (input, sources) = (mapped.path(), live(mapped.path())?);
+        }
         let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
         let Some(registered) = &registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
@@ -335,6 +352,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         for (record, image) in (0..).zip(sources.iter().flat_map(Source::images)) {
             take(&image.path, &image.name).map_err(|error| image_fault(record, error))?;
         }
+        if let Some(binding) = common_model::binding_beside(sources) {
+            take(&binding, Binding::FILE).map_err(file_fault(&binding))?;
+        }
         std::fs::rename(&partial, &to).map_err(file_fault(&to))?;
         Ok(self.interrupt.at(Point::Copied)?)
     }
@@ -480,6 +500,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let schema =
             found.schema_with_models(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
         let schema = Corrections::read(&self.settings.plans, settings.label)?.apply(&schema)?;
+        let schema = common_model::bind(schema, &inputs[0])?;
         let fingerprint = Fingerprint {
             root: Digest(found.root),
             count: found.records,
@@ -517,7 +538,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             });
         for schema in std::iter::once(Ok(found.schema())).chain(modelled) {
             let schema = schema.map_err(unreadable)?;
-            for schema in [corrections.apply(&schema)?, schema] {
+            let corrected = corrections.apply(&schema)?;
+            for schema in [common_model::bind(corrected.clone(), &inputs[0])?, corrected, schema] {
                 if schema_digest(&schema) == registered.schema {
                     return Ok(schema);
                 }

@@ -220,8 +220,7 @@ impl Query {
                 Some(Bound::Day(_)) => ColumnType::Date,
                 None => ColumnType::Text,
             };
-            let values = [&condition.is[..], &condition.is_not, &condition.starts_with].concat();
-            self.field(table, &condition.column, Role::Condition, Some(needs), &values)
+            self.field(table, &condition.column, Role::Condition, Some(needs), &condition.texts())
         };
         let fields = conditions.iter().map(field).collect();
         Input { table, conditions: conditions.to_vec(), fields }
@@ -304,6 +303,11 @@ impl Question {
 }
 
 impl Condition {
+    /// All texts that it compares a cell with.
+    pub(super) fn texts(&self) -> Vec<String> {
+        [&self.is[..], &self.is_not, &self.starts_with].concat()
+    }
+
     pub(super) fn is_on_text(&self) -> bool {
         !(self.is.is_empty() && self.is_not.is_empty() && self.starts_with.is_empty())
     }

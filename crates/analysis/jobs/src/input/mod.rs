@@ -11,6 +11,7 @@
 mod attrition;
 mod codes;
 mod fields;
+mod fit;
 mod preparation;
 mod profile;
 mod records;

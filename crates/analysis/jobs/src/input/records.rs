@@ -157,6 +157,7 @@ impl<'a> Reader<'a> {
             })?;
         let mut tables = Vec::new();
         for (mut table, rows) in counted {
+            table.findings.iter_mut().for_each(recognise_omop_result);
             if !table.columns.is_empty() {
                 self.settle(&mut table, rows)?;
             }
@@ -175,7 +176,8 @@ impl<'a> Reader<'a> {
                 }
             }
         }
-        Ok(Records { tables, metadata: self.metadata })
+        let records = Records { tables, metadata: self.metadata };
+        records.check_fit(self.query).map(|()| records)
     }
 
     fn uses(&self, file: &str) -> Vec<&Input<'a>> {
@@ -289,4 +291,12 @@ impl<'a> Reader<'a> {
 
 fn header(findings: &[ColumnFinding], name: &str) -> Option<String> {
     Some(find(findings, name)?.name.clone())
+}
+
+/// Detection takes OMOP's column of results for an id, because its name ends in "number".
+fn recognise_omop_result(finding: &mut ColumnFinding) {
+    if finding.kind == Some(Kind::UniqueId) && finding.name.eq_ignore_ascii_case("value_as_number")
+    {
+        finding.kind = Some(Kind::LaboratoryValue);
+    }
 }

@@ -34,7 +34,7 @@ const COMMANDS: &[Group] = &[
         "去标识化",
         "scan review deid verify plan key assess anonymize clean-text reidentify pacs",
     ),
-    Group::new("Data sharing", "数据共享", "dataset contract request project release vault"),
+    Group::new("Data sharing", "数据共享", "dataset contract request project release omop vault"),
     Group::new("Patients", "患者", "patient consent care vitals"),
     Group::new("Privacy computing", "隐私计算", "job study linkage genomics proof budget"),
     Group::new("Public health", "公共卫生", "syndromes outbreaks"),

@@ -32,6 +32,7 @@ mod life;
 mod linked_releases;
 mod nodes;
 mod notes;
+mod omop;
 #[cfg(feature = "node")]
 mod outbreaks;
 mod overwrite;

@@ -13,6 +13,7 @@ use super::consortium::job::question::AnyQuestion;
 use super::job_args::{RunJobArgs, patients_key};
 use super::job_failure::{failed, held_or_failed};
 use super::job_joint::{self, Site};
+use super::omop::shares::Statement;
 use super::{job, total_size};
 use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
@@ -119,7 +120,7 @@ fn in_rounds(
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
     let (mut answer, earlier) = job_joint::answer(args, query, sites, console)?;
     answer.strength = args.strength();
-    write(&stage, &answer, query, console)?;
+    write(args, &stage, &answer, query, console)?;
     stage.publish().map_err(Failure::unusable)?;
     summary(args, &answer, earlier, console)
 }
@@ -145,7 +146,7 @@ fn answer(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
     answer.strength = args.strength();
 
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
-    write(&stage, &answer, &query, console)?;
+    write(args, &stage, &answer, &query, console)?;
     if args.told.is_some() {
         told.add(&answer).map_err(failed)?;
     }
@@ -153,7 +154,13 @@ fn answer(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
     summary(args, &answer, told.answers(), console)
 }
 
-fn write(stage: &Stage, answer: &Answer, query: &Query, console: &Console) -> Result<(), Failure> {
+fn write(
+    args: &RunJobArgs,
+    stage: &Stage,
+    answer: &Answer,
+    query: &Query,
+    console: &Console,
+) -> Result<(), Failure> {
     for (name, text) in [
         ("answer.json", answer.to_json()),
         ("answer.csv", answer.to_csv()),
@@ -161,7 +168,9 @@ fn write(stage: &Stage, answer: &Answer, query: &Query, console: &Console) -> Re
     ] {
         std::fs::write(stage.path().join(name), text).map_err(Failure::unusable)?;
     }
-    Ok(())
+    let shares = Statement::of_folders(&args.data)?;
+    shares.note(console);
+    shares.add_to_answer(stage.path())
 }
 
 fn language(console: &Console) -> Language {

@@ -38,6 +38,8 @@ pub mod key;
 mod known;
 mod left_out;
 #[cfg(feature = "node")]
+pub mod omop;
+#[cfg(feature = "node")]
 pub mod outbreaks;
 #[cfg(feature = "node")]
 pub mod pacs;

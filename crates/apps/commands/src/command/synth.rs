@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use medveil_run::Stage;
-use medveil_synth::{Format, csv, dicom, fhir, hl7v2, notes};
+use medveil_synth::{Format, csv, dicom, fhir, hl7v2, notes, split};
 use serde_json::json;
 
 use crate::args::SynthArgs;
@@ -17,6 +17,7 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
     let formats = args
         .formats
         .iter()
+        .filter(|_| !args.split)
         .map(|name| name.parse::<Format>().map_err(Failure::unusable))
         .collect::<Result<Vec<_>, _>>()?;
     let stage = Stage::recognising(&args.out, &[], args.overwrite, &medveil_synth::is_output);
@@ -50,6 +51,9 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
             }
         };
         written.map_err(Failure::unusable)?;
+    }
+    if args.split {
+        split::write_all(stage.path(), args.patients, args.seed).map_err(Failure::unusable)?;
     }
     bar.finish_and_clear();
     stage.publish().map_err(Failure::unusable)?;

@@ -1,5 +1,7 @@
 //! The opened rows, with their proofs checked.
 
+use std::collections::BTreeMap;
+
 use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Suite};
@@ -75,6 +77,16 @@ impl<'a> Context<'a> {
     pub(super) fn key_in(&self, file: usize, record: &[u8], column: &Column) -> Option<String> {
         let cell = patient_of(self.layouts[file], self.header(file), record, &column.name)?;
         Some(column.identity(&cell).into_owned()).filter(|value| !value.is_empty())
+    }
+
+    /// The cells of a table's row that are not empty, by their columns.
+    pub(super) fn cells(&self, row: &Row<'_>) -> BTreeMap<String, String> {
+        let (layout, header) = (self.layouts[row.file], self.header(row.file));
+        let cell = |name: String| {
+            let text = layout.access().patient(layout, header, &row.opened.raw.record, &name)?;
+            Some((name, text))
+        };
+        header.into_iter().flat_map(|header| names(layout, header)).filter_map(cell).collect()
     }
 
     /// The header of a file of the source.

@@ -19,7 +19,7 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
-use medveil_schema::Identifiers;
+use medveil_schema::{Identifiers, table_name};
 use medveil_table::Order;
 use medveil_vault::committee::OneTimeSecret;
 
@@ -32,6 +32,7 @@ use super::selection::repeat;
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
+use crate::common_model;
 use crate::eligibility::{Arrival, Eligibility, Forms, includes_everyone, prefetch};
 use crate::keys::{ReleaseKeys, suite};
 use crate::layout::{Layout, SchemaFile};
@@ -262,6 +263,7 @@ impl Audit<'_> {
         self.check_ties(&context, &rows);
         self.check_suppression(&context);
         self.check_classes(&context);
+        self.check_mapping(&context, &rows);
         self.check_strength(&context)?;
         let codes = context.plan.links().then(|| self.codes(&context, &rows)).transpose()?;
         let (mut may, mut must) = self.admitted(&context, &rows)?;
@@ -269,6 +271,22 @@ impl Audit<'_> {
         let made = self.rerun_plan(&context, &rows, &may, codes.as_ref(), scratch)?;
         self.check_fates(&context, &rows, (&may, &must), &made);
         Ok(())
+    }
+
+    /// Checks that the codes and units of the opened rows are those of the registered mapping.
+    fn check_mapping(&mut self, context: &Context<'_>, rows: &BTreeMap<(usize, u64), Row<'_>>) {
+        let Some(binding) = common_model::binding(&context.schema) else { return };
+        let Ok(binding) = binding else {
+            return self.find(Verdict::AlteredValue, Fault::Source, None, None, None);
+        };
+        for row in rows.values() {
+            let (path, cells) = (&context.schema[row.file].path, context.cells(row));
+            let cell = |column: &str| cells.get(column).cloned().unwrap_or_default();
+            if let Some(column) = binding.contradiction(table_name(path), &cell) {
+                let (row, column) = (Some(row.opened.row), Some(column.to_owned()));
+                self.find(Verdict::AlteredValue, Fault::Value, Some(path), row, column);
+            }
+        }
     }
 
     /// Checks everything in the openings except the rows against the ledger. Returns `None` if the

@@ -135,7 +135,7 @@ pub enum Fault {
     Consent,
     /// Rows of one patient have two handles, or rows of two patients have the same one.
     Tie,
-    /// A value is not the plan's result for the raw record.
+    /// A value is not the plan's result for the raw record, or contradicts the registered mapping.
     Value,
     /// The noise of a record causes more privacy loss than was posted.
     Loss,

@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_cohort::codes::cannot_match;
 use medveil_cohort::value::{self, Value};
 use medveil_cohort::{
     AnalysisSet, Column, ColumnFormat, ColumnType, SourceColumn, SourceTable, TableView,
 };
 
 use super::definition::{Selection, is_named};
-use super::refusal::{INVALID, MISMATCH, Stop, refused};
+use super::refusal::{CODES, INVALID, MISMATCH, Stop, refused};
 use super::view::View;
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
@@ -93,6 +94,31 @@ impl<'a> Evaluation<'a> {
                 if parsed.codes.iter().map(vote).sum::<i64>() < 0 {
                     return Err(refused(MISMATCH, name));
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses standard codes that are compared with a column of other codes. The hospital would
+    /// count as having no such patient.
+    pub(super) fn check_codes(&self) -> Result<(), Stop> {
+        let definition = &self.selection.definition;
+        let mut compared = Vec::new();
+        for (table, part) in &definition.release {
+            let filters = part.filters.iter();
+            compared.extend(filters.map(|(column, asked)| (table, column.as_str(), asked.clone())));
+        }
+        for (set, (name, view)) in definition
+            .analysis_set
+            .iter()
+            .flat_map(|set| set.tables.iter().map(move |table| (set, table)))
+        {
+            let (table, texts) = (view.from.as_ref().unwrap_or(name), set.compared_texts(name));
+            compared.extend(texts.into_iter().map(|(column, asked)| (table, column, asked)));
+        }
+        for (table, column, asked) in compared.into_iter().filter(|(.., asked)| !asked.is_empty()) {
+            if cannot_match(&asked, &self.cells(table, column, ColumnType::Text)?.labels) {
+                return Err(refused(CODES, column));
             }
         }
         Ok(())

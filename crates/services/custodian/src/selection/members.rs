@@ -150,6 +150,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let evaluation = Evaluation::new(selection, inputs, &purpose, &self.settings)?;
         if version == 1 {
             evaluation.check_types()?;
+            evaluation.check_codes()?;
         }
         let selected = evaluation.patients(candidates.clone())?;
         let mut members = Members { excluded: &candidates - &selected, selected };

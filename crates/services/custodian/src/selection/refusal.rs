@@ -21,6 +21,11 @@ pub(super) const MISMATCH: Cause = (
     "a table or column is unknown, named twice, or of another type",
     "表或列不存在、被重复指定，或类型不符",
 );
+pub(super) const CODES: Cause = (
+    "custodian.selection_codes",
+    "the hospital has no code of the system that the selection names, so nobody could match",
+    "医院没有筛选条件所用编码体系的编码，不可能有患者符合",
+);
 pub(super) const HIDDEN: Cause = (
     "custodian.selection_hidden",
     "the selection uses an identifier, a noisy column, or data that would not be released",
@@ -48,7 +53,8 @@ pub(crate) const QUOTA: Cause = (
 );
 
 /// The causes that end a release.
-pub(crate) const FINAL: &[Cause] = &[INVALID, MISMATCH, HIDDEN, COMBINED, SIZE, COLUMNS, QUOTA];
+pub(crate) const FINAL: &[Cause] =
+    &[INVALID, MISMATCH, CODES, HIDDEN, COMBINED, SIZE, COLUMNS, QUOTA];
 
 /// Why work on a selection has stopped.
 #[derive(Debug)]

@@ -15,6 +15,7 @@ mod care;
 mod challenge;
 mod cheat;
 mod classes;
+mod common_model;
 mod crashes;
 mod databases;
 mod exports;

@@ -155,6 +155,20 @@ fn every_version_has_only_the_selected_data_of_consenting_patients() {
 }
 
 #[test]
+fn a_hospital_without_codes_of_the_selections_system_is_not_counted_as_zero() {
+    let world = hospital("");
+    let snomed = "EXISTS (SELECT 1 FROM codes WHERE diagnosis_code = '44054006')";
+    for text in [DIABETES.replace("E11*", "44054006"), criteria(&[snomed])] {
+        let Feasibility::Refused(obstacle, name) = count(&world, &text) else { panic!("counted") };
+        assert_eq!(
+            (obstacle.name, name.unwrap().as_str()),
+            ("custodian.selection_codes", "diagnosis_code")
+        );
+    }
+    assert!(matches!(count(&world, &DIABETES.replace("E11*", "C50*")), Feasibility::Below(_)));
+}
+
+#[test]
 fn a_project_gains_the_patients_who_come_to_meet_its_criteria_once_they_are_many() {
     let world = hospital("").consenting(1..=40);
     let request = submit(&world, DIABETES);

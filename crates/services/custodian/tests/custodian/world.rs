@@ -307,11 +307,12 @@ impl World {
     }
 
     pub fn settings(&self) -> Settings {
+        let is_mapped = self.home.path().join("plans/mappings").exists();
         let dataset = DatasetSettings {
             label: Slug::new(LABEL).unwrap(),
             path: Place::Folder("data".into()),
             key: "hospital.key".into(),
-            patient: "patient_id".into(),
+            patient: if is_mapped { "person_id" } else { "patient_id" }.into(),
             level: None,
             hashes: state::dataset::HashSuite::International,
             watch: true,

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use medveil_custodian::common_model::mapping_file;
 use medveil_custodian::source_check::{Contents, check, registration};
 use medveil_custodian::{Place, PlanStore, Settings};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
@@ -12,6 +13,7 @@ use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};
 use medveil_node::Folder;
 use medveil_node::control::{self, Request};
+use medveil_omop::{BUILT_IN, Mapping, PERSON_ID};
 use serde::Serialize;
 use serde_json::json;
 
@@ -19,7 +21,7 @@ use super::catalogue::{DescriptionArgs, Publication, redraft};
 use super::dataset::{HashesArg, parse_level};
 use super::output;
 use crate::command::plan_file::load_plan;
-use crate::command::{key, read_key, write_new};
+use crate::command::{key, omop, read_key, write_new};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -45,6 +47,9 @@ pub struct AddArgs {
     /// The confirmed schema, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
     #[arg(long, value_name = "FILE")]
     schema: Option<PathBuf>,
+    /// Register the source in the common model: a mapping file, or a built-in mapping
+    #[arg(long, conflicts_with = "patient")]
+    mapping: Option<String>,
     /// The plan that new contracts on this dataset begin with: a file, or a built-in plan
     #[arg(long, value_name = "PLAN")]
     plan: Option<String>,
@@ -155,7 +160,10 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         return console
             .json(&json!({ "dataset": dataset, "contents": contents, "classes": classes }));
     }
-    print(&contents, console)?;
+    match &contents.mapped {
+        Some(mapped) => omop::report(mapped, console),
+        None => print(&contents, console)?,
+    }
     let patients = console.count(contents.patients, ["patient", "patients", "名患者"]);
     let outcome = if args.dry_run { ("checked", "已检查") } else { ("registered", "已登记") };
     console.print(format!("{owner}/{label} {}: {patients}", console.text(outcome.0, outcome.1)))
@@ -164,7 +172,8 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
 /// Checks the only dataset in `settings`. Corrections are tried in a temporary folder.
 fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure> {
     let mut settings = settings.clone();
-    let trial = (args.classes.is_some() || args.schema.is_some()).then(tempfile::tempdir);
+    let has_files = args.classes.is_some() || args.schema.is_some() || args.mapping.is_some();
+    let trial = has_files.then(tempfile::tempdir);
     let trial = trial.transpose().map_err(Failure::unusable)?;
     if let Some(trial) = &trial {
         settings.plans = trial.path().into();
@@ -174,7 +183,7 @@ fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
 }
 
-/// Puts `--classes` and `--schema` where the custodian reads them for every version.
+/// Puts `--classes`, `--schema` and `--mapping` where the custodian reads them for every version.
 fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
     for (path, folder) in [(&args.classes, "classes"), (&args.schema, "schemas")] {
         let Some(path) = path else { continue };
@@ -184,7 +193,14 @@ fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
         std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
         write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)?;
     }
-    Ok(())
+    let Some(name) = &args.mapping else { return Ok(()) };
+    Mapping::load(name).map_err(Failure::invalid)?;
+    // The node follows the steward's own file, as it follows the source.
+    let is_built_in = BUILT_IN.iter().any(|(known, _)| known == name);
+    let base = if is_built_in { name.into() } else { absolute(name.as_ref())? };
+    let file = mapping_file(plans, args.label);
+    file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
+    write_new(&file, Mapping::reference(&base.to_string_lossy()).as_bytes(), true, false)
 }
 
 fn absolute(path: &Path) -> Result<PathBuf, Failure> {
@@ -225,10 +241,11 @@ impl Entry {
     fn new(args: &AddArgs, console: &Console) -> Result<Self, Failure> {
         let path = Source::new(&args.source, args.queries.as_deref(), console)?;
         let key = args.key.as_deref().map(absolute).transpose()?;
+        let mapped = args.mapping.as_ref().map(|_| PERSON_ID);
         Ok(Self {
             label: args.label,
             key: key.unwrap_or_else(|| format!("keys/dataset-{}.key", args.label).into()),
-            patient: args.patient.clone().unwrap_or_default(),
+            patient: mapped.or(args.patient.as_deref()).unwrap_or_default().to_owned(),
             level: args.level,
             hashes: match args.hashes {
                 HashesArg::International => HashSuite::International,

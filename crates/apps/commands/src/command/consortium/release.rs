@@ -23,6 +23,7 @@ use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
 use super::request_lookup::{IdOrContract, Releases, await_release};
 use crate::command::extract_summary::lost_columns_line;
+use crate::command::omop::pool;
 use crate::console::{Console, Lang};
 use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
@@ -80,8 +81,9 @@ pub enum ReleaseCommand {
                             --out release --account researcher.key\n\n\
                             Each access is checked and logged. Repeat the command to resume \
                             after an interruption. If your request under the contract has \
-                            several datasets, each goes into DIR/OWNER/LABEL. A view-only release \
-                            is shown instead, and no file is written.")]
+                            several datasets, each goes into DIR/OWNER/LABEL. Datasets in the \
+                            common model are also pooled in DIR/omop-5.4. A view-only release is \
+                            shown instead, and no file is written.")]
     Fetch {
         /// The release's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
@@ -175,7 +177,8 @@ fn fetch(
     if common.json { console.json(&answer) } else { Ok(()) }
 }
 
-/// Fetches each dataset of a request into `OWNER/LABEL`. One that fails does not stop the others.
+/// Fetches each dataset of a request into `OWNER/LABEL`, and pools those in the common model. One
+/// that fails does not stop the others.
 fn fetch_all(
     client: &HttpCustodyClient<'_>,
     request: RequestId,
@@ -185,10 +188,12 @@ fn fetch_all(
     console: &Console,
 ) -> Result<Value, Failure> {
     let (node, mut fetched, mut faults) = (client.signer().client(), Vec::new(), Vec::new());
+    let (mut names, mut missing) = (Vec::new(), Vec::new());
+    pool::discard(out)?;
     for &id in datasets {
         let dataset = get::<Record<Dataset>>(node, &format!("/api/v1/datasets/{id}"), console)?;
-        let owner = out.join(dataset.value.organisation.to_string());
-        let folder = owner.join(dataset.value.label.to_string());
+        let name = format!("{}/{}", dataset.value.organisation, dataset.value.label);
+        let (owner, folder) = (out.join(dataset.value.organisation.as_str()), out.join(&name));
         let result = await_release(request, id, client.signer(), console).and_then(|release| {
             let path = format!("/api/v1/releases/{release}");
             let latest = get::<Record<Release>>(node, &path, console)?.version;
@@ -206,11 +211,16 @@ fn fetch_all(
             Err(fault) => {
                 let fault = fault.to_message().in_language(console.language()).to_string();
                 faults.push(format!("{}: {fault}", folder.display()));
+                missing.push(name.clone());
             }
         }
+        names.push(name);
     }
+    let pooled = pool::after_fetch(out, (&names, &missing), is_json, console)?;
     if faults.is_empty() {
-        return Ok(json!({ "request": request, "out": out, "releases": fetched }));
+        return Ok(
+            json!({ "request": request, "out": out, "releases": fetched, "pooled": pooled }),
+        );
     }
     Err(Failure::Refused(faults.join("\n")))
 }

@@ -20,6 +20,7 @@ use super::documents::upload;
 use super::output::get;
 use super::references::IdOrLabel;
 use super::request::UseArgs;
+use crate::command::omop::shares::Statement;
 use crate::command::text_file::invalid;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -128,9 +129,17 @@ pub(super) fn count(args: &CountArgs, console: &Console) -> Result<(), Failure> 
     // An open request would block the next one. A refusal means that it has ended already.
     signer.ask(RequestCancel { request }, console)?;
     let entries = entries?;
+    let named = entries
+        .iter()
+        .zip(datasets.iter())
+        .map(|(entry, id)| (entry.dataset.clone(), *id, u64::MAX));
+    let shares = Statement::of_datasets(signer.client(), named, console)?;
     if args.json {
-        console.json(&serde_json::json!({ "request": request, "datasets": entries }))?;
+        let answer =
+            serde_json::json!({ "request": request, "datasets": entries, "coverage": shares });
+        console.json(&answer)?;
     } else {
+        shares.note(console);
         for Entry { dataset, detail, .. } in &entries {
             console.print(format!("{dataset}: {detail}"))?;
         }

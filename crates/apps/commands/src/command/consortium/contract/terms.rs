@@ -11,6 +11,7 @@ use medveil_ledger::terms::{Approvals, ConsentMode, OnWithdrawal, ReleaseModel, 
 use medveil_ledger::vocabulary::{Condition, DataClass, Purpose};
 use medveil_ledger::{ChainId, Digest, OrganisationId};
 use serde::Deserialize;
+use serde_json::json;
 
 use crate::command::consortium::arguments::{
     bounded, digest_of, millionths, parse_epsilon, parse_span, vocabulary,
@@ -49,6 +50,12 @@ pub struct TermsArgs {
     /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
+    /// Give each patient one pseudonym and one date shift in all hospitals of the study
+    #[arg(long, requires = "study", conflicts_with_all = ["answers", "terms"])]
+    pub link: bool,
+    /// Let the rows of pooled data name their hospital, instead of its pseudonym
+    #[arg(long, conflicts_with_all = ["answers", "terms"])]
+    pub name_sites: bool,
     /// Also write the contract's plan to this JSON file
     #[arg(long, value_name = "FILE", conflicts_with = "answers")]
     pub plan_out: Option<PathBuf>,
@@ -293,7 +300,23 @@ impl TermsArgs {
             }
             (None, None) => return Ok(None),
         };
-        self.with_need(plan).map(Some)
+        self.with_need(self.for_pooling(plan)?).map(Some)
+    }
+
+    /// The plan with the rules of `--link` and `--name-sites` in front. They change its digest.
+    fn for_pooling(&self, plan: Plan) -> Result<Plan, Failure> {
+        let action = json!({ "pseudonymize": { "linkage": "consortium" } });
+        let link = json!({ "match": { "kind": "patient-id" }, "action": action });
+        let names = json!({ "match": { "column": "care_site_name" }, "action": "keep" });
+        let wanted = [(self.link && !plan.links(), link), (self.name_sites, names)];
+        let rules =
+            Vec::from_iter(wanted.into_iter().filter_map(|(is_on, rule)| is_on.then_some(rule)));
+        let mut text = plan.to_json();
+        let Some(own) = text["rule"].as_array_mut().filter(|_| !rules.is_empty()) else {
+            return Ok(plan);
+        };
+        own.splice(..0, rules);
+        Plan::from_json(&text.to_string()).map_err(|error| Failure::unusable(error.message))
     }
 
     /// The plan with the needed columns. They change its digest.

@@ -20,6 +20,7 @@ use super::super::request::reason;
 use super::super::secret_file;
 use super::submit::secret_of;
 use super::{SECRET, in_words, names, stage};
+use crate::command::omop::shares::Statement;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -155,6 +156,9 @@ pub fn fetch(
     for (name, bytes) in files.chain([("job.evidence", evidence)]) {
         std::fs::write(stage.path().join(name), bytes).map_err(Failure::unusable)?;
     }
+    let shares = Statement::of_job(client, &found.value, console)?;
+    shares.note(console);
+    shares.add_to_answer(stage.path())?;
     stage.publish().map_err(Failure::unusable)?;
     Ok(parcel)
 }

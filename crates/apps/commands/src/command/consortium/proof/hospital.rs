@@ -21,7 +21,7 @@ use super::super::evidence::time;
 use super::super::linkage::check_free;
 use super::super::output::{find, get};
 use super::files::{CredentialsFile, Paper as _, RequestFile};
-use super::records::Columns;
+use super::records::{Columns, map};
 use super::{patient_number, say};
 use crate::args::RunArgs;
 use crate::command::{job, random, write_new};
@@ -56,6 +56,9 @@ pub struct IssueArgs {
     /// The patient's number in the tables
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub patient: String,
+    /// Read the tables in the common model: a mapping file, or a built-in mapping
+    #[arg(long)]
+    pub mapping: Option<String>,
     /// The identifier that verifiers use, such as the identity number [default: --patient]
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub known_as: Option<String>,
@@ -287,7 +290,10 @@ pub(super) fn issue(args: &IssueArgs, console: &Console) -> Result<(), Failure> 
     let hospital = Hospital::open(&Signer::new(&sign, console)?, &args.key, console)?;
     let cancelled = Default::default();
     let job = job(&args.run, &cancelled, &|_| ());
-    let found = args.columns.read(&args.inputs, &|it| it == args.patient, &job, console)?;
+    let mapped = args.mapping.as_deref().map(|name| map(&args.inputs, name, &job, console));
+    let mapped = mapped.transpose()?;
+    let inputs = mapped.as_ref().map_or(args.inputs.clone(), |folder| vec![folder.path().into()]);
+    let found = args.columns.read(&inputs, &|id| id == args.patient, &job, console)?;
     let records: Vec<Record> = found.records.values().flatten().copied().collect();
     let (count, skipped) = (records.len(), found.skipped);
     let tables: String = found.tables.iter().map(|table| format!("\n  {table}")).collect();

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_custodian::credential_records::{self, Found, ReadError};
+use medveil_omop::Mapping;
+use medveil_run::temporary::PrivateFolder;
 use medveil_table::Job;
 
 use crate::console::{Console, Lang};
@@ -71,6 +73,23 @@ impl Columns {
         }
         })
     }
+}
+
+/// Maps the inputs into a temporary folder.
+pub(super) fn map(
+    inputs: &[PathBuf],
+    mapping: &str,
+    job: &Job<'_>,
+    console: &Console,
+) -> Result<PrivateFolder, Failure> {
+    let mapping = Mapping::load(mapping).map_err(Failure::invalid)?;
+    let folder = PrivateFolder::new().map_err(Failure::invalid)?;
+    let mapped =
+        medveil_omop::map(inputs, &mapping, folder.path(), job).map_err(Failure::invalid)?;
+    for line in mapped.coverage.shares().lines() {
+        console.note(line.in_language(console.language()));
+    }
+    Ok(folder)
 }
 
 fn parse_measure(text: &str) -> Result<(String, String), String> {

@@ -1,0 +1,65 @@
+//! Reads a code map in any of the three forms that OHDSI's Usagi writes: its own file, its export
+//! for review, and `source_to_concept_map`.
+
+use std::path::Path;
+
+use medveil_deid_core::job::Job;
+use medveil_errors::{Coded as _, Message, message};
+
+use crate::source::Table;
+use crate::systems::Code;
+
+/// What a local code stands for.
+pub(crate) enum Target {
+    Code(Code),
+    /// An OMOP concept, whose code only a vocabulary knows.
+    Concept(u32),
+}
+
+/// The entries that a person has approved, by their local codes.
+pub(crate) fn read(path: &Path, job: &Job<'_>) -> Result<Vec<(String, Target)>, Message> {
+    let table = Table::open(path, job)?;
+    let column = |names: &[&str]| names.iter().find_map(|name| table.position(name));
+    let source = column(&["sourceCode", "source_code"]);
+    let concept = column(&["conceptId", "targetConceptId", "target_concept_id"]);
+    let (system, code) = (column(&["targetVocabularyId"]), column(&["targetConceptCode"]));
+    let (status, kind) = (column(&["mappingStatus"]), column(&["mappingType"]));
+    if source.is_none() || concept.is_none() && system.and(code).is_none() {
+        return Err(message!(
+            "mapping.codes",
+            "{}: a code map needs the columns `sourceCode`, `targetVocabularyId` and \
+             `targetConceptCode`, or those of an export of Usagi",
+            "{}：编码对照表须有 `sourceCode`、`targetVocabularyId` 和 `targetConceptCode` 列，\
+             或为 Usagi 导出的文件",
+            path.display()
+        ));
+    }
+    let (mut entries, mut record) = (Vec::new(), 0);
+    table.each_row(&[source, concept, system, code, status, kind], job, &mut |row| {
+        record += 1;
+        let [source, concept, system, code, state, role] = std::array::from_fn(|at| row[at].trim());
+        let is_approved = status.is_none() || state.eq_ignore_ascii_case("approved");
+        // Usagi's other types of entry give a value or a unit, not the code.
+        if !is_approved || !["", "MAPS_TO", "EVENT"].contains(&role) {
+            return Ok(());
+        }
+        let target = match (Code::new(system, code), concept.parse::<u32>()) {
+            (_, Ok(0)) => return Ok(()),
+            (Some(code), _) => Target::Code(code),
+            (None, Ok(concept)) => Target::Concept(concept),
+            (None, Err(_)) if code.is_empty() && concept.is_empty() => return Ok(()),
+            (None, Err(_)) => {
+                let problem = message!(
+                    "mapping.codes",
+                    "record {record}: the target is not a valid code of its system",
+                    "第 {record} 条记录：目标不是所在体系的有效编码"
+                );
+                return Err(problem.located(path.display()));
+            }
+        };
+        // A proposal guards a cell that a spreadsheet would run with an apostrophe.
+        entries.push((source.trim_start_matches('\'').to_owned(), target));
+        Ok(())
+    })?;
+    Ok(entries)
+}

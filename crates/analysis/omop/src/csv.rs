@@ -1,0 +1,54 @@
+//! Writes a table as CSV in UTF-8.
+
+use std::fs::File;
+use std::io::{BufWriter, Write as _};
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::csv::dialect::{Around, Dialect};
+use medveil_deid_core::csv::encoding::Encoding;
+use medveil_deid_core::csv::write::write_field;
+use medveil_errors::{Coded as _, Message};
+
+pub(crate) struct CsvFile {
+    path: PathBuf,
+    file: BufWriter<File>,
+    dialect: Dialect,
+    line: Vec<u8>,
+}
+
+impl CsvFile {
+    pub(crate) fn create(path: &Path, header: &[&str]) -> Result<CsvFile, Message> {
+        let file = File::create(path).map_err(file_error(path))?;
+        let (encoding, around) = (Encoding::Utf8, Around::default());
+        let mut created = CsvFile {
+            path: path.to_owned(),
+            file: BufWriter::with_capacity(1 << 16, file),
+            dialect: Dialect { encoding, mark: false, delimiter: b',', header: true, around },
+            line: Vec::new(),
+        };
+        created.write(header.iter().copied())?;
+        Ok(created)
+    }
+
+    pub(crate) fn write<'a>(
+        &mut self,
+        cells: impl IntoIterator<Item = &'a str>,
+    ) -> Result<(), Message> {
+        self.line.clear();
+        for cell in cells {
+            write_field(cell, &self.dialect, false, &mut self.line);
+            self.line.push(b',');
+        }
+        self.line.pop();
+        self.line.push(b'\n');
+        self.file.write_all(&self.line).map_err(file_error(&self.path))
+    }
+
+    pub(crate) fn finish(mut self) -> Result<(), Message> {
+        self.file.flush().map_err(file_error(&self.path))
+    }
+}
+
+pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> Message {
+    move |error| error.located(path.display())
+}

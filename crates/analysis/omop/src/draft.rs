@@ -1,0 +1,170 @@
+//! Drafts a mapping from the schema of a source. It maps tables and columns, and never a code.
+
+use std::fmt::Write as _;
+
+use medveil_cohort::sql::quoted;
+use medveil_identifiers::kind::Kind;
+use medveil_schema::{Column, Schema, Table, ValueType, has_word, table_name};
+
+use crate::model::{Domain, Field};
+
+const PREAMBLE: &str = "\
+# A draft. Check each rule, then run `medveil omop map`.
+# 草稿。请逐条核对，再运行 `medveil omop map`。
+version = 1
+";
+
+/// The text of a mapping with a rule for each fact that the schema shows.
+pub fn draft(schema: &Schema) -> String {
+    let tables = schema.tables().iter().filter_map(|table| Source::new(table, schema));
+    let tables: Vec<Source<'_>> = tables.collect();
+    let mut text = PREAMBLE.to_owned();
+    let demographics = |source: &&Source<'_>| {
+        let kinds = [Kind::Sex, Kind::BirthDate, Kind::CnResidentId];
+        let count = kinds.into_iter().filter(|kind| source.first(*kind).is_some()).count();
+        (count, source.table.link().is_some_and(|link| link.primary))
+    };
+    if let Some(source) = tables.iter().rev().max_by_key(demographics) {
+        source.person(&mut text);
+    }
+    tables.iter().for_each(|source| source.events(&mut text));
+    text
+}
+
+/// A table whose rows reach a patient.
+struct Source<'a> {
+    table: &'a Table,
+    from: String,
+    person: String,
+}
+
+impl<'a> Source<'a> {
+    fn new(table: &'a Table, schema: &Schema) -> Option<Source<'a>> {
+        let (link, name) = (table.link()?, table_name(&table.file));
+        if table.through.is_none() {
+            return Some(Source { table, from: name.to_owned(), person: link.name.clone() });
+        }
+        let (parent, key) = schema.tables().iter().find_map(|other| {
+            let is_key = |column: &&Column| column.primary && column.key == link.key;
+            let key = other.columns.iter().find(is_key).filter(|_| other.through.is_none())?;
+            Some((other, key))
+        })?;
+        let [own, other, link, key] =
+            [name, table_name(&parent.file), &link.name, &key.name].map(quoted);
+        let from = format!("{own} AS t LEFT JOIN {other} AS p ON p.{key} = t.{link}");
+        Some(Source { table, from, person: format!("p.{}", quoted(&parent.link()?.name)) })
+    }
+
+    fn person(&self, text: &mut String) {
+        let birth = self.first(Kind::BirthDate);
+        let is_year = birth.is_some_and(|column| column.value_type == ValueType::Year);
+        let fields = [
+            (Field::Sex, self.first(Kind::Sex)),
+            (if is_year { Field::BirthYear } else { Field::Birth }, birth),
+            (Field::Name, self.first(Kind::PersonName)),
+            (Field::IdentityNumber, self.first(Kind::CnResidentId)),
+        ];
+        self.rule(Domain::Person, &fields, "", text);
+    }
+
+    fn events(&self, text: &mut String) {
+        let is_day = |column: &&Column| column.value_type == ValueType::Date;
+        let (deaths, mut dates): (Vec<_>, Vec<_>) = (self.all(Kind::EventDate).filter(is_day))
+            .partition(|column| has_word(&column.name, "death dod 死亡"));
+        if let Some(death) = deaths.first() {
+            self.rule(Domain::Death, &[(Field::Date, Some(death))], "", text);
+        }
+        let is_end = |column: &Column| has_word(&column.name, "end stop discharge 出院 结束");
+        dates.sort_by_key(|column| is_end(column));
+        let Some(date) = dates.first().copied() else { return };
+        let (visit, end) = (self.first(Kind::VisitNumber), dates.into_iter().find(|of| is_end(of)));
+        let event = [(Field::Visit, visit), (Field::Date, Some(date))];
+        if visit.is_some_and(|visit| visit.primary) {
+            self.rule(Domain::Visit, &[&event[..], &[(Field::End, end)]].concat(), "", text);
+        }
+        let mut fact = |domain, fields: &[(Field, Option<&Column>)], more: &str| {
+            self.rule(domain, &[&event[..], fields].concat(), more, text);
+        };
+        let (coded, named): (Vec<_>, Vec<_>) =
+            self.all(Kind::Diagnosis).partition(|of| is_coded(of));
+        let codes: Vec<_> = self.all(Kind::DiagnosisCode).chain(coded).collect();
+        for code in &codes {
+            let label = named.first().copied().filter(|_| codes.len() == 1);
+            fact(
+                Domain::Condition,
+                &[(Field::Code, Some(code)), (Field::Label, label)],
+                "system = \"ICD10\"",
+            );
+        }
+        for (domain, kind, system) in [
+            (Domain::Condition, Kind::Diagnosis, "ICD10"),
+            (Domain::Procedure, Kind::Procedure, "ICD9Proc"),
+            (Domain::Drug, Kind::Drug, "ATC"),
+        ] {
+            let (coded, named): (Vec<_>, Vec<_>) = self.all(kind).partition(|of| is_coded(of));
+            let (code, label) = (coded.first().or(named.first()).copied(), named.first().copied());
+            if code.is_some() && (domain != Domain::Condition || codes.is_empty()) {
+                let system = format!("system = \"{system}\"");
+                fact(domain, &[(Field::Code, code), (Field::Label, label)], &system);
+            }
+        }
+        let items = self.all(Kind::LaboratoryValue).find_map(|value| {
+            Some((value, &self.table.columns[self.table.position(value.of.as_ref()?)?]))
+        });
+        if let Some((value, item)) = items {
+            let code = self
+                .named("loinc code 代码 编码")
+                .filter(|code| code.kind.is_none_or(|kind| kind == Kind::Measure));
+            let fields = [
+                (Field::Code, code.or(Some(item))),
+                (Field::Label, Some(item)),
+                (Field::Value, Some(value)),
+                (Field::Unit, self.named("unit units uom 单位")),
+            ];
+            return fact(Domain::Measurement, &fields, "system = \"LOINC\"");
+        }
+        for value in self.all(Kind::LaboratoryValue) {
+            let code = toml::Value::from(format!("'{}'", value.name.replace('\'', "")));
+            let more = format!("code = {code}\n# unit = \"'mmol/L'\"");
+            fact(Domain::Measurement, &[(Field::Value, Some(value))], &more);
+        }
+    }
+
+    fn rule(
+        &self,
+        domain: Domain,
+        fields: &[(Field, Option<&Column>)],
+        more: &str,
+        text: &mut String,
+    ) {
+        let [from, person] =
+            [&self.from, &self.person].map(|text| toml::Value::from(text.as_str()));
+        // Writing to a string never fails.
+        let _ = writeln!(text, "\n[[{}]]\nfrom = {from}\nperson = {person}", domain.name());
+        for (field, column) in fields.iter().filter_map(|(field, column)| Some((field, (*column)?)))
+        {
+            let name = match self.table.through {
+                Some(_) => format!("t.{}", quoted(&column.name)),
+                None => column.name.clone(),
+            };
+            let _ = writeln!(text, "{} = {}", field.name(), toml::Value::from(name));
+        }
+        text.extend(more.lines().flat_map(|line| [line, "\n"]));
+    }
+
+    fn all(&self, kind: Kind) -> impl Iterator<Item = &'a Column> + use<'a> {
+        self.table.columns.iter().filter(move |column| column.kind == Some(kind))
+    }
+
+    fn first(&self, kind: Kind) -> Option<&'a Column> {
+        self.all(kind).next()
+    }
+
+    fn named(&self, words: &str) -> Option<&'a Column> {
+        self.table.columns.iter().find(|column| has_word(&column.name, words))
+    }
+}
+
+fn is_coded(column: &Column) -> bool {
+    column.value_type == ValueType::Code
+}

@@ -1,0 +1,55 @@
+//! Maps a hospital's data to the OMOP Common Data Model 5.4, and pools releases of it.
+//!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
+//! ```text
+//!  each hospital:  source --map--> OMOP tables with identities --plan--> release
+//!  the recipient:  all releases --pool--> one data set that loads into the OMOP DDL
+//! ```
+//!
+//! A mapped dataset consists of ordinary tables. So consents, selections, queries, releases and
+//! audits need no second way to read data.
+//!
+//! Nothing is lost silently. A row that cannot be mapped is counted in the [`Coverage`], and a
+//! mapping that does not fit its source is an error.
+//!
+//! | module | job |
+//! |---|---|
+//! | `model` | the tables that a hospital's mapping fills |
+//! | `mapping`, `code_map` | the steward's files |
+//! | `systems`, `units`, `terminology` | standard codes and units; what a mapping says about them |
+//! | `vocabulary` | concept ids from the consortium's vocabulary |
+//! | `source` | the rows that a rule selects, from tables or FHIR |
+//! | `mapper`, `results` | turns those rows into the model's |
+//! | `coverage`, `binding` | what was mapped; what a registration binds and an auditor checks |
+//! | `draft`, `proposals` | first versions of a mapping and of code maps, for a person to check |
+//! | `pool` | joins the releases of several hospitals |
+
+mod binding;
+mod code_map;
+mod coverage;
+mod csv;
+mod draft;
+mod mapper;
+mod mapping;
+mod model;
+mod pool;
+mod proposals;
+mod results;
+mod source;
+mod systems;
+mod terminology;
+mod units;
+mod vocabulary;
+
+#[doc(hidden)]
+pub use self::{
+    binding::Binding,
+    coverage::{Coverage, Shares},
+    draft::draft,
+    mapper::{Mapped, map},
+    mapping::{BUILT_IN, Mapping},
+    model::{CODE_SYSTEM, PERSON_ID},
+    pool::{PoolOptions, Site, Summary, pool},
+    proposals::{Proposals, propose, test_name},
+};

@@ -1,0 +1,156 @@
+//! Finds the standard code of a row. Each distinct code is worked out once.
+
+use std::collections::BTreeMap;
+
+use foldhash::HashMap;
+use medveil_identifiers::kind::Kind;
+use medveil_identifiers::{cell, value};
+use medveil_schema::screen::announced;
+
+use crate::coverage::{Counts, Issue};
+use crate::model::{Domain, Field};
+use crate::results::Unit;
+use crate::source::{Reading, Row};
+use crate::systems::{Code, System};
+use crate::terminology::{LOCAL, Terminology};
+use crate::vocabulary::{Vocabulary, Wanted};
+
+/// A column of free text has a new value in every row. Beyond this, no more are remembered.
+const MAX_CODES: usize = 100_000;
+/// The longest local code that is kept.
+const MAX_LOCAL: usize = 24;
+/// LOINC items whose results identify a person, for sources without labels.
+const IDENTIFYING: [(&str, Kind); 6] = [
+    ("30525-0", Kind::Age),
+    ("21612-7", Kind::Age),
+    ("29553-5", Kind::Age),
+    ("21112-8", Kind::BirthDate),
+    ("45401-7", Kind::Postcode),
+    ("56799-0", Kind::Address),
+];
+
+pub(super) struct Codes<'a> {
+    terminology: &'a Terminology,
+    vocabulary: &'a Vocabulary,
+    /// By the cells of a row that decide it.
+    known: HashMap<String, Found>,
+    key: String,
+    unmapped: BTreeMap<(Domain, String), Unmapped>,
+    pub(super) wanted: Wanted,
+}
+
+pub(super) struct Found {
+    pub(super) code: Option<Code>,
+    /// The concept, the code and its system.
+    pub(super) cells: [String; 3],
+    pub(super) unit: Unit,
+    /// The kind of identifier that the item's results are.
+    pub(super) announces: Option<Kind>,
+}
+
+/// A local code without a standard one.
+pub(crate) struct Unmapped {
+    pub(crate) code: String,
+    /// Those of its first row.
+    pub(crate) label: String,
+    pub(crate) unit: String,
+    pub(crate) rows: u64,
+}
+
+impl<'a> Codes<'a> {
+    pub(super) fn new(terminology: &'a Terminology, vocabulary: &'a Vocabulary) -> Self {
+        let (known, key, unmapped, wanted) = Default::default();
+        Codes { terminology, vocabulary, known, key, unmapped, wanted }
+    }
+
+    /// Another rule may read the same cells in other systems.
+    pub(super) fn begin_rule(&mut self) {
+        self.known.clear();
+    }
+
+    /// The code of a row, which is also counted.
+    pub(super) fn find(&mut self, reading: &Reading, row: &Row<'_>, counts: &mut Counts) -> &Found {
+        self.key.clear();
+        for field in [Field::Code, Field::SystemColumn, Field::Concept, Field::Label, Field::Unit] {
+            self.key.extend([row.get(field), "\0"]);
+        }
+        if !self.known.contains_key(&self.key) {
+            if self.known.len() == MAX_CODES {
+                self.known.clear();
+            }
+            let found = self.look_up(reading, row);
+            self.known.insert(self.key.clone(), found);
+        }
+        let found = &self.known[&self.key];
+        match &found.code {
+            Some(Code { system, .. }) => match counts.systems.get_mut(system) {
+                Some(count) => *count += 1,
+                None => drop(counts.systems.insert(system.clone(), 1)),
+            },
+            None if found.cells[0] != "0" => {}
+            None if reading.domain == Domain::Death && local_code(row).is_empty() => {}
+            None => {
+                counts.note(Issue::Unmapped);
+                add_unmapped(&mut self.unmapped, reading.domain, row);
+            }
+        }
+        found
+    }
+
+    pub(super) fn into_unmapped(self) -> Vec<(Domain, Unmapped)> {
+        self.unmapped.into_iter().map(|((domain, _), unmapped)| (domain, unmapped)).collect()
+    }
+
+    fn look_up(&mut self, reading: &Reading, row: &Row<'_>) -> Found {
+        let (domain, local) = (reading.domain, cell::text(local_code(row)));
+        let named = System::find(row.get(Field::SystemColumn));
+        let systems = Vec::from_iter(named.into_iter().chain(reading.systems.iter().copied()));
+        let concept: u32 = cell::identity(row.get(Field::Concept)).parse().unwrap_or(0);
+        let of_concept = self.vocabulary.code(concept).filter(|_| concept > 0).cloned();
+        let code = (self.terminology.code(domain, &local, &systems))
+            .or_else(|| Some(self.terminology.preferred(domain, of_concept?)));
+        self.wanted.ids.insert(concept);
+        self.wanted.codes.extend(code.clone());
+        // The source's own concept stands, unless the code map overrules it.
+        let standard = code.as_ref().map_or(0, |code| self.vocabulary.standard_id(code));
+        let is_overruled = standard > 0 && self.terminology.mapped(domain, &local).is_some();
+        let concept = if concept == 0 || is_overruled { standard } else { concept }.to_string();
+        let cells = match code.clone() {
+            Some(Code { system, code }) => [concept, code, system],
+            None if local.is_empty() => [concept, String::new(), String::new()],
+            None if is_code(&local) => [concept, format!("{LOCAL}:{local}"), LOCAL.to_owned()],
+            None => [concept, LOCAL.to_owned(), LOCAL.to_owned()],
+        };
+        let listed = IDENTIFYING.iter().find(|(code, _)| *code == cells[1]).map(|(_, kind)| *kind);
+        let labelled = || [row.get(Field::Label), &local].into_iter().find_map(announced);
+        let announces = domain.has_results().then(|| listed.or_else(labelled)).flatten();
+        Found { code, cells, unit: Unit::read(row.get(Field::Unit)), announces }
+    }
+}
+
+/// The code of a row. Without one, its label stands for it.
+fn local_code<'a>(row: &Row<'a>) -> &'a str {
+    let texts = [row.get(Field::Code), row.get(Field::Label)];
+    texts.into_iter().find(|text| !value::is_missing(text)).unwrap_or_default()
+}
+
+/// Whether a text is a code rather than words. A plan keeps this column, and words may name anybody.
+fn is_code(text: &str) -> bool {
+    text.len() <= MAX_LOCAL
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_+*".contains(&byte))
+        && (text.bytes().any(|byte| byte.is_ascii_digit()) || text.len() <= 4)
+}
+
+fn add_unmapped(all: &mut BTreeMap<(Domain, String), Unmapped>, domain: Domain, row: &Row<'_>) {
+    let key = (domain, local_code(row).to_owned());
+    if all.len() < MAX_CODES || all.contains_key(&key) {
+        let [label, unit] = [Field::Label, Field::Unit].map(|field| row.get(field));
+        let first = |(_, code): &(Domain, String)| Unmapped {
+            code: code.clone(),
+            label: label.to_owned(),
+            unit: unit.to_owned(),
+            rows: 0,
+        };
+        all.entry(key).or_insert_with_key(first).rows += 1;
+    }
+}

@@ -1,0 +1,116 @@
+//! The patients of a source.
+
+use foldhash::HashMap;
+use medveil_errors::Message;
+use medveil_identifiers::cell;
+use medveil_identifiers::code::calendar::Date;
+use medveil_identifiers::code::resident_id::ResidentId;
+
+use super::Output;
+use super::cells::{Dates, concept_id, sex_concept};
+use crate::coverage::{Counts, Issue};
+use crate::model::{Domain, Field};
+use crate::source::Row;
+
+#[derive(Default)]
+pub(super) struct Persons {
+    positions: HashMap<Box<str>, u32>,
+    all: Vec<Person>,
+}
+
+pub(super) struct Person {
+    is_male: Option<bool>,
+    birth_year: Option<i32>,
+    death: Option<Date>,
+    /// The first and the last day of the patient's events.
+    period: Option<(Date, Date)>,
+}
+
+impl Persons {
+    /// Writes a patient's first row. A table of stays has one for each stay.
+    pub(super) fn add(
+        &mut self,
+        id: &str,
+        row: &Row<'_>,
+        dates: &mut Dates,
+        output: &mut Output,
+    ) -> Result<(), Message> {
+        if cell::is_missing(id) {
+            output.counts.note(Issue::NoPerson);
+            return Ok(());
+        }
+        let (sex, birth) = (sex_concept(row.get(Field::Sex)), dates.day(row.get(Field::Birth)));
+        let mut years = [Field::Birth, Field::BirthYear].into_iter().map(|field| row.get(field));
+        let birth_year = birth.map(Date::year).or_else(|| years.find_map(|text| dates.year(text)));
+        let is_male = (sex != "0").then_some(sex == "8507");
+        if let Some(first) = self.get(id) {
+            if differ(first.is_male, is_male) || differ(first.birth_year, birth_year) {
+                output.counts.note(Issue::Contradicted);
+            }
+            return Ok(());
+        }
+        self.positions.insert(id.into(), self.all.len() as u32);
+        self.all.push(Person { is_male, birth_year, death: None, period: None });
+        let unknown =
+            [(is_male.is_none(), Issue::UnknownSex), (birth_year.is_none(), Issue::UnknownBirth)];
+        for (_, issue) in unknown.into_iter().filter(|(is_unknown, _)| *is_unknown) {
+            output.counts.note(issue);
+        }
+        // Linkage uses no other number, and a plan might not recognise one.
+        let number = cell::identity(row.get(Field::IdentityNumber));
+        let number = if ResidentId::parse(number.as_bytes()).is_ok() { &*number } else { "" };
+        output.write(&[
+            id,
+            &birth.map(Date::to_iso).unwrap_or_default(),
+            &birth_year.map(|year| year.to_string()).unwrap_or_default(),
+            sex,
+            concept_id(row.get(Field::Race)),
+            concept_id(row.get(Field::Ethnicity)),
+            row.get(Field::Name),
+            number,
+        ])
+    }
+
+    pub(super) fn get(&mut self, id: &str) -> Option<&mut Person> {
+        self.all.get_mut(*self.positions.get(id)? as usize)
+    }
+
+    /// Each patient with events, with their first and last day, in the order of the source.
+    pub(super) fn periods(&self) -> impl Iterator<Item = (&str, Date, Date)> {
+        let mut ids = vec![""; self.all.len()];
+        self.positions.iter().for_each(|(id, at)| ids[*at as usize] = id);
+        let period =
+            |(id, person): (_, &Person)| person.period.map(|(first, last)| (id, first, last));
+        ids.into_iter().zip(&self.all).filter_map(period)
+    }
+}
+
+impl Person {
+    /// Returns whether the event gets a row. A second death gets none.
+    pub(super) fn add_event(
+        &mut self,
+        domain: Domain,
+        start: Date,
+        end: Option<Date>,
+        counts: &mut Counts,
+    ) -> bool {
+        if domain == Domain::Death {
+            if differ(self.death, Some(start)) {
+                counts.note(Issue::Contradicted);
+            }
+            if self.death.is_some() {
+                return false;
+            }
+            self.death = Some(start);
+        }
+        // The end of a prescription lies in the future, when nobody has observed the patient.
+        let end = end.filter(|_| domain == Domain::Visit).unwrap_or(start).max(start);
+        let (first, last) = self.period.unwrap_or((start, end));
+        self.period = Some((first.min(start), last.max(end)));
+        true
+    }
+}
+
+fn differ<T: PartialEq>(first: Option<T>, later: Option<T>) -> bool {
+    first.zip(later).is_some_and(|(first, later)| first != later)
+}

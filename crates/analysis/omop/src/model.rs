@@ -1,0 +1,209 @@
+//! The tables that a hospital's mapping fills, and the fields that it reads for them.
+//!
+//! They have OMOP's names, and only the columns that a mapping can fill. `code_system` and the
+//! identity of a person are additions, which pooling takes away again.
+
+use serde::{Deserialize, Serialize};
+
+/// The column with the hospital's own patient ids.
+pub const PERSON_ID: &str = "person_id";
+/// The column that names the system of a row's code. Only mapped tables have it.
+pub const CODE_SYSTEM: &str = "code_system";
+
+pub(crate) const VISIT_ID: &str = "visit_occurrence_id";
+pub(crate) const NUMBER: &str = "value_as_number";
+pub(crate) const TEXT: &str = "value_source_value";
+pub(crate) const UNIT: &str = "unit_source_value";
+
+/// A table of the model, in the order of mapping.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Domain {
+    Person,
+    Visit,
+    Condition,
+    Procedure,
+    Drug,
+    Measurement,
+    Observation,
+    Death,
+    ObservationPeriod,
+}
+
+/// What a rule reads from a row of the source.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Field {
+    Person,
+    Visit,
+    Date,
+    End,
+    Type,
+    Code,
+    SystemColumn,
+    Concept,
+    Label,
+    Value,
+    Unit,
+    Days,
+    Sex,
+    Birth,
+    BirthYear,
+    Race,
+    Ethnicity,
+    Name,
+    IdentityNumber,
+}
+
+/// The columns with a row's code.
+pub(crate) struct CodeColumns {
+    pub(crate) concept: &'static str,
+    pub(crate) code: &'static str,
+}
+
+impl Field {
+    pub(crate) const COUNT: usize = Field::IdentityNumber as usize + 1;
+
+    pub(crate) fn is_date(self) -> bool {
+        matches!(self, Field::Date | Field::End | Field::Birth)
+    }
+
+    /// Its key in a mapping.
+    pub(crate) fn name(self) -> String {
+        key(self)
+    }
+}
+
+impl Domain {
+    pub(crate) const ALL: [Domain; 9] = [
+        Domain::Person,
+        Domain::Visit,
+        Domain::Condition,
+        Domain::Procedure,
+        Domain::Drug,
+        Domain::Measurement,
+        Domain::Observation,
+        Domain::Death,
+        Domain::ObservationPeriod,
+    ];
+    /// The domains whose rows are coded facts.
+    pub(crate) const CLINICAL: [Domain; 5] = [
+        Domain::Condition,
+        Domain::Procedure,
+        Domain::Drug,
+        Domain::Measurement,
+        Domain::Observation,
+    ];
+
+    /// Its key in a mapping.
+    pub(crate) fn name(self) -> String {
+        key(self)
+    }
+
+    pub(crate) fn table(self) -> &'static str {
+        match self {
+            Domain::Person => "person",
+            Domain::Visit => "visit_occurrence",
+            Domain::Condition => "condition_occurrence",
+            Domain::Procedure => "procedure_occurrence",
+            Domain::Drug => "drug_exposure",
+            Domain::Measurement => "measurement",
+            Domain::Observation => "observation",
+            Domain::Death => "death",
+            Domain::ObservationPeriod => "observation_period",
+        }
+    }
+
+    pub(crate) fn has_results(self) -> bool {
+        matches!(self, Domain::Measurement | Domain::Observation)
+    }
+
+    /// The fields that a rule must have, and those that it may have besides.
+    pub(crate) fn fields(self) -> (&'static [Field], &'static [Field]) {
+        use Field::*;
+        let coded: &[Field] = &[Person, Date, Code];
+        match self {
+            Domain::Person => {
+                (&[Person], &[Sex, Birth, BirthYear, Race, Ethnicity, Name, IdentityNumber])
+            }
+            Domain::Visit => (&[Person, Date], &[Visit, End, Type]),
+            Domain::Condition | Domain::Procedure => {
+                (coded, &[Visit, End, SystemColumn, Concept, Label])
+            }
+            Domain::Drug => (coded, &[Visit, End, Days, SystemColumn, Concept, Label]),
+            Domain::Measurement | Domain::Observation => {
+                (coded, &[Visit, SystemColumn, Concept, Label, Value, Unit])
+            }
+            Domain::Death => (&[Person, Date], &[Code, SystemColumn, Concept]),
+            Domain::ObservationPeriod => (&[Person, Date, End], &[]),
+        }
+    }
+
+    /// The columns with the first and the last day of an event.
+    pub(crate) fn dates(self) -> &'static [&'static str] {
+        match self {
+            Domain::Person => &[],
+            Domain::Visit => &["visit_start_date", "visit_end_date"],
+            Domain::Condition => &["condition_start_date", "condition_end_date"],
+            Domain::Procedure => &["procedure_date", "procedure_end_date"],
+            Domain::Drug => &["drug_exposure_start_date", "drug_exposure_end_date"],
+            Domain::Measurement => &["measurement_date"],
+            Domain::Observation => &["observation_date"],
+            Domain::Death => &["death_date"],
+            Domain::ObservationPeriod => {
+                &["observation_period_start_date", "observation_period_end_date"]
+            }
+        }
+    }
+
+    pub(crate) fn code_columns(self) -> Option<CodeColumns> {
+        macro_rules! columns {
+            ($prefix:literal) => {
+                Some(CodeColumns {
+                    concept: concat!($prefix, "_concept_id"),
+                    code: concat!($prefix, "_source_value"),
+                })
+            };
+        }
+        match self {
+            Domain::Condition => columns!("condition"),
+            Domain::Procedure => columns!("procedure"),
+            Domain::Drug => columns!("drug"),
+            Domain::Measurement => columns!("measurement"),
+            Domain::Observation => columns!("observation"),
+            Domain::Death => columns!("cause"),
+            Domain::Person | Domain::Visit | Domain::ObservationPeriod => None,
+        }
+    }
+
+    /// The header of a hospital's table.
+    pub(crate) fn columns(self) -> Vec<&'static str> {
+        let mut columns = vec![PERSON_ID];
+        columns.extend(self.dates());
+        if let Some(CodeColumns { concept, code }) = self.code_columns() {
+            columns.extend([concept, code, CODE_SYSTEM]);
+        }
+        columns.extend_from_slice(match self {
+            // Linkage reads the first column with a birth, so the whole date comes before the year.
+            Domain::Person => &[
+                "birth_datetime",
+                "year_of_birth",
+                "gender_concept_id",
+                "race_concept_id",
+                "ethnicity_concept_id",
+                "patient_name",
+                "resident_id",
+            ],
+            Domain::Visit => &["visit_concept_id", VISIT_ID],
+            Domain::Condition | Domain::Procedure | Domain::Drug => &[VISIT_ID],
+            Domain::Measurement | Domain::Observation => &[NUMBER, UNIT, TEXT, VISIT_ID],
+            Domain::Death => &[],
+            Domain::ObservationPeriod => &["period_type_concept_id"],
+        });
+        columns
+    }
+}
+
+fn key(value: impl Serialize) -> String {
+    serde_json::json!(value).as_str().unwrap_or_default().to_owned()
+}

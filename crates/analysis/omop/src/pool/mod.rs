@@ -1,0 +1,79 @@
+//! Joins the releases of several hospitals into one data set that loads into the OMOP DDL.
+//!
+//! Only the recipient holds all releases. So it is the recipient's program that pools them, and
+//! that measures what pooling adds to the risk.
+
+mod concepts;
+mod ddl;
+mod dictionary;
+mod events;
+mod output;
+mod persons;
+mod site;
+mod summary;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use medveil_deid_core::job::Job;
+use medveil_errors::{Message, message};
+
+use self::concepts::Concepts;
+use self::events::Events;
+use self::output::Output;
+use self::persons::Persons;
+pub use self::site::Site;
+pub use self::summary::Summary;
+use crate::csv::file_error;
+
+/// The folder with all that is no table of the model.
+const ABOUT: &str = "about";
+
+/// How releases are pooled.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct PoolOptions<'a> {
+    /// Whether the tables are Parquet rather than CSV.
+    pub parquet: bool,
+    /// The folder of a vocabulary that gives concept ids to the codes.
+    pub vocabulary: Option<&'a Path>,
+    /// The datasets of the study that have not been delivered.
+    pub missing: Vec<String>,
+}
+
+/// Pools releases into the empty folder `out`.
+///
+/// # Errors
+/// A release is unreadable or given twice, or a file cannot be written.
+pub fn pool(
+    mut sites: Vec<Site>,
+    options: &PoolOptions<'_>,
+    out: &Path,
+    job: &Job<'_>,
+) -> Result<Summary, Message> {
+    if BTreeSet::from_iter(sites.iter().map(|site| site.receipt.output_root)).len() < sites.len() {
+        return Err(message!("pool.input", "a release is given twice", "同一份发布被重复指定"));
+    }
+    site::name_all(&mut sites);
+    let output = Output { folder: out, parquet: options.parquet };
+    let mut persons = Persons::new(sites.iter().all(|site| site.plan.links()));
+    let mut concepts = Concepts::new(&sites, options.vocabulary, job)?;
+    let mut events = Events::new(&output)?;
+    let mut counts = Vec::new();
+    for site in &sites {
+        persons.add_site(site, job)?;
+        counts.push(events.add_site(site, (&mut persons, &mut concepts), job)?);
+    }
+    events.finish()?;
+    persons.write(&output)?;
+    concepts.write(&output)?;
+    site::write_all(&sites, &output)?;
+
+    let summary = Summary::new(&sites, counts, &persons, options.missing.clone());
+    let (about, receipts) = (out.join(ABOUT), out.join(ABOUT).join("receipts"));
+    std::fs::create_dir_all(&receipts).map_err(file_error(&receipts))?;
+    sites.iter().try_for_each(|site| site.copy_receipt(&receipts))?;
+    dictionary::write(&about.join("dictionary.csv"), &sites)?;
+    summary.write(&about)?;
+    Ok(summary)
+}

@@ -1,0 +1,135 @@
+//! Reads the result of a test, and converts it to the unit that the mapping names.
+
+use medveil_identifiers::number::Mark;
+use medveil_identifiers::{cell, value};
+
+use crate::terminology::Conversion;
+use crate::units::ucum;
+
+/// Converted results keep so many significant digits.
+const DIGITS: usize = 6;
+/// A longer text in the column of units is no unit, and may say anything.
+const MAX_UNIT: usize = 20;
+
+/// A result, as the model's columns have it.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct TestResult {
+    /// A result beyond a detection limit keeps its sign, so that no query takes it for the limit.
+    pub(crate) number: String,
+    pub(crate) unit: String,
+    /// A result that is no number, or the number and unit from which one was converted.
+    pub(crate) text: String,
+    /// Whether its unit is not UCUM, or not the one that the mapping names.
+    pub(crate) has_other_unit: bool,
+}
+
+/// A unit in UCUM, or else as it was written.
+#[derive(Clone, Default)]
+pub(crate) struct Unit {
+    text: String,
+    is_unknown: bool,
+}
+
+impl Unit {
+    pub(crate) fn read(text: &str) -> Unit {
+        match ucum(text) {
+            Some(text) => Unit { text, is_unknown: false },
+            None if cell::is_missing(text) => Unit::default(),
+            None => {
+                let text = if text.chars().count() > MAX_UNIT { "" } else { text };
+                Unit { text: text.to_owned(), is_unknown: true }
+            }
+        }
+    }
+}
+
+impl TestResult {
+    /// Replaces this result, and reuses its memory.
+    pub(crate) fn read(&mut self, cell: &str, unit: &Unit, to: Option<&Conversion>, mark: Mark) {
+        let TestResult { number, unit: new_unit, text, has_other_unit } = self;
+        [&mut *number, &mut *new_unit, &mut *text].into_iter().for_each(String::clear);
+        *has_other_unit = false;
+        let plain = cell::text(cell);
+        let (sign, rest) = split_sign(&plain);
+        let Some((amount, suffix)) = value::quantity(rest, mark) else {
+            return text.push_str(if value::is_missing(cell) { "" } else { cell });
+        };
+        let own = (!suffix.is_empty()).then(|| Unit::read(written_unit(rest).unwrap_or(&suffix)));
+        let unit = match &own {
+            // `2+`, `1:80` and `5 mg` beside the unit `g` are no plain numbers.
+            Some(own) if own.is_unknown || !unit.text.is_empty() && own.text != unit.text => {
+                return text.push_str(cell);
+            }
+            own => own.as_ref().unwrap_or(unit),
+        };
+        number.push_str(sign);
+        match to.and_then(|to| Some((to, to.convert.get(&unit.text)?))) {
+            Some((to, factor)) => {
+                number.push_str(&rounded(amount * factor, DIGITS));
+                new_unit.push_str(&to.unit);
+                *text = format!("{sign}{amount} {}", unit.text);
+            }
+            None => {
+                let is_plain = rest.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+                match is_plain && mark != Mark::Comma {
+                    true => number.push_str(rest),
+                    false => number.push_str(&amount.to_string()),
+                }
+                new_unit.push_str(&unit.text);
+                *has_other_unit = to.map_or(unit.is_unknown, |to| to.unit != unit.text);
+            }
+        }
+    }
+}
+
+/// Splits `<`, `<=`, `>` or `>=` from a number.
+pub(crate) fn split_sign(text: &str) -> (&'static str, &str) {
+    let signs = [("<=", "<="), (">=", ">="), ("≤", "<="), ("≥", ">="), ("<", "<"), (">", ">")];
+    let split = |(written, sign)| Some((sign, text.strip_prefix(written)?.trim_start()));
+    signs.into_iter().find_map(split).unwrap_or(("", text))
+}
+
+/// The shortest text of a number with at most so many significant digits.
+pub(crate) fn rounded(number: f64, digits: usize) -> String {
+    format!("{number:.*e}", digits - 1).parse().unwrap_or(number).to_string()
+}
+
+/// The unit after a number and a space, in its own letter case.
+fn written_unit(text: &str) -> Option<&str> {
+    Some(text.split_once(' ')?.1.trim_end_matches(['↑', '↓', ' ']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(cell: &str, unit: &str) -> String {
+        let convert = [("mg/dL".to_owned(), 1.0 / 18.0)].into();
+        let to = Conversion { unit: "mmol/L".into(), convert };
+        let mut result = TestResult::default();
+        result.read(cell, &Unit::read(unit), Some(&to), Mark::Unknown);
+        let TestResult { number, unit, text, has_other_unit } = result;
+        format!("{number}|{unit}|{text}|{has_other_unit}")
+    }
+
+    #[test]
+    fn results_are_converted_and_keep_their_origin() {
+        assert_eq!(read("5.60", "mmol/l"), "5.60|mmol/L||false");
+        assert_eq!(read("5,6", "mmol/L"), "5.6|mmol/L||false");
+        assert_eq!(read("100.8", "MG/DL"), "5.6|mmol/L|100.8 mg/dL|false");
+        assert_eq!(read("< 36 mg/dL", ""), "<2|mmol/L|<36 mg/dL|false");
+    }
+
+    #[test]
+    fn a_unit_without_a_conversion_is_kept_and_marked() {
+        assert_eq!(read("1.01", "g/L"), "1.01|g/L||true");
+        assert_eq!(read("5.6", ""), "5.6|||true");
+    }
+
+    #[test]
+    fn what_is_no_plain_number_stays_text() {
+        for text in ["阴性", "2+", "1:80", "120/80", "5 mg/dL"] {
+            assert_eq!(read(text, "mmol/L"), format!("||{text}|false"));
+        }
+    }
+}

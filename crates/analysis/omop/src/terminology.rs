@@ -1,0 +1,146 @@
+//! What a mapping says about codes and units, with its code maps read in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::job::Job;
+use medveil_errors::{Message, message};
+use medveil_identifiers::value::key;
+use serde::{Deserialize, Serialize};
+
+use crate::code_map::{self, Target};
+use crate::mapping::Mapping;
+use crate::model::Domain;
+use crate::systems::{Code, System};
+use crate::units::ucum;
+use crate::vocabulary::{Vocabulary, Wanted};
+
+/// Marks a code without a standard one, so that no question matches it by accident.
+pub(crate) const LOCAL: &str = "local";
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Terminology {
+    /// The standard code for each local one, by its [`key`].
+    #[serde(default)]
+    codes: BTreeMap<Domain, BTreeMap<String, Code>>,
+    #[serde(default)]
+    units: BTreeMap<Code, Conversion>,
+}
+
+/// The unit in which the results of a test are written.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Conversion {
+    pub(crate) unit: String,
+    /// The factor from each other unit.
+    #[serde(default)]
+    pub(crate) convert: BTreeMap<String, f64>,
+}
+
+impl Terminology {
+    pub(crate) fn load(mapping: &Mapping, job: &Job<'_>) -> Result<Terminology, Message> {
+        let mut entries = Vec::new();
+        for (domain, path) in &mapping.code_maps {
+            let read = code_map::read(path, job)?.into_iter();
+            entries.extend(read.map(|(local, target)| (*domain, local, target)));
+        }
+        for (domain, codes) in &mapping.codes {
+            let written = codes.iter().map(|(local, code)| (local.clone(), code.clone()));
+            entries.extend(written.map(|(local, code)| (*domain, local, Target::Code(code))));
+        }
+        let units = mapping.units.iter().map(|(code, to)| Ok((code.clone(), to.in_ucum(code)?)));
+        Ok(Terminology {
+            codes: unambiguous(with_codes(entries, mapping, job)?)?,
+            units: units.collect::<Result<_, Message>>()?,
+        })
+    }
+
+    /// The standard code for a text: by the code map, or else in the first system whose form it has.
+    pub(crate) fn code(&self, domain: Domain, text: &str, systems: &[&System]) -> Option<Code> {
+        let own = systems.iter().find_map(|system| system.read(text));
+        let mapped = self.mapped(domain, text).cloned();
+        mapped.or_else(|| own.map(|own| self.preferred(domain, own)))
+    }
+
+    /// The code that the mapping puts in place of a standard one, or else that one.
+    pub(crate) fn preferred(&self, domain: Domain, code: Code) -> Code {
+        self.mapped(domain, &code.to_string()).cloned().unwrap_or(code)
+    }
+
+    pub(crate) fn mapped(&self, domain: Domain, text: &str) -> Option<&Code> {
+        self.codes.get(&domain)?.get(&*key(text))
+    }
+
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &Code> {
+        self.codes.values().flat_map(BTreeMap::values)
+    }
+
+    pub(crate) fn conversion(&self, code: &Code) -> Option<&Conversion> {
+        self.units.get(code)
+    }
+}
+
+impl Conversion {
+    fn in_ucum(&self, code: &Code) -> Result<Conversion, Message> {
+        if !self.convert.values().all(|factor| factor.is_normal() && *factor > 0.0) {
+            return Err(message!(
+                "mapping.invalid",
+                "the factors for `{}` must be positive numbers",
+                "`{}` 的换算系数须为正数",
+                code.to_string()
+            ));
+        }
+        let spell = |unit: &String| ucum(unit).unwrap_or_else(|| unit.clone());
+        let convert = self.convert.iter().map(|(unit, factor)| (spell(unit), *factor));
+        Ok(Conversion { unit: spell(&self.unit), convert: convert.collect() })
+    }
+}
+
+/// Looks up the codes of the targets that are concepts.
+fn with_codes(
+    entries: Vec<(Domain, String, Target)>,
+    mapping: &Mapping,
+    job: &Job<'_>,
+) -> Result<Vec<(Domain, String, Code)>, Message> {
+    let concept = |target: &Target| if let Target::Concept(id) = target { Some(*id) } else { None };
+    let ids = BTreeSet::from_iter(entries.iter().filter_map(|(.., target)| concept(target)));
+    let wanted = Wanted { ids, ..Wanted::default() };
+    let folder = mapping.vocabulary.as_ref().filter(|_| !wanted.ids.is_empty());
+    let vocabulary = folder.map(|folder| Vocabulary::load(folder, &wanted, job)).transpose()?;
+    let vocabulary = vocabulary.unwrap_or_default();
+    let code = |target| match target {
+        Target::Code(code) => Ok(code),
+        Target::Concept(id) => vocabulary.code(id).cloned().ok_or_else(|| {
+            message!(
+                "mapping.vocabulary",
+                "a code map names concept {id} without its code; set `vocabulary` to a folder \
+                 that has it, or use Usagi's export for review",
+                "编码对照表只给出了概念 {id}，没有其编码；请将 `vocabulary` 设为含该概念的词表，\
+                 或改用 Usagi 的“Export for review”"
+            )
+        }),
+    };
+    entries.into_iter().map(|(domain, local, target)| Ok((domain, local, code(target)?))).collect()
+}
+
+/// Refuses a local code with several targets. Its rows would count twice, or arbitrarily.
+fn unambiguous(
+    entries: Vec<(Domain, String, Code)>,
+) -> Result<BTreeMap<Domain, BTreeMap<String, Code>>, Message> {
+    let (mut codes, mut ambiguous) = (BTreeMap::<_, BTreeMap<_, _>>::new(), BTreeSet::new());
+    for (domain, local, code) in entries {
+        let known = codes.entry(domain).or_default().entry(key(&local).into_owned());
+        if *known.or_insert_with(|| code.clone()) != code {
+            ambiguous.insert(format!("{} `{local}`", domain.name()));
+        }
+    }
+    if ambiguous.is_empty() {
+        return Ok(codes);
+    }
+    let (count, first) =
+        (ambiguous.len(), Vec::from_iter(ambiguous.into_iter().take(5)).join(", "));
+    Err(message!(
+        "mapping.codes",
+        "local codes with more than one target: {count} ({first}); keep one target for each",
+        "{count} 个本地编码对应多个目标（{first}）；每个编码只能保留一个目标"
+    ))
+}

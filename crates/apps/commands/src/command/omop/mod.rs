@@ -1,0 +1,202 @@
+//! `medveil omop`: mappings to the common model, and pooling.
+
+pub(super) mod pool;
+pub(super) mod shares;
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use medveil_deid_core::detect;
+use medveil_errors::{Message, message, phrase};
+use medveil_omop::{BUILT_IN, Mapped, Mapping};
+use medveil_run::Stage;
+use medveil_table::Job;
+
+use self::pool::PoolArgs;
+use super::plan_file::load_schema;
+use super::{job, write_new};
+use crate::args::RunArgs;
+use crate::console::{Console, interruptible};
+use crate::failure::Failure;
+
+/// The commands of `medveil omop`.
+#[derive(Subcommand, Debug)]
+#[non_exhaustive]
+pub enum OmopCommand {
+    /// List the built-in mappings, or print one
+    #[command(after_help = "Example:\n  medveil omop mappings synthea > mapping.toml")]
+    Mappings {
+        /// The mapping to print
+        name: Option<String>,
+    },
+    /// Draft a mapping from the tables of a source
+    #[command(after_help = "Example:\n  medveil omop draft extract/ --out mapping.toml")]
+    Draft(DraftArgs),
+    /// Propose standard codes for the local ones that a mapping lacks
+    #[command(after_help = "Example:\
+                            \n  medveil omop propose extract/ --mapping mapping.toml --out codes\n\n\
+                            A proposal applies only after you set its mappingStatus to APPROVED.")]
+    Propose(MapArgs),
+    /// Apply a mapping, and report what it covers
+    #[command(after_help = "Example:\
+                            \n  medveil omop map extract/ --mapping mapping.toml --out mapped\n\n\
+                            The mapped tables still identify their patients.")]
+    Map(MapArgs),
+    /// Join the releases of several hospitals into one OMOP data set
+    #[command(after_help = "Example:\n  medveil omop pool study --parquet --out pooled")]
+    Pool(PoolArgs),
+}
+
+/// `medveil omop draft`.
+#[derive(Args, Debug)]
+pub struct DraftArgs {
+    /// The source: tables, or a folder of them
+    #[arg(required = true, value_name = "INPUT")]
+    inputs: Vec<PathBuf>,
+    /// The confirmed schema, as for `deid --schema` [default: inferred]
+    #[arg(long, value_name = "FILE")]
+    schema: Option<PathBuf>,
+    /// The file for the mapping
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+    /// Replace existing output
+    #[arg(long)]
+    overwrite: bool,
+    #[command(flatten)]
+    run: RunArgs,
+}
+
+/// `medveil omop map` and `medveil omop propose`.
+#[derive(Args, Debug)]
+pub struct MapArgs {
+    /// The source: tables or FHIR files, or a folder of them
+    #[arg(required = true, value_name = "INPUT")]
+    inputs: Vec<PathBuf>,
+    /// A mapping file, or the name of a built-in mapping
+    #[arg(long)]
+    mapping: String,
+    /// The folder for the result
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// Replace existing output
+    #[arg(long)]
+    overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    run: RunArgs,
+}
+
+/// Runs a command of `medveil omop`.
+pub fn run(command: &OmopCommand, console: &Console) -> Result<(), Failure> {
+    let cancelled = interruptible();
+    let job = |args: &RunArgs| job(args, &cancelled, &|_| ());
+    match command {
+        OmopCommand::Mappings { name } => mappings(name.as_deref(), console),
+        OmopCommand::Draft(args) => draft(args, &job(&args.run), console),
+        OmopCommand::Propose(args) => propose(args, &job(&args.run), console),
+        OmopCommand::Map(args) => map(args, &job(&args.run), console),
+        OmopCommand::Pool(args) => pool::run(args, console),
+    }
+}
+
+/// Tells what a mapping has covered.
+pub(super) fn report(mapped: &Mapped, console: &Console) {
+    note_all(mapped.coverage.lines(), console);
+    if !mapped.unread.is_empty() {
+        let tables = mapped.unread.join(", ");
+        note_all([phrase!("tables without a rule: {tables}", "没有规则的表：{tables}")], console);
+    }
+    if mapped.coverage.has_unmapped() {
+        console.note(console.text(
+            "`medveil omop propose` lists the local codes that lack a standard one",
+            "可用 `medveil omop propose` 列出缺少标准编码的本地编码",
+        ));
+    }
+}
+
+fn note_all(lines: impl IntoIterator<Item = Message>, console: &Console) {
+    lines.into_iter().for_each(|line| console.note(line.in_language(console.language())));
+}
+
+fn mappings(name: Option<&str>, console: &Console) -> Result<(), Failure> {
+    let Some(name) = name else {
+        return BUILT_IN.iter().try_for_each(|(name, _)| console.print(name));
+    };
+    let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).ok_or_else(|| {
+        Failure::invalid(message!(
+            "mapping.invalid",
+            "there is no built-in mapping `{name}`",
+            "没有内置映射 `{name}`"
+        ))
+    })?;
+    console.print(text.trim_end())
+}
+
+fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
+    let declared = load_schema(args.schema.as_deref())?;
+    let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
+    write_new(&args.out, medveil_omop::draft(&scan.schema).as_bytes(), args.overwrite, false)?;
+    let next = console.text(
+        "a draft; check its rules, then run `medveil omop map`",
+        "已生成草稿；请核对规则，再运行 `medveil omop map`",
+    );
+    console.print(format_args!("{}: {next}", args.out.display()))
+}
+
+fn propose(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
+    let (mapping, stage) = prepare(args)?;
+    let files = medveil_omop::propose(&args.inputs, &mapping, stage.path(), job);
+    let files = files.map_err(Failure::invalid)?;
+    // The steward's approvals go into these files, so no later run may replace them.
+    stage.publish_raw_data().map_err(Failure::invalid)?;
+    if args.json {
+        return console.json(&serde_json::json!({ "out": args.out, "tables": files }));
+    }
+    if files.is_empty() {
+        console.note(console.text("every code is mapped", "所有编码均已映射"));
+        return Ok(());
+    }
+    let mut lines = String::from("\n[code-maps]");
+    for file in &files {
+        let path = args.out.join(format!("{}.csv", file.table));
+        let (shown, codes, proposed) = (path.display(), file.codes, file.proposed);
+        let line = phrase!(
+            "{shown}: {codes} local codes, {proposed} with a proposal",
+            "{shown}：{codes} 个本地编码，其中 {proposed} 个有建议"
+        );
+        note_all([line], console);
+        lines += &format!("\n{} = {}", file.table, toml::Value::from(shown.to_string()));
+    }
+    console.note(console.text(
+        "Set mappingStatus to APPROVED in each correct row. Standard output belongs in the mapping.",
+        "请将正确各行的 mappingStatus 改为 APPROVED。标准输出的内容须加入映射文件。",
+    ));
+    console.print(lines)
+}
+
+fn map(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
+    let (mapping, stage) = prepare(args)?;
+    let mapped = medveil_omop::map(&args.inputs, &mapping, stage.path(), job);
+    let mapped = mapped.map_err(Failure::invalid)?;
+    stage.publish().map_err(Failure::invalid)?;
+    make_private(&args.out)?;
+    if args.json {
+        return console.json(&mapped);
+    }
+    report(&mapped, console);
+    let warning = console
+        .text("mapped; these tables still identify their patients", "已映射；这些表仍可识别患者");
+    console.print(format_args!("{}: {warning}", args.out.display()))
+}
+
+fn prepare(args: &MapArgs) -> Result<(Mapping, Stage), Failure> {
+    let mapping = Mapping::load(&args.mapping).map_err(Failure::invalid)?;
+    Ok((mapping, Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::invalid)?))
+}
+
+fn make_private(folder: &Path) -> Result<(), Failure> {
+    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+    std::fs::set_permissions(folder, mode).map_err(Failure::invalid)
+}

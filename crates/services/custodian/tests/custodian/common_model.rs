@@ -1,0 +1,113 @@
+//! A dataset with a mapping is registered, released and audited in the common model.
+
+use std::fs;
+
+use medveil_custodian::audit::Fault;
+use medveil_custodian::common_model::stated_shares;
+use medveil_deid_core::plan::builtin;
+use medveil_ledger::state::challenge::Verdict;
+use medveil_ledger::state::dataset::Dataset;
+
+use crate::challenge::{audited, caught};
+use crate::world::*;
+
+const MAPPING: &str = "version = 1
+    person = [{ from = 'people', person = 'id', sex = 'sex', birth = 'born' }]
+    [[measurement]]
+    from = 'labs'
+    person = 'id'
+    date = 'day'
+    code = 'code'
+    value = 'result'
+    unit = 'unit'
+    [units.'LOINC:14771-0']
+    unit = 'mmol/L'
+    convert = { 'mg/dL' = 0.05 }
+    [codes.measurement]
+    GLU1 = 'LOINC:14771-0'\n";
+
+/// Each of twenty patients has glucose in mg/dL, and HbA1c under a code that is not mapped.
+fn hospital(labs_name: &str) -> World {
+    let (mut people, mut labs) =
+        ("id,sex,born\n".to_owned(), "id,day,code,result,unit\n".to_owned());
+    for n in 1..=20 {
+        let (id, glucose) = (patient(n), 100 + n);
+        people += &format!("{id},F,1960-03-{n:02}\n");
+        labs += &format!(
+            "{id},2024-05-{n:02},GLU1,{glucose},mg/dL\n{id},2024-06-{n:02},A1C2,6.{n},%\n"
+        );
+    }
+    let files = [("people.csv".into(), people), (format!("{labs_name}.csv"), labs)];
+    let world = World::new(1).holding(files, builtin::text("research-cohort").unwrap());
+    world.chain().adopt_newest_rules();
+    fs::create_dir(world.home.path().join("plans/mappings")).unwrap();
+    set_mapping(&world, &MAPPING.replace("'labs'", &format!("'{labs_name}'")));
+    world
+}
+
+fn set_mapping(world: &World, text: &str) {
+    fs::write(world.home.path().join(format!("plans/mappings/{LABEL}.toml")), text).unwrap();
+}
+
+fn turn(world: &World) -> Option<String> {
+    world.keeper().turn().unwrap().faulty.pop().map(|(_, name)| name)
+}
+
+fn stated(world: &World, version: u64) -> String {
+    stated_shares(&world.book, world.dataset, version).unwrap().unwrap().lines()[0].to_string()
+}
+
+#[test]
+fn a_release_has_the_models_tables_of_consenting_patients_and_passes_its_audit() {
+    let world = hospital("labs").consenting(1..=15);
+    let request = world.granted();
+    turn(&world);
+    let read =
+        |name: &str| fs::read_to_string(world.release_folder(request, 1).join(name)).unwrap();
+    let results = read("measurement.csv");
+    assert_eq!((results.lines().count(), results.matches(",14771-0,LOINC,").count()), (31, 15));
+    assert!(results.contains(",5.05,mmol/L,101 mg/dL,") && !results.contains("P00"), "{results}");
+    assert!(read("coverage.toml").contains("unmapped-percent = 50"));
+    assert_eq!(audited(&world, request, 100).findings, []);
+}
+
+#[test]
+fn a_changed_mapping_is_a_new_version_whose_shares_all_members_can_read() {
+    let world = hospital("labs");
+    let version = || world.chain().latest::<Dataset>(&world.dataset).unwrap().version;
+    assert_eq!((turn(&world), turn(&world), version()), (None, None, 1));
+    set_mapping(&world, &format!("{MAPPING}A1C2 = 'LOINC:4548-4'"));
+    assert_eq!((turn(&world), version()), (None, 2));
+    assert_eq!(stated(&world, 1), "measurement (LOINC): 50 % unmapped");
+    assert_eq!(stated(&world, 2), "measurement (LOINC): 0 % unmapped");
+
+    set_mapping(&world, &MAPPING.replace("'result'", "'gone'"));
+    assert_eq!((turn(&world).as_deref(), version()), (Some("custodian.source"), 2));
+}
+
+#[test]
+fn rows_that_contradict_the_registered_mapping_fail_their_audit() {
+    let world = hospital("labs");
+    turn(&world);
+    // The hospital now exports mapped tables itself, and claims another factor for them.
+    let (home, copy) = (world.home.path(), format!("custodian/sources/{LABEL}/1"));
+    fs::remove_file(home.join(format!("plans/mappings/{LABEL}.toml"))).unwrap();
+    fs::remove_dir_all(home.join("data")).unwrap();
+    fs::create_dir(home.join("data")).unwrap();
+    for file in fs::read_dir(home.join(copy)).unwrap().flatten() {
+        let text = fs::read_to_string(file.path()).unwrap().replace("= 0.05", "= 0.06");
+        fs::write(home.join("data").join(file.file_name()), text).unwrap();
+    }
+    let world = world.consenting(1..=15);
+    let request = world.granted();
+    turn(&world);
+    caught(&world, request, 100, Verdict::AlteredValue, Fault::Value);
+}
+
+#[test]
+fn restricted_data_do_not_lose_their_class_by_being_mapped() {
+    let world = hospital("hiv_labs");
+    assert_eq!(turn(&world).as_deref(), Some("custodian.source"));
+    world.classify("['measurement.csv']\n'*' = ['restricted']");
+    assert_eq!(turn(&world), None);
+}
