@@ -32,7 +32,13 @@ pub fn document(title: &str, body: &Markup, first: Language) -> String {
 /// stored incident reports must re-render byte for byte.
 #[doc(hidden)]
 pub fn responsive_document(title: &str, body: &Markup, first: Language) -> String {
-    styled(title, body, first, &[STYLE, NARROW].concat())
+    document_with_style(title, body, first, "")
+}
+
+/// A [`responsive_document`] with further style rules.
+#[doc(hidden)]
+pub fn document_with_style(title: &str, body: &Markup, first: Language, css: &str) -> String {
+    styled(title, body, first, &[STYLE, NARROW, css].concat())
 }
 
 fn styled(title: &str, body: &Markup, first: Language, css: &str) -> String {

@@ -130,8 +130,10 @@ impl Conclusion {
             };
         };
         let limit = self.limit.map(|limit| (limit * 1000.0).round() / 10.0);
-        let en = limit.map(|limit| format!("; the plan allows {limit}")).unwrap_or_default();
-        let zh = limit.map(|limit| format!("；方案允许 {limit} 名")).unwrap_or_default();
+        let (en, zh) = match limit {
+            Some(limit) => (format!("; the plan allows {limit}"), format!("；方案允许 {limit} 名")),
+            None => ("; the plan sets no limit".to_owned(), "；方案未设上限".to_owned()),
+        };
         Words {
             en: format!("A recipient who knows {knows} can find {} of 100 patients{en}.", found.en),
             zh: format!("接收方若掌握{knows_zh}，每 100 名患者中{}{zh}。", found.zh),
@@ -150,8 +152,28 @@ impl Conclusion {
         })
     }
 
-    /// What a study loses; `None` if the input allows no analysis across tables.
+    /// What a study loses, in columns and in analyses; `None` if neither was measured.
     pub fn losses(&self) -> Option<Words> {
+        let is_measured = self.not_measured.is_empty() && !self.grades.is_empty();
+        let columns = match self.lost_columns {
+            0 => is_measured.then(|| Words {
+                en: "No column loses most of its information.".to_owned(),
+                zh: "没有哪一列丢失大部分信息。".to_owned(),
+            }),
+            lost => Some(Words {
+                en: counted(lost, "column loses most of its", "columns lose most of their")
+                    + " information.",
+                zh: format!("有 {lost} 列丢失大部分信息。"),
+            }),
+        };
+        columns.into_iter().chain(self.analyses()).reduce(|first, second| Words {
+            en: format!("{} {}", first.en, second.en),
+            zh: first.zh + &second.zh,
+        })
+    }
+
+    /// `None` if the input allows no analysis across tables.
+    fn analyses(&self) -> Option<Words> {
         let unchanged = || {
             let (en, zh) = names(self.usefulness.iter());
             Words {
@@ -179,11 +201,20 @@ impl Conclusion {
         })
     }
 
-    /// All sentences, in the order in which they are shown.
+    /// What to do, beyond what the [headline](Conclusion::headline) says.
+    pub fn advice(&self) -> impl Iterator<Item = Words> {
+        let steps = self.next_steps.iter().filter(|step| **step != NextStep::Withhold);
+        steps.map(|step| Words::from(step.text()))
+    }
+
+    /// The sentences on risk and usefulness.
+    pub fn findings(&self) -> impl Iterator<Item = Words> {
+        [Some(self.risk()), self.further_risk(), self.gaps(), self.losses()].into_iter().flatten()
+    }
+
+    /// The findings and all next steps, for a place without the headline.
     pub fn sentences(&self) -> Vec<Words> {
-        let findings = [Some(self.risk()), self.further_risk(), self.gaps(), self.losses()];
-        let steps = self.next_steps.iter().map(|step| Words::from(step.text()));
-        findings.into_iter().flatten().chain(steps).collect()
+        self.findings().chain(self.next_steps.iter().map(|step| Words::from(step.text()))).collect()
     }
 }
 

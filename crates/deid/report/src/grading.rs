@@ -117,15 +117,15 @@ impl Grading {
         self.cap
     }
 
-    /// The level and the figures of the part that decides it; `None` if nothing was measured.
+    /// The level and the overall risk of the part that decides it; `None` if nothing was measured.
     pub fn summary(&self) -> Option<Words> {
         let GradedPart { risk, .. } = self
             .parts
             .iter()
             .min_by(|a, b| a.level.cmp(&b.level).then(b.risk.r.total_cmp(&a.risk.r)))?;
-        let level = self.level?.number();
-        let mut en = format!("GB/T 42460 level {level}: {risk}");
-        let mut zh = format!("GB/T 42460 第 {level} 级：{risk}");
+        let (level, percent) = (self.level?.number(), risk.r * 100.0);
+        let mut en = format!("GB/T 42460 level {level} of 4: overall risk R = {percent:.1} %");
+        let mut zh = format!("GB/T 42460 第 {level} 级（共 4 级）：总体风险 R = {percent:.1}%");
         if let files @ 1.. = self.not_measured.len() {
             en += &format!("; files not covered: {files}");
             zh += &format!("；另有 {files} 个文件未涵盖");

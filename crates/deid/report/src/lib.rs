@@ -7,10 +7,10 @@
 //! names of columns and files, counts, shares and distances. This module has no clock, so the
 //! caller gives the time of the run.
 //!
-//! `conclusion` sums a release up. `search` reports on a search without a plan. `generalised`
-//! explains why a generalisation was chosen. `warning` has the warnings, `leaving` makes the report
-//! for the release, and `html` writes the pages. `grading` finds the level under GB/T 42460, and
-//! `lost` the lost columns.
+//! `conclusion` sums a release up, and `sharing` puts that into one line. `search` reports on a
+//! search without a plan. `generalised` explains why a generalisation was chosen. `warning` has the
+//! warnings, `leaving` makes the report for the release, and `html` writes the pages. `grading`
+//! finds the level under GB/T 42460, `lost` the lost columns and `treated` the changed ones.
 //! `recoding` describes local recoding.
 
 use medveil_deid_core::action::Change;
@@ -42,6 +42,8 @@ mod leaving;
 mod lost;
 mod recoding;
 mod search;
+mod sharing;
+mod treated;
 mod warning;
 
 #[doc(hidden)]
@@ -52,6 +54,8 @@ pub use grading::Grading;
 pub use lost::unmet_needs;
 pub use recoding::LocalRecoding;
 pub use search::SearchReport;
+#[doc(hidden)]
+pub use sharing::Sharing;
 pub use warning::{IDENTIFIERS_REMOVED, Warning};
 
 /// The format's name, in the field `format`.
@@ -582,9 +586,20 @@ fn with_advice(breach: &Breach, items: &[Item]) -> Words {
     words
 }
 
-/// A breach in both languages.
+/// A breach in both languages. A report states risks as percentages.
 fn words_of(breach: &Breach) -> Words {
-    Words { en: breach.explain(Language::En), zh: breach.explain(Language::Zh) }
+    let (en, zh, measured, limit) = match *breach {
+        Breach::MaxRisk { measured, limit } => ("a person has a", "个人的最高", measured, limit),
+        Breach::AverageRisk { measured, limit } => {
+            ("the persons have an average", "平均", measured, limit)
+        }
+        _ => return Words { en: breach.explain(Language::En), zh: breach.explain(Language::Zh) },
+    };
+    let (measured, limit) = (html::percent(measured), html::percent(limit));
+    Words {
+        en: format!("{en} re-identification risk of {measured}; the plan allows {limit}"),
+        zh: format!("{zh}重标识风险为 {measured}，方案允许的上限为 {limit}"),
+    }
 }
 
 #[cfg(test)]

@@ -6,9 +6,10 @@ use medveil_deid_core::assess::ColumnUtility;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Privacy;
+use medveil_deid_core::search::SearchedColumn;
 use medveil_words::Words;
 
-use crate::{FileReport, Item};
+use crate::{FileReport, Item, Warning};
 
 impl FileReport {
     /// The columns of a table that lost more than half of their information, whether by a rule or
@@ -34,6 +35,36 @@ impl FileReport {
             .filter(|item| lost.contains(&item.place) || is_mostly_removed(item))
             .map(|item| item.place.as_str())
             .collect()
+    }
+
+    /// How the privacy models changed a column after its rule, if they did.
+    pub(crate) fn recoding(&self, name: &str) -> Option<&SearchedColumn> {
+        let columns = &self.search.as_ref()?.found.columns;
+        columns.iter().find(|column| column.column == name && column.level > 0)
+    }
+
+    /// Whether the privacy models have emptied a column after its rule.
+    pub(crate) fn is_emptied(&self, name: &str) -> bool {
+        self.recoding(name).is_some_and(|column| {
+            matches!(column.hierarchy.as_str(), "dates-removed" | "left-out" | "unlinked")
+        })
+    }
+
+    /// The warnings, without the advice to read cleaned text if none of it is released.
+    #[doc(hidden)]
+    pub fn relevant_warnings(&self) -> impl Iterator<Item = &Warning> {
+        let mut cleaned = self.items.iter().filter(|item| item.action == "clean-text").peekable();
+        let is_gone = cleaned.peek().is_some() && cleaned.all(|item| self.is_emptied(&item.place));
+        self.warnings.iter().filter(move |warning| !is_gone || warning.code != "free-text-cleaned")
+    }
+
+    /// The share of a column's information that is left: the lowest of the measures that decide
+    /// whether it is lost. `None` for a constant column, and where a release omits the figures.
+    pub(crate) fn retained(&self, column: &ColumnUtility) -> Option<f64> {
+        let loss = self.recoding(&column.column).map_or(0.0, |recoded| recoded.loss);
+        let signal = column.self_correlation.map_or(1.0, |correlation| correlation.powi(2));
+        let shares = [1.0 - loss, 1.0 - column.removed, signal];
+        Some(shares.into_iter().fold(column.entropy_kept?, f64::min).clamp(0.0, 1.0).abs())
     }
 }
 

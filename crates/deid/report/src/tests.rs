@@ -219,18 +219,100 @@ fn hostile_names_stay_text() {
 #[test]
 fn the_page_needs_nothing_from_elsewhere() {
     let html = talkative().to_html(Language::Zh);
-    for word in ["http:", "https:", "src=", "url(", "@import", "href=", "style=\"", "onclick"] {
+    for word in ["http:", "https:", "src=", "url(", "@import", "style=\"", "onclick"] {
         assert!(!html.contains(word), "{word}");
     }
     assert!(
         html.contains("default-src 'none'; style-src &#39;sha256-")
             || html.contains("default-src 'none'; style-src 'sha256-")
     );
-    let (style, script) = (medveil_page::STYLE, medveil_page::SCRIPT);
+    assert_eq!(html.matches("href=").count(), html.matches("href=\"#").count());
+    let (style, script) = (html::STYLE, medveil_page::SCRIPT);
     assert!(
-        html.contains(&format!("<style>{style}</style>"))
+        html.contains(&format!("{style}</style>"))
             && html.contains(&format!("<script>{script}</script>"))
     );
+}
+
+/// The document on a run in which `guess` of the patients are found by the named columns.
+fn measured(report: &Report, guess: f64) -> Document {
+    use medveil_deid_core::assess::{Grade, Knowledge};
+    let grade = Grade {
+        knows: Knowledge::NamedColumns,
+        guess,
+        interval: [guess; 2],
+        certain: 0.0,
+        highest: guess,
+        exposed: 0.0,
+        sought: 60,
+        complete: true,
+    };
+    let measurement = Measurement {
+        assumed: grade.knows,
+        limit: None,
+        grades: vec![grade],
+        usefulness: Vec::new(),
+        has_dates: false,
+        files: vec!["t.csv".to_owned()],
+    };
+    Document::for_recipient(report, Recipient::default(), Some(&measurement))
+}
+
+fn first_page(document: &Document) -> String {
+    let html = document.to_html(Language::En);
+    texts(&html);
+    let (_, body) = html.split_once("<main>").unwrap();
+    body.split_once("<nav class=\"contents\"").unwrap().0.to_owned()
+}
+
+#[test]
+fn the_headline_follows_from_the_conclusion() {
+    let report = run(&plan(ASKED), &small());
+    let sharing = |model, guess| {
+        let mut report = report.clone();
+        report.plan.release_model = model;
+        measured(&report, guess).sharing()
+    };
+    assert_eq!(sharing(ReleaseModel::Controlled, 0.1), Sharing::LowRisk);
+    assert_eq!(sharing(ReleaseModel::Controlled, 0.9), Sharing::UnderContract);
+    assert_eq!(sharing(ReleaseModel::Enclave, 0.9), Sharing::InEnclave);
+    assert_eq!(sharing(ReleaseModel::Public, 0.1), Sharing::JudgeFirst);
+    let unmeasured = Document::for_recipient(&report, Recipient::default(), None);
+    assert_eq!(unmeasured.sharing(), Sharing::Unmeasured);
+    let breached = run(&plan(&ASKED.replace("k=5", "k=11")), &small());
+    assert_eq!(measured(&breached, 0.1).sharing(), Sharing::Withhold);
+}
+
+#[test]
+fn the_first_page_has_the_verdict_the_pictures_and_the_signatures() {
+    let csv = small().replace("k2\n", "other\n");
+    let report = run(&plan("[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]"), &csv);
+    let page = first_page(&measured(&report, 0.17));
+    for part in ["low enough to share", "<strong>17 %", "mostly lost", "Privacy officer"] {
+        assert!(page.contains(part), "{part}");
+    }
+    let (_, found) = page.split_once("class=\"found\" d=\"").unwrap();
+    assert_eq!(found.split('"').next().unwrap().matches('M').count(), 17);
+    assert!(page.contains(&hex::encode([2; 32])), "the signature binds the data");
+}
+
+#[test]
+fn the_first_page_stays_short_with_many_tables_and_lists_no_notes() {
+    let mut report = run(&plan(ASKED), &small());
+    let warning = |code, en: String| Warning { code, words: Words { en, zh: "警告".into() } };
+    let table = |number: u32| {
+        let mut file = report.files[0].clone();
+        file.warnings.push(warning(Warning::JOIN_CHECKED, "all rows match".into()));
+        file.warnings.push(warning("note", format!("remark {number}")));
+        file.warnings.extend((number == 39).then(|| warning("residual", "a leak".into())));
+        FileReport { path: format!("t{number}.csv"), ..file }
+    };
+    report.files = (0..40).map(table).collect();
+    let document = measured(&report, 0.1);
+    let page = first_page(&document);
+    assert!(page.contains("a leak") && !page.contains("all rows match"));
+    assert!(page.matches("<li").count() < 15 && page.contains("more: read them in the appendix"));
+    assert!(document.to_html(Language::En).contains("remark 39"));
 }
 
 #[test]

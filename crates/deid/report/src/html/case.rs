@@ -12,7 +12,6 @@ pub(super) fn section(report: &Report) -> Markup {
     let (before, k) = (case.k_before, case.k);
     let percent = f64::from(case.max_risk_ppm) / 10_000.0;
     html! { section {
-        h2 { (say("Strength for this case", "按情形确定的保护强度")) }
         p { @if k > before {
             (say(
                 &format!("The smallest class was raised from {before} to {k} for this release. The \

@@ -38,7 +38,9 @@ pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption
             @for tick in ticks {
                 line x1=(number(at(tick))) x2=(number(at(tick))) y1="60" y2="67" stroke=(INK)
                     stroke-width="1" {}
-                text x=(number(at(tick))) y="82" text-anchor="middle" { (tick) }
+                text x=(number(at(tick))) y="82" text-anchor="middle" {
+                    ((tick * 1000.0).round() / 10.0) "%"
+                }
                 text x=(number(at(tick))) y="97"
                     text-anchor="middle" { "1/" (format!("{:.0}", 1.0 / tick)) }
             }

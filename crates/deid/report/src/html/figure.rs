@@ -27,7 +27,7 @@ pub(super) fn about(estimate: Estimate) -> String {
 }
 
 /// A share in percent. Only a true zero is written as 0 %, and only a true total as 100 %.
-pub(super) fn percent(share: f64) -> String {
+pub(crate) fn percent(share: f64) -> String {
     let percent = share * 100.0;
     match percent {
         _ if share <= 0.0 => "0 %".into(),
@@ -57,17 +57,6 @@ pub(super) fn share(estimate: Estimate) -> String {
             format!("≈ {} [{}, {}]", percent(estimate.value), percent(low), percent(high))
         }
         _ => percent(estimate.value),
-    }
-}
-
-/// A risk between 0 and 1, with three significant digits.
-pub(super) fn risk(risk: f64) -> String {
-    match risk {
-        x if x >= 1.0 => "1".into(),
-        x if x >= 0.1 => format!("{x:.3}"),
-        x if x >= 0.01 => format!("{x:.4}"),
-        x if x > 0.0 && x < 0.000_001 => "< 0.000001".into(),
-        x => format!("{x:.6}").trim_end_matches('0').trim_end_matches('.').to_owned(),
     }
 }
 
@@ -114,10 +103,6 @@ mod tests {
         assert_eq!(
             (percent(0.0), percent(0.125), percent(1.0)),
             ("0 %".into(), "12.5 %".into(), "100 %".into())
-        );
-        assert_eq!(
-            (risk(1.0), risk(0.2), risk(1.0 / 37.0)),
-            ("1".into(), "0.200".into(), "0.0270".into())
         );
         assert_eq!(
             (bytes(12), bytes(1_500), bytes(1_073_741_824)),

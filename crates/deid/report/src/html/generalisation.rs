@@ -14,7 +14,6 @@ pub(super) fn section(report: &Report) -> Markup {
     html! {
         @if searched.clone().next().is_some() {
             section {
-                h2 { (say("What was generalised further, and why", "进一步的泛化及其理由")) }
                 @for (file, search) in searched {
                     h3 { (name(&file.path)) }
                     ul { @for reason in &search.why { li { (words(reason)) } } }

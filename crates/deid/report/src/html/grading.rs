@@ -5,7 +5,7 @@ use medveil_deid_core::assess::{Basis, Rating};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::ReleaseModel;
 
-use super::figure::risk;
+use super::figure::percent;
 use super::section::release_model;
 use super::{name, say, text};
 use crate::grading::RELEASE;
@@ -14,7 +14,6 @@ use crate::{FileReport, Grading, Report, knowledge};
 pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
     let Some(level) = grading.level else { return html! {} };
     html! { section {
-        h2 { (say("Evaluation under GB/T 42460-2023", "GB/T 42460-2023 去标识化效果评估")) }
         h3 { (say("1. Evaluation plan", "一、评估方案")) }
         p {
             (say("Release model: ", "共享类型：")) (text(release_model(grading.release_model)))
@@ -22,10 +21,10 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
         p { (say(
             "The released tables and their joins are evaluated by Annex D. Data with direct \
              identifiers are level 1. Other data are level 3 if every class was counted and the \
-             overall risk R is below 0.05, and level 2 otherwise. The method follows a secondary \
+             overall risk R is below 5 %, and level 2 otherwise. The method follows a secondary \
              source; check it against the standard.",
             "按附录 D 评估发布的各表及其关联。含直接标识符的数据为 1 级；其余数据在全部等价类\
-             均已计数且总体风险 R 低于 0.05 时为 3 级，否则为 2 级。计算方法依据二手资料，\
+             均已计数且总体风险 R 低于 5% 时为 3 级，否则为 2 级。计算方法依据二手资料，\
              请对照标准原文核实。",
         )) }
         h3 { (say("2. Identifiers", "二、标识符识别")) }
@@ -41,8 +40,8 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
         } }
         h3 { (say("3. Risk calculation", "三、重标识风险计算")) }
         @if grading.release_model == ReleaseModel::Public {
-            p { (say("For a public release, pr(context) = 1 and R = Rb × pr(context).",
-                "完全公开共享时，pr(context) = 1，R = Rb × pr(context)。")) }
+            p { (say("For a public release, pr(context) = 100 % and R = Rb × pr(context).",
+                "完全公开共享时，pr(context) = 100%，R = Rb × pr(context)。")) }
         } @else { (context(grading)) }
         (calculation(grading))
         h3 { (say("4. Conclusion", "四、评估结论")) }
@@ -115,7 +114,7 @@ fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
                     (say("; motive and means: ", "；动机与能力："))
                     (rating(recipient.motive, Rating::High))
                 }
-                td .n { (risk(context.deliberate)) }
+                td .n { (percent(context.deliberate)) }
             }
             tr {
                 th scope="row" { (say("Recognising an acquaintance", "无意中认出熟人")) }
@@ -126,7 +125,7 @@ fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
                     }
                     None => (say("assumed to know somebody in the data", "默认假设认识其中某人")),
                 } }
-                td .n { (risk(context.recognition)) }
+                td .n { (percent(context.recognition)) }
             }
             tr {
                 th scope="row" { (say("Data breach", "数据泄露")) }
@@ -134,7 +133,7 @@ fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
                     @if recipient.breach.is_some() { (say("as stated", "按所述概率")) }
                     @else { (say("assumed from the controls", "按控制水平假设")) }
                 }
-                td .n { (risk(context.breach)) }
+                td .n { (percent(context.breach)) }
             }
         }
     } }
@@ -162,20 +161,20 @@ fn calculation(grading: &Grading) -> Markup {
                     }
                     None => (name(&part.name)),
                 } }
-                td .n { (part.risk.ra.map_or_else(|| "≠ 0".to_owned(), risk)) }
-                td .n { (risk(part.risk.rb)) }
-                td .n { (sign) (risk(part.risk.rc)) }
-                td .n { (risk(part.risk.context)) }
-                td .n { (sign) (risk(part.risk.r)) }
+                td .n { (part.risk.ra.map_or_else(|| "≠ 0".to_owned(), percent)) }
+                td .n { (percent(part.risk.rb)) }
+                td .n { (sign) (percent(part.risk.rc)) }
+                td .n { (percent(part.risk.context)) }
+                td .n { (sign) (percent(part.risk.r)) }
                 td .n { (part.level.number()) }
             } } }
         } }
         p .note { (say(
-            "Ra is the share of classes above the limit; if there is one, R = 1. Rb is the highest \
-             risk of a class, and Rc the mean over classes. For a join, Rb serves as an upper \
-             bound on Rc. For the joined release, the best match of each search stands for a \
-             class.",
-            "Ra 为风险超过门限的等价类占比，只要存在这样的等价类，R 即为 1。Rb 为等价类风险的\
+            "Ra is the share of classes above the limit; if there is one, R = 100 %. Rb is the \
+             highest risk of a class, and Rc the mean over classes. For a join, Rb serves as an \
+             upper bound on Rc. For the joined release, the best match of each search stands for \
+             a class.",
+            "Ra 为风险超过门限的等价类占比，只要存在这样的等价类，R 即为 100%。Rb 为等价类风险的\
              最大值，Rc 为各等价类风险的平均值。对于关联，以 Rb 作为 Rc 的上界。\
              对于关联后的发布包，以每次查找的最佳匹配代替等价类。",
         )) }

@@ -10,7 +10,6 @@ pub(super) fn section(report: &Report) -> Markup {
     html! {
         @if !report.idle_rules.is_empty() {
             section {
-                h2 { (say("Rules that matched nothing", "未匹配任何数据的规则")) }
                 p { (say(
                     "If you expected one of these rules to apply, check its spelling in the plan.",
                     "本次数据中没有这些规则所指的内容。如与预期不符，请检查方案中的拼写。",

@@ -12,7 +12,6 @@ pub(super) fn section(report: &Report) -> Markup {
     html! {
         @if !report.linked.is_empty() || report.earlier.is_some() {
             section {
-                h2 { (say("Risk across tables and releases", "跨表及跨发布包的风险")) }
                 p { (say(
                     "A recipient can join tables and releases that share patients. A joined class \
                      is a group of patients who still look alike after that, given what the plan \

@@ -15,7 +15,6 @@ pub(super) fn section(report: &Report) -> Markup {
         ("Not linkable across hospitals", "无法识别：与他院均不匹配", patients.unidentified),
     ];
     html! { section {
-        h2 { (say("Pseudonyms of the consortium", "联盟假名")) }
         p { (say(
             "A patient who is recognised in the same way has the same pseudonym in every \
              hospital of the study. Joined records reveal more than each release; the risk \

@@ -1,18 +1,21 @@
 //! Writes `report.html`, a single page that loads nothing from elsewhere.
 //!
-//! `section` has most sections of the page. `case`, `conclusion`, `generalisation`, `idle`,
-//! `joined`, `grading`, `risk`, `utility`, `warnings`, `workload` and `linkage` have one each.
-//! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
+//! `first_page` has all that a signer needs, with the pictures of `pictogram` and `losses`. The
+//! other modules write the sections of the appendix. `search` is the page of a search. `chart` and
+//! `figure` draw charts and format numbers.
 
 mod case;
 mod chart;
 mod conclusion;
 mod figure;
+mod first_page;
 mod generalisation;
 mod grading;
 mod idle;
 mod joined;
 mod linkage;
+mod losses;
+mod pictogram;
 mod risk;
 mod search;
 mod section;
@@ -29,28 +32,76 @@ pub use medveil_page::responsive_document;
 pub use medveil_page::{document, name, say};
 use medveil_words::Words;
 
+pub(crate) use self::figure::percent;
 use crate::{Document, SearchReport};
+
+/// The style of a run's page, in addition to that of all documents.
+pub(crate) const STYLE: &str = include_str!("report.css");
 
 /// The page of a run.
 pub(super) fn page(content: &Document, first: Language) -> String {
-    let report = &content.report;
+    let sections = appendix(content);
     let body = html! {
-        (section::head(content))
-        (case::section(report))
-        (linkage::section(report))
-        (section::column_effects(report))
-        (generalisation::section(report))
-        (idle::section(report))
-        (risk::section(report))
-        (joined::section(report))
-        (grading::section(report, &content.grading))
-        (utility::section(report))
-        (workload::section(content))
-        (section::evidence(report))
-        (section::sign(report))
-        (section::sources(report))
+        (first_page::page(content))
+        nav .contents aria-labelledby="appendix" {
+            h2 #appendix { (say("Appendix", "附录")) }
+            ol { @for (id, en, zh, _) in &sections {
+                li { a href={ "#" (id) } { (say(en, zh)) } }
+            } }
+        }
+        @for (number, (id, en, zh, section)) in (1..).zip(&sections) {
+            h2 id=(id) { (number) ". " (say(en, zh)) }
+            (section)
+        }
     };
-    document(&report.plan.name, &body, first)
+    medveil_page::document_with_style(&content.report.plan.name, &body, first, STYLE)
+}
+
+/// The sections that have content, each with its anchor and its title in both languages.
+fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str, Markup)> {
+    let report = &content.report;
+    let measured =
+        content.conclusion.as_ref().map(|found| conclusion::section(found, report.exact));
+    let measured = measured.unwrap_or_default();
+    let mut sections = vec![
+        ("figures", "Key figures", "主要指标", section::overview(content)),
+        ("measured", "Patients found, and analyses kept", "实测风险与跨表分析", measured),
+        ("warnings", "Warnings and notes by file", "各文件的警告与说明", warnings::by_file(report)),
+        ("case", "Strength for this case", "按情形确定的保护强度", case::section(report)),
+        ("linkage", "Pseudonyms of the consortium", "联盟假名", linkage::section(report)),
+        ("rules", "What was done, and why", "处理内容与依据", section::column_effects(report)),
+        (
+            "generalised",
+            "What was generalised further, and why",
+            "进一步的泛化及其理由",
+            generalisation::section(report),
+        ),
+        ("idle", "Rules that matched nothing", "未匹配任何数据的规则", idle::section(report)),
+        ("classes", "Equivalence classes of each table", "各表的等价类", risk::section(report)),
+        (
+            "joined",
+            "Risk across tables and releases",
+            "跨表及跨发布包的风险",
+            joined::section(report),
+        ),
+        (
+            "level",
+            "Evaluation under GB/T 42460-2023",
+            "GB/T 42460-2023 去标识化效果评估",
+            grading::section(report, &content.grading),
+        ),
+        ("usefulness", "Usefulness of each column", "各列的可用性", utility::section(report)),
+        (
+            "workload",
+            "Effect on the study's analyses",
+            "对研究分析的影响",
+            workload::section(content),
+        ),
+        ("evidence", "Evidence", "证据", section::evidence(report)),
+        ("sources", "Limits and sources", "局限与出处", section::sources(report)),
+    ];
+    sections.retain(|(.., section)| !section.0.is_empty());
+    sections
 }
 
 /// The page of a search.
@@ -76,4 +127,12 @@ pub fn member(id: &str) -> Markup {
 #[doc(hidden)]
 pub fn members<'a>(ids: impl Iterator<Item = &'a str>) -> Markup {
     html! { @for (at, id) in ids.enumerate() { @if at > 0 { (say(", ", "、")) } (member(id)) } }
+}
+
+/// The first names of a list, and the number of the others.
+fn names(all: &[&str], shown: usize) -> Markup {
+    html! {
+        (name(&all[..all.len().min(shown)].join(", ")))
+        @if all.len() > shown { " … (+" (all.len() - shown) ")" }
+    }
 }

@@ -1,12 +1,10 @@
 //! The section on re-identification risk.
 
 use maud::{Markup, html};
-use medveil_deid_core::assess::{
-    Assessment, BENCHMARKS, Diverse, Estimate, Evaluation, Risk, convention,
-};
+use medveil_deid_core::assess::{Assessment, BENCHMARKS, Diverse, Evaluation, Risk, convention};
 use medveil_deid_core::plan::ReleaseModel;
 
-use super::figure::{about, count, risk as write_risk, share};
+use super::figure::{about, count, percent, share};
 use super::{chart, name, say, text};
 use crate::{FileReport, Report};
 
@@ -17,16 +15,15 @@ pub(super) fn section(report: &Report) -> Markup {
     });
     html! {
         section {
-            h2 { (say("Equivalence classes of each table", "各表的等价类")) }
             p {
                 (say(
                     "An attacker who knows the quasi-identifiers of a person can narrow the \
                      release down to a class of records that agree on them. The risk of a record \
                      is one over the size of its class. Dates and joins can raise it: see \
-                     the patients who can be found, above.",
+                     the patients who can be found, on the first page.",
                     "攻击者若知道某人的准标识符，就能把发布包缩小到这些准标识符取值相同的一组记录\
                      （等价类）。一条记录的风险等于其等价类大小的倒数。\
-                     日期和跨表关联会使风险升高，见上文“可被找出的患者”。",
+                     日期和跨表关联会使风险升高，见首页中可被找出的患者。",
                 ))
             }
             @for (i, file, assessment, evaluation)
@@ -72,18 +69,18 @@ fn table_risk(
             figcaption #(gauge) {
                 (say("Highest record risk: ", "单条记录最高风险："))
                 @if let Some(before) = before {
-                    (say("input (ring) ", "处理前（圆环）")) (write_risk(before.prosecutor.maximum))
+                    (say("input (ring) ", "处理前（圆环）")) (percent(before.prosecutor.maximum))
                     (say(", ", "，"))
                 }
-                (say("release (arrow) ", "处理后（箭头）")) (write_risk(after.prosecutor.maximum))
-                (say("; threshold (bar) ", "；阈值（竖线）")) (evaluation.threshold)
+                (say("release (arrow) ", "处理后（箭头）")) (percent(after.prosecutor.maximum))
+                (say("; threshold (bar) ", "；阈值（竖线）")) (percent(evaluation.threshold))
                 @if evaluation.threshold_from_plan { (say(", set by the plan.", "，由方案设定。")) }
                 @else { (say(", customary for the release model; the plan sets none.",
                     "，为该共享类型的惯例值；方案未设定。")) }
                 (say(" Small dots: average risk.", "小点为平均风险。"))
             }
         }
-        (risk_table(before, after, evaluation))
+        div .scroll tabindex="0" { (risk_table(before, after, evaluation)) }
         figure {
             (chart::histogram(before.map(|risk| risk.histogram.as_slice()), &after.histogram,
                 &histogram))
@@ -105,12 +102,6 @@ fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> M
             td .n { (figure(after)) }
         } }
     };
-    let average = |estimate: Estimate| match (estimate.low, estimate.high) {
-        (Some(low), Some(high)) => {
-            format!("≈ {} [{}, {}]", write_risk(estimate.value), write_risk(low), write_risk(high))
-        }
-        _ => write_risk(estimate.value),
-    };
     let columns: Vec<&str> =
         after.distinct_l.iter().map(|diverse| diverse.column.as_str()).collect();
     html! { table {
@@ -123,9 +114,9 @@ fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> M
         tbody {
             (line(html! { (say("Prosecutor risk, highest", "检察官风险，最高"))
                 small { (say("the attacker knows that the person is in the data",
-                "攻击者知道目标在数据中")) } }, &|risk| write_risk(risk.prosecutor.maximum)))
+                "攻击者知道目标在数据中")) } }, &|risk| percent(risk.prosecutor.maximum)))
             (line(html! { (say("Prosecutor risk, average", "检察官风险，平均")) }, &|risk|
-                average(risk.prosecutor.average)))
+                share(risk.prosecutor.average)))
             (line(html! { (say("Records above the threshold", "超过阈值的记录占比"))
                 small { (say("in classes of fewer than", "等价类小于")) " "
                 (count(evaluation.cell_size)) } }, &|risk|
@@ -134,7 +125,7 @@ fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> M
                 small { (say("no population is given: the table is taken as its own, which cannot \
                     understate the risk",
                              "未提供总体数据：以本表为总体，不会低估风险")) }
-                             }, &|risk| write_risk(risk.journalist.maximum)))
+                             }, &|risk| percent(risk.journalist.maximum)))
             (line(html! { (say("Marketer risk", "营销者风险"))
                 small { (say("expected share of correct matches", "正确匹配的期望占比")) } },
                 &|risk| share(risk.marketer)))
@@ -173,7 +164,7 @@ fn benchmarks(model: ReleaseModel) -> Markup {
                  并与按用途选定的阈值比较。下表为实践惯例及其先例，并非标准的规范性要求。",
             ))
         }
-        table {
+        div .scroll tabindex="0" { table {
             caption { (say("Customary cell sizes", "惯例的最小等价类")) }
             thead { tr {
                 th .n scope="col" { (say("Class size", "等价类大小")) }
@@ -183,12 +174,12 @@ fn benchmarks(model: ReleaseModel) -> Markup {
             } }
             tbody { @for benchmark in BENCHMARKS { tr {
                 td .n { (benchmark.cell_size) }
-                td .n { (benchmark.threshold) }
+                td .n { (percent(benchmark.threshold)) }
                 td { (text(benchmark.used)) @if benchmark.cell_size == customary {
                     small { (say("customary for this release model (convention, not norm)",
                     "本共享类型的惯例（非规范性要求）")) } } }
                 td { (name(benchmark.source)) }
             } } }
-        }
+        } }
     }
 }

@@ -1,4 +1,4 @@
-//! The sections of the page, in reading order.
+//! Sections of the appendix: the key figures, the rules, the evidence and the sources.
 
 use maud::{Markup, html};
 use medveil_deid_core::action;
@@ -9,46 +9,24 @@ use medveil_deid_core::plan::{ReleaseModel, Unmatched};
 
 use super::figure::{bytes, count, loss, percent};
 use super::{name, say, text, words};
-use crate::{
-    Conclusion, Document, FileReport, Grading, Item, LocalRecoding, Report, Verdict, Warning,
-    knowledge,
-};
+use crate::{Conclusion, Document, FileReport, Grading, Item, LocalRecoding, Report, knowledge};
 
-/// The title, the verdict, the key figures and the warnings.
-pub(super) fn head(Document { report, grading, conclusion, .. }: &Document) -> Markup {
-    let (plan, conclusion) = (&report.plan, conclusion.as_ref());
+/// The facts of the run, and its key figures.
+pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) -> Markup {
+    let plan = &report.plan;
     html! {
-        header {
-            p .kicker { (say("De-identification report", "去标识化报告")) }
-            h1 { (words(&plan.title)) }
-            dl .facts {
-                (fact("Plan", "方案", html! { (name(&plan.name)) " " (say("version", "第")) " "
-                    (plan.version) (say("", " 版")) }))
-                (fact("Release model", "共享类型", text(release_model(plan.release_model))))
-                (fact("Study", "研究", name(&report.study)))
-                @if let Some(time) = report.time.as_ref().filter(|time| !time.is_empty()) {
-                    (fact("Created", "运行时间", name(time))) }
-                (fact("Software", "生成软件", name(report.engine)))
-                @if !plan.basis.is_empty() { (fact("Legal and technical basis", "依据",
-                    name(&plan.basis.join("; ")))) }
-            }
+        dl .facts {
+            (fact("Software", "生成软件", name(report.engine)))
+            @if !plan.requirements.is_empty() { (fact("Requirements of the plan", "方案的隐私要求",
+                name(&plan.requirements.join(" · ")))) }
+            @if !plan.basis.is_empty() { (fact("Legal and technical basis", "依据",
+                name(&plan.basis.join("; ")))) }
         }
-        @if report.exact {
-            p .note { (say(
-                "Internal report with exact figures about the input. Do not share it.",
-                "内部报告：含原始数据的精确指标，仅供数据管理员使用，请勿随发布包交付。",
-            )) }
-        }
-        (verdict(report, conclusion))
-        (cards(report, grading, conclusion))
-        @if let Some(conclusion) = conclusion {
-            (super::conclusion::section(conclusion, report.exact))
-        }
-        (super::warnings::section(report))
+        (cards(report, grading, conclusion.as_ref()))
     }
 }
 
-fn fact(en: &str, zh: &str, value: Markup) -> Markup {
+pub(super) fn fact(en: &str, zh: &str, value: Markup) -> Markup {
     html! { div { dt { (say(en, zh)) } dd { (value) } } }
 }
 
@@ -64,112 +42,6 @@ pub(super) fn release_model(model: ReleaseModel) -> Text {
             zh: "领地公开共享：数据不出域，仅结果可带出",
         },
     }
-}
-
-/// Whether a table keeps a direct identifier, which the measured risks do not take into account.
-fn is_identified(report: &Report) -> bool {
-    let mut assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
-    assessments.any(|assessment| !assessment.identified.is_empty())
-}
-
-fn verdict(report: &Report, conclusion: Option<&Conclusion>) -> Markup {
-    let (class, mark, said) = match report.verdict {
-        verdict if verdict != Verdict::Breached && is_identified(report) => (
-            "verdict breached",
-            "M7 7 L19 19 M19 7 L7 19",
-            say(
-                "The release is not de-identified: the plan keeps direct identifiers. The class \
-                 sizes and risks further below leave them out of account.",
-                "发布包未去标识化：方案保留了直接标识符。下文的等价类与风险指标未计入这些列。",
-            ),
-        ),
-        Verdict::Met => (
-            "verdict met",
-            "M5 13 l6 6 L21 7",
-            say(
-                "The release satisfies every requirement of the plan.",
-                "发布包满足方案的隐私要求。",
-            ),
-        ),
-        Verdict::MetWithoutUse => (
-            "verdict",
-            "M6 13 H20",
-            say(
-                "The release satisfies every requirement of the plan, but some columns are \
-                 almost pure noise, which limits its use.",
-                "发布包满足方案的隐私要求，但部分列仅剩噪声，已无使用价值。",
-            ),
-        ),
-        Verdict::Breached if is_only_identified(report) => (
-            "verdict breached",
-            "M7 7 L19 19 M19 7 L7 19",
-            say(
-                "The release keeps direct identifiers: the risk of re-identification is 100 %.",
-                "发布包保留了直接标识符，重标识风险为 100%。",
-            ),
-        ),
-        Verdict::Breached => (
-            "verdict breached",
-            "M7 7 L19 19 M19 7 L7 19",
-            say(
-                "The release does not satisfy the plan and must not be shared.",
-                "发布包未满足方案要求，不得共享。",
-            ),
-        ),
-        Verdict::NothingRequired => (
-            "verdict",
-            "M6 13 H20",
-            say(
-                "The plan sets no requirement: judge the risk by the figures below.",
-                "方案未设定隐私要求，请依据下列指标自行判断。",
-            ),
-        ),
-        Verdict::NotMeasured => (
-            "verdict",
-            "M6 13 H20",
-            say(
-                "The risk could not be measured: judge by the rules below.",
-                "风险无法度量，请依据下列规则判断。",
-            ),
-        ),
-    };
-    let reasons =
-        report.files.iter().flat_map(|file| file.reasons.iter().map(move |reason| (file, reason)));
-    html! {
-        section class=(class) {
-            svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor"
-                stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
-            div {
-                p .say { (said) }
-                @for sentence in conclusion.map(Conclusion::sentences).unwrap_or_default() {
-                    p { (words(&sentence)) }
-                }
-                @for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
-                    p { (words(&open.words)) }
-                }
-                @if !report.plan.requirements.is_empty() {
-                    p .note { (say("Required: ", "要求："))
-                        (name(&report.plan.requirements.join(" · "))) }
-                }
-                @if report.verdict == Verdict::Breached && !is_only_identified(report) {
-                    ul {
-                        @for (file, reason) in reasons {
-                            li { @if report.files.len() > 1 { (name(&file.path)) ": " }
-                                (words(reason)) }
-                        }
-                        @for reason in &report.reasons { li { (words(reason)) } }
-                    }
-                }
-            }
-        }
-    }
-}
-
-/// Whether direct identifiers are released by a plan that allows it.
-fn is_only_identified(report: &Report) -> bool {
-    report.files.iter().any(FileReport::identifies)
-        && report.reasons.is_empty()
-        && report.files.iter().all(|file| file.reasons.is_empty())
 }
 
 fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) -> Markup {
@@ -190,7 +62,7 @@ fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) ->
                 dt { (say("Patients who can be found", "可被找出的患者")) }
                 dd {
                     @match found {
-                        _ if is_identified(report) => {
+                        _ if report.keeps_identifiers() => {
                             "100 %" small { (say("direct identifiers kept", "保留了直接标识符")) }
                         }
                         Some((guess, knows)) => {
@@ -217,27 +89,23 @@ fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) ->
                     }
                 }
             }
-            div {
+            @if report.loss != Loss::default() { div {
                 dt {
                     @if report.per_person { (say("Privacy loss per person", "个人隐私损失")) }
                     @else { (say("Privacy loss per record", "单条记录隐私损失")) }
                 }
                 dd {
-                    @if report.loss == Loss::default() {
-                        "–" small { (say("no noise in tables", "表格未加噪")) }
+                    "ε = " (loss(report.loss.epsilon))
+                    @if report.loss.delta > 0.0 { small { "δ = " (loss(report.loss.delta)) } }
+                    @if report.per_person {
+                        small { (say("at most, per person; per record: ",
+                            "单人全部记录累加的最大值；单条记录："))
+                            (loss(report.record_loss.epsilon)) }
                     } @else {
-                        "ε = " (loss(report.loss.epsilon))
-                        @if report.loss.delta > 0.0 { small { "δ = " (loss(report.loss.delta)) } }
-                        @if report.per_person {
-                            small { (say("at most, per person; per record: ",
-                                "单人全部记录累加的最大值；单条记录："))
-                                (loss(report.record_loss.epsilon)) }
-                        } @else {
-                            small { (say("over the noised columns, added up", "各加噪列累加")) }
-                        }
+                        small { (say("over the noised columns, added up", "各加噪列累加")) }
                     }
                 }
-            }
+            } }
         }
     }
 }
@@ -246,7 +114,6 @@ fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) ->
 pub(super) fn column_effects(report: &Report) -> Markup {
     html! {
         section {
-            h2 { (say("What was done, and why", "处理内容与依据")) }
             p .note {
                 @match report.plan.unmatched {
                     Unmatched::Drop => (say("Data that no rule matches is left out.",
@@ -284,8 +151,8 @@ pub(super) fn column_effects(report: &Report) -> Markup {
 
 /// How the privacy models changed a column after its rule, if they did.
 pub(super) fn recoding(file: &FileReport, column: &str) -> Option<Text> {
+    file.recoding(column)?;
     let search = &file.search.as_ref()?.found;
-    search.columns.iter().find(|it| it.column == column && it.level > 0)?;
     let local = LocalRecoding::new(search).and_then(|local| local.treatment(column));
     local.or(Some(Treatment::Generalised.title()))
 }
@@ -349,12 +216,14 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
     }
 }
 
+pub(super) fn hash(hash: &[u8; 32]) -> Markup {
+    html! { span .hash.v translate="no" { (hex::encode(hash)) } }
+}
+
 /// The evidence that binds the release.
 pub(super) fn evidence(report: &Report) -> Markup {
-    let hash = |hash: &[u8; 32]| html! { span .hash.v translate="no" { (hex::encode(hash)) } };
     html! {
         section {
-            h2 { (say("Evidence", "证据")) }
             p {
                 (say(
                     "The receipt beside this report binds plan, key, inputs and outputs. Anyone \
@@ -380,52 +249,6 @@ pub(super) fn evidence(report: &Report) -> Markup {
     }
 }
 
-/// The block for signatures.
-pub(super) fn sign(report: &Report) -> Markup {
-    let line =
-        |en: &str, zh: &str| html! { tr { th scope="row" { (say(en, zh)) } td {} td {} td {} } };
-    html! {
-        section .sign {
-            h2 { (say("Sign-off", "签署")) }
-            p {
-                @match report.verdict {
-                    Verdict::Breached if is_only_identified(report) => (say(
-                        "The release is not de-identified. I approve it only for recipients who \
-                         are entitled to know who the patients are.",
-                        "发布包未去标识化。本人仅批准将其交给有权知悉患者身份的接收方。",
-                    )),
-                    Verdict::Breached => (say(
-                        "The release does not satisfy the plan. Signing records that this was \
-                         seen; it does not permit sharing.",
-                        "发布包未满足方案要求。签署仅表示已知悉，不构成共享许可。",
-                    )),
-                    _ => (say(
-                        "I have read this report, find the remaining risk acceptable for the \
-                         stated release model and purpose, and approve the release that is bound \
-                         by the digests above.",
-                        "本人已阅读本报告，认为剩余风险对所述共享类型与用途而言可以接受，\
-                         并批准上述摘要所绑定的数据发布。",
-                    )),
-                }
-            }
-            table {
-                caption { (say("Signatures", "签署栏")) }
-                thead { tr {
-                    th scope="col" { (say("Role", "角色")) }
-                    th scope="col" { (say("Name", "姓名")) }
-                    th scope="col" { (say("Signature", "签名")) }
-                    th scope="col" { (say("Date", "日期")) }
-                } }
-                tbody {
-                    (line("Data steward", "数据管理员"))
-                    (line("Privacy officer", "个人信息保护负责人"))
-                    (line("Approved by", "批准人"))
-                }
-            }
-        }
-    }
-}
-
 /// The sources of the figures, and their limits.
 pub(super) fn sources(report: &Report) -> Markup {
     const SOURCES: [&str; 7] = [
@@ -439,7 +262,6 @@ pub(super) fn sources(report: &Report) -> Markup {
     ];
     html! {
         section {
-            h2 { (say("Limits and sources", "局限与出处")) }
             ul .sources {
                 li { (say(
                     "Risk is measured against the quasi-identifiers named above. Knowledge of \

@@ -18,7 +18,6 @@ pub(super) fn section(report: &Report) -> Markup {
     html! {
         @if tables.clone().next().is_some() {
             section {
-                h2 { (say("Usefulness", "数据可用性")) }
                 @if !report.exact {
                     p .note { (say(
                         "Distinct values are counted in the release. Comparisons with the input \

@@ -1,46 +1,136 @@
-//! The open questions, the warnings to act on, and the notes that need no action.
+//! The open questions and warnings to act on, and the notes that need no action.
+
+use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use medveil_words::{Words, counted};
 
-use super::{name, say, words};
-use crate::{FileReport, Report, Warning};
+use super::{name, names, say, words};
+use crate::{Document, FileReport, Report, Warning};
 
-pub(super) fn section(report: &Report) -> Markup {
-    let is_note =
-        |warning: &Warning| [Warning::JOIN_CHECKED, Warning::GUESSED].contains(&warning.code);
-    let infers_content = infers_content(report);
-    // The table of columns shows which are kept, and the questions which of those are doubtful.
-    let is_shown_elsewhere = |warning: &Warning| {
-        [Warning::QUESTION, Warning::QUESTIONS_OPEN, Warning::LOOSE_KEY].contains(&warning.code)
-            || warning.code == "unrecognised-kept" && infers_content
-    };
-    let notes = say("Joins and inferred identifiers", "关联与推断出的标识符");
-    let questions: Vec<_> = report.warnings(Warning::QUESTION).collect();
-    html! {
-        @if !questions.is_empty() {
-            h3 { (say("Open questions", "待确认的问题")) }
-            ul .warnings { @for (_, question) in questions { li { (words(&question.words)) } } }
-        }
-        (list(report, say("Before you sign", "签署前须知"), true, &|warning| {
-            !is_note(warning) && !is_shown_elsewhere(warning)
-        }))
-        (list(report, notes, false, &is_note))
-    }
+/// The most lines of each list on the first page.
+const SHOWN: usize = 6;
+
+/// What a signer must look at.
+pub(super) struct Checklist<'a> {
+    questions: Vec<&'a Words>,
+    /// Each sentence once, with its files. The gravest come first.
+    warnings: Vec<(&'a Warning, Vec<&'a str>)>,
+    names_files: bool,
 }
 
-fn list(report: &Report, title: Markup, warns: bool, test: &dyn Fn(&Warning) -> bool) -> Markup {
-    let has_any = |file: &&FileReport| file.warnings.iter().any(test);
-    let files: Vec<_> = report.files.iter().filter(has_any).collect();
-    html! {
-        @if !files.is_empty() { h3 { (title) } }
-        @for file in files {
-            @if report.files.len() > 1 { p .note { (name(&file.path)) } }
-            ul .warnings[warns] {
-                @for warning in file.warnings.iter().filter(|warning| test(warning)) {
-                    li { (words(&warning.words)) }
+impl<'a> Checklist<'a> {
+    pub(super) fn new(document: &'a Document) -> Self {
+        let (report, conclusion) = (&document.report, document.conclusion.as_ref());
+        let questions: Vec<_> =
+            report.warnings(Warning::QUESTION).map(|(_, question)| &question.words).collect();
+        let infers_content = infers_content(report);
+        let is_measured =
+            conclusion.is_some_and(|found| found.guess.is_some() && found.not_measured.is_empty());
+        let is_shown_elsewhere = |warning: &Warning| match warning.code {
+            Warning::QUESTION | Warning::COLUMNS_LOST | "direct-identifiers-kept" => true,
+            Warning::QUESTIONS_OPEN => !questions.is_empty(),
+            "unrecognised-kept" => infers_content,
+            // A table without classes is still searched as a part of the joined release.
+            "no-quasi-identifiers" => is_measured,
+            "risk-not-measured" => conclusion.is_some_and(|found| !found.not_measured.is_empty()),
+            _ => false,
+        };
+        let (mut warnings, mut places) = (Vec::new(), BTreeMap::new());
+        for file in &report.files {
+            for warning in file.relevant_warnings() {
+                if !is_note(warning) && !is_shown_elsewhere(warning) {
+                    let at = *places.entry(&warning.words.en).or_insert_with(|| {
+                        warnings.push((warning, Vec::new()));
+                        warnings.len() - 1
+                    });
+                    warnings[at].1.push(file.path.as_str());
                 }
             }
         }
+        warnings.sort_by_key(|(warning, _)| gravity(warning));
+        Checklist { questions, warnings, names_files: report.files.len() > 1 }
+    }
+
+    /// Points to the warnings, which may be below the first screen.
+    pub(super) fn reminder(&self) -> Markup {
+        let count = self.warnings.len();
+        let en = format!("Read {} below.", counted(count, "warning", "warnings"));
+        html! { @if count > 0 { b { (say(&en, &format!("请阅读下方的 {count} 条警告。"))) } } }
+    }
+
+    pub(super) fn section(&self) -> Markup {
+        html! {
+            @if !self.questions.is_empty() {
+                h2 { (say("Open questions", "待确认的问题")) }
+                ul .warnings {
+                    @for question in self.questions.iter().take(SHOWN) { li { (words(question)) } }
+                    @if self.questions.len() > SHOWN { li { (more(self.questions.len() - SHOWN)) } }
+                }
+                p .note {
+                    (say("Answer them with ", "答复所用的命令：")) code .v { "medveil review" }
+                }
+            }
+            @if !self.warnings.is_empty() {
+                h2 { (say("Before you sign", "签署前须知")) }
+                ul .warnings {
+                    @for (warning, files) in self.warnings.iter().take(SHOWN) {
+                        li {
+                            @if self.names_files { (names(files, 3)) ": " }
+                            (words(&warning.words))
+                        }
+                    }
+                    @if self.warnings.len() > SHOWN { li { (more(self.warnings.len() - SHOWN)) } }
+                }
+            }
+        }
+    }
+}
+
+/// Says that a list continues in the appendix.
+pub(super) fn more(count: usize) -> Markup {
+    let en = format!("{count} more: read them in the appendix.");
+    html! { a href="#warnings" { (say(&en, &format!("另有 {count} 条，请阅读附录。"))) } }
+}
+
+/// All breaches, questions, warnings and notes.
+pub(super) fn by_file(report: &Report) -> Markup {
+    let has_any = |file: &&FileReport| !file.warnings.is_empty() || !file.reasons.is_empty();
+    html! {
+        @if !report.reasons.is_empty() {
+            ul { @for reason in &report.reasons { li { (words(reason)) } } }
+        }
+        @for file in report.files.iter().filter(has_any) {
+            h3 { (name(&file.path)) }
+            ul .notes {
+                @for reason in &file.reasons { li { (words(reason)) } }
+                @for warning in &file.warnings { li { (words(&warning.words)) } }
+            }
+        }
+    }
+}
+
+/// Whether it only describes what the run did.
+fn is_note(warning: &Warning) -> bool {
+    let notes = [
+        Warning::JOIN_CHECKED,
+        Warning::GUESSED,
+        Warning::RECODED,
+        Warning::LOOSE_KEY,
+        Warning::STUDY_FOLLOWED,
+        "estimated",
+    ];
+    notes.contains(&warning.code)
+}
+
+/// Lower is graver: possible leaks come before losses, and those before remarks.
+fn gravity(warning: &Warning) -> usize {
+    const LEAKS: [&str; 4] = ["residual", "free-text-kept", "identifiers-inside", "stray-cells"];
+    match warning.code {
+        code if LEAKS.contains(&code) || code.starts_with("pixels-") => 0,
+        code if warning.is_urgent() || Warning::ATTENTION.contains(&code) => 1,
+        "note" => 3,
+        _ => 2,
     }
 }
 

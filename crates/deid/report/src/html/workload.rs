@@ -11,7 +11,6 @@ pub(super) fn section(document: &Document) -> Markup {
     html! {
         @if !document.workload.is_empty() {
             section {
-                h2 { (say("Effect on the study's analyses", "对研究分析的影响")) }
                 @for (file, result) in &document.workload {
                     h3 { (name(file)) }
                     ul { @for line in result.lines() { li { (words(&line)) } } }

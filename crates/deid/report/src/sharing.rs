@@ -1,0 +1,129 @@
+//! The one line that answers "may I share this release?". It restates the [`Conclusion`].
+
+use medveil_deid_core::plan::ReleaseModel;
+use medveil_words::{Text, Words, counted};
+
+use crate::{Conclusion, Document, NextStep, Report, Verdict};
+
+/// Whether a release may be shared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Sharing {
+    /// It keeps direct identifiers.
+    Identified,
+    /// It does not satisfy its plan.
+    Withhold,
+    /// It is personal data for named recipients.
+    UnderContract,
+    /// It is personal data that must not leave its protected environment.
+    InEnclave,
+    /// It is meant for anybody, but not shown to be anonymous.
+    JudgeFirst,
+    /// Its risk is unknown.
+    Unmeasured,
+    /// Few patients are found with any knowledge.
+    LowRisk,
+}
+
+impl Sharing {
+    /// Whether the release must not be handed over as de-identified data.
+    pub fn is_refusal(self) -> bool {
+        matches!(self, Sharing::Identified | Sharing::Withhold)
+    }
+
+    fn text(self) -> Text {
+        let (en, zh) = match self {
+            Sharing::Identified => (
+                "Do not share this release: it is not de-identified.",
+                "请勿共享：发布包未去标识化。",
+            ),
+            Sharing::Withhold => (
+                "Do not share this release: it does not satisfy its plan.",
+                "请勿共享：发布包未满足方案要求。",
+            ),
+            Sharing::UnderContract => {
+                ("Share this release only under a contract.", "须签订协议后方可共享。")
+            }
+            Sharing::InEnclave => (
+                "Use this release only inside a protected environment, under a contract.",
+                "须签订协议，且只能在受保护的环境内使用。",
+            ),
+            Sharing::JudgeFirst => (
+                "Do not publish this release yet: it is not shown to be anonymous.",
+                "暂勿公开：尚未证明发布包是匿名的。",
+            ),
+            Sharing::Unmeasured => (
+                "Do not share this release yet: its risk was not measured.",
+                "暂勿共享：发布包的风险未经度量。",
+            ),
+            Sharing::LowRisk => (
+                "The measured risk is low enough to share this release.",
+                "实测风险足够低，可以共享。",
+            ),
+        };
+        Text { en, zh }
+    }
+
+    fn headline(self, open_questions: usize) -> Words {
+        let Text { en, zh } = self.text();
+        if open_questions == 0 || self.is_refusal() {
+            return self.text().into();
+        }
+        let questions = counted(open_questions, "open question", "open questions");
+        Words {
+            en: format!("{en} Answer {questions} first."),
+            zh: format!("{zh}请先答复 {open_questions} 个待确认的问题。"),
+        }
+    }
+}
+
+impl Conclusion {
+    pub fn sharing(&self) -> Sharing {
+        let has = |step| self.next_steps.contains(&step);
+        if has(NextStep::Withhold) {
+            Sharing::Withhold
+        } else if has(NextStep::JudgePublication) {
+            Sharing::JudgeFirst
+        } else if has(NextStep::RequireControls) {
+            Sharing::UnderContract
+        } else if self.guess.is_none() {
+            Sharing::Unmeasured
+        } else {
+            Sharing::LowRisk
+        }
+    }
+
+    /// The decision in one line.
+    pub fn headline(&self) -> Words {
+        self.sharing().headline(self.open_questions)
+    }
+}
+
+impl Document {
+    /// That of the conclusion, refined by what only the report knows.
+    #[doc(hidden)]
+    pub fn sharing(&self) -> Sharing {
+        let is_enclave = self.report.plan.release_model == ReleaseModel::Enclave;
+        match self.conclusion.as_ref().map(Conclusion::sharing) {
+            _ if self.report.keeps_identifiers() => Sharing::Identified,
+            _ if self.report.verdict == Verdict::Breached => Sharing::Withhold,
+            Some(Sharing::UnderContract) if is_enclave => Sharing::InEnclave,
+            sharing => sharing.unwrap_or(Sharing::Unmeasured),
+        }
+    }
+
+    /// The decision in one line.
+    #[doc(hidden)]
+    pub fn headline(&self) -> Words {
+        let open_questions = self.conclusion.as_ref().map(|conclusion| conclusion.open_questions);
+        self.sharing().headline(open_questions.unwrap_or(0))
+    }
+}
+
+impl Report {
+    /// Whether a table keeps a direct identifier, which the class sizes do not take into account.
+    pub(crate) fn keeps_identifiers(&self) -> bool {
+        let mut assessments = self.files.iter().filter_map(|file| file.assessment.as_ref());
+        assessments.any(|assessment| !assessment.identified.is_empty())
+    }
+}
