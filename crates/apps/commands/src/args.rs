@@ -123,6 +123,9 @@ pub struct ScanArgs {
     /// Check every value instead of a sample
     #[arg(long)]
     pub full: bool,
+    /// List every column of every file, with its confidence and the evidence for its kind
+    #[arg(long)]
+    pub evidence: bool,
     /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,

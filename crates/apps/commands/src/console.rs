@@ -5,9 +5,11 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use clap::ValueEnum;
-use indicatif::{ProgressBar, ProgressStyle};
+use console::Term;
+use indicatif::{ProgressBar, ProgressState, ProgressStyle};
 use medveil_deid_core::detect::Language;
 use medveil_errors::{Coded, recall};
 use serde::Serialize;
@@ -83,15 +85,37 @@ impl Console {
         self.note(wrap(&message.to_string(), 2));
     }
 
+    /// Prints a warning to stderr. It is wrapped on a terminal, and stays one line in a log, where
+    /// people search for it.
+    pub(crate) fn warn(&self, message: impl std::fmt::Display) {
+        self.note(fit(message.to_string(), io::stderr().is_terminal()));
+    }
+
+    /// Prints a paragraph to stdout in lines of at most 80 columns. Later lines are indented.
+    #[doc(hidden)]
+    pub fn paragraph(&self, text: impl std::fmt::Display, indent: usize) -> Result<(), Failure> {
+        self.print(wrap(&text.to_string(), indent))
+    }
+
+    /// Names in one line: the first `shown`, and the number of the others. Names come from files,
+    /// so control characters are escaped.
+    pub(crate) fn list(&self, names: &[impl AsRef<str>], shown: usize) -> String {
+        let first: Vec<_> = names.iter().take(shown).map(|name| printable(name.as_ref())).collect();
+        match names.len().saturating_sub(shown) {
+            0 => first.join(", "),
+            more => format!("{}, ... (+{more})", first.join(", ")),
+        }
+    }
+
     /// Prints how the input was read to stderr.
     pub fn report(&self, report: &medveil_deid_core::input::ReadReport) {
-        report.notes().iter().for_each(|note| self.note(note.in_language(self.language())));
+        report.notes().iter().for_each(|note| self.warn(note.in_language(self.language())));
     }
 
     /// Prints an error to stderr.
     pub fn error(&self, failure: &Failure) {
         let (label, message) = (self.text("error: ", "错误："), failure.to_message());
-        self.note(format_args!("{label}{}", message.in_language(self.language())));
+        self.warn(format_args!("{label}{}", message.in_language(self.language())));
     }
 
     /// Prints an error to stdout as the command's one JSON object, unless that is already printed.
@@ -145,17 +169,82 @@ impl Console {
         style.into_iter().for_each(|style| bar.set_style(style));
         bar
     }
+
+    /// Shows that work of unknown size goes on, on terminals only.
+    pub(crate) fn spinner(&self, stage: &'static str) -> ProgressBar {
+        let bar = self.progress(0);
+        if let Ok(style) = ProgressStyle::with_template("{spinner} {msg} {elapsed}")
+            && !bar.is_hidden()
+        {
+            bar.set_style(style);
+            bar.set_message(stage);
+            bar.enable_steady_tick(Duration::from_millis(200));
+        }
+        bar
+    }
+
+    /// A progress bar that names its stage, on terminals only. A run counts bytes in its main pass
+    /// alone, so the stages are those before, during and after it.
+    pub(crate) fn stages(
+        &self,
+        bytes: u64,
+        stages: [(&'static str, &'static str); 3],
+    ) -> ProgressBar {
+        let bar = self.progress(bytes);
+        if bar.is_hidden() {
+            return bar;
+        }
+        let names = stages.map(|(en, zh)| self.text(en, zh));
+        let stage = move |state: &ProgressState, out: &mut dyn std::fmt::Write| {
+            let _ = match (state.fraction() * 100.0) as u32 {
+                _ if state.pos() == 0 => write!(out, "1/3 {}", names[0]),
+                percent @ ..99 => write!(out, "2/3 {} {percent} %", names[1]),
+                _ => write!(out, "3/3 {}", names[2]),
+            };
+        };
+        if let Ok(style) = ProgressStyle::with_template("{spinner} {stage} {wide_bar} {elapsed}") {
+            bar.set_style(style.with_key("stage", stage));
+        }
+        bar.enable_steady_tick(Duration::from_millis(200));
+        bar
+    }
+}
+
+/// Escapes the control characters of a name.
+pub(crate) fn printable(name: &str) -> String {
+    name.escape_debug().to_string().replace("\\'", "'")
+}
+
+/// The columns of a line: 80, or fewer on a narrow terminal.
+pub(crate) fn width() -> usize {
+    let size = Term::stdout().size_checked().or_else(|| Term::stderr().size_checked());
+    size.map_or(80, |(_, columns)| usize::from(columns).clamp(30, 80))
+}
+
+/// Wraps each line of a text for a terminal. A line with a very long word, such as a URL or an id,
+/// stays whole, so that it can be copied.
+pub(crate) fn fit(text: String, is_terminal: bool) -> String {
+    if !is_terminal {
+        return text;
+    }
+    let line = |line: &str| {
+        let indent = (line.len() - line.trim_start().len()).min(8) + 2;
+        let is_long = |word: &str| word.len() > width() - indent;
+        let mut words = line.split(|letter: char| letter == ' ' || !letter.is_ascii());
+        if words.any(is_long) { line.to_owned() } else { wrap(line, indent) }
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
 /// Breaks a text into lines of at most 80 columns, at spaces or after Chinese characters. Later
 /// lines are indented.
 pub(crate) fn wrap(text: &str, indent: usize) -> String {
-    const WIDTH: usize = 80;
+    let width = width();
     let (mut out, mut column) = (String::new(), 0);
     let mut push = |piece: &str| {
         // Punctuation may not begin a line, so other pieces leave room for it.
         let is_closing = piece.starts_with(['，', '。', '；', '：', '、', '）', '”']);
-        let limit = if is_closing || piece.is_ascii() { WIDTH } else { WIDTH - 2 };
+        let limit = if is_closing || piece.is_ascii() { width } else { width - 2 };
         if column > indent && column + console::measure_text_width(piece.trim_end()) > limit {
             out.truncate(out.trim_end().len());
             out.push('\n');
@@ -166,7 +255,7 @@ pub(crate) fn wrap(text: &str, indent: usize) -> String {
         column += console::measure_text_width(piece);
     };
     for piece in text.split_inclusive(|c: char| c == ' ' || c >= '\u{2e80}') {
-        match piece.len() > WIDTH - indent {
+        match piece.len() > width - indent {
             true => piece.split_inclusive(|_| true).for_each(&mut push),
             false => push(piece),
         }
@@ -178,7 +267,15 @@ static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);
 
 #[cfg(test)]
 mod tests {
-    use super::wrap;
+    use super::{fit, wrap};
+
+    #[test]
+    fn a_warning_is_wrapped_for_a_terminal_only_and_never_within_a_link() {
+        let (words, link) = ("some words ".repeat(20), format!("see {}", "x".repeat(90)));
+        assert_eq!(fit(words.clone(), false), words);
+        assert!(fit(words, true).lines().all(|line| line.trim_end().len() <= 80));
+        assert_eq!(fit(link.clone(), true), link);
+    }
 
     #[test]
     fn wrapped_text_fits_eighty_columns_and_loses_nothing() {

@@ -46,9 +46,9 @@ fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
                     .any(|c| c["level"].as_u64().unwrap() > 0)
             );
             let receipt = format!("{out}/receipt.json");
-            let said =
-                home.ok(&["verify", &receipt, "--raw", &raw, "--key", "k.key", "--threads", "1"]);
-            assert!(said.stdout.contains("the recoding is reproduced"));
+            let verify = ["verify", &receipt, "--raw", &raw, "--key", "k.key", "--threads", "1"];
+            let said = home.ok(&[&verify[..], &["--json"]].concat());
+            assert!(said.stdout.contains("the recoding is the one that the plan gives"));
         }
     }
     // The receipt also covers the result of the search, so a changed level is detected.
@@ -203,8 +203,8 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
         assert_eq!(&report["earlier"], earlier);
         let verify = ["verify", "again/receipt.json", "--raw", "t.csv", "--key", "k.key"];
         home.ok(&verify);
-        let said = home.ok(&[&verify[..], &["--earlier", "january"]].concat());
-        assert!(said.stdout.contains("the figures of earlier releases are reproduced"));
+        let said = home.ok(&[&verify[..], &["--earlier", "january", "--json"]].concat());
+        assert!(said.stdout.contains("the figures of earlier releases are those of the run"));
 
         // Now there are five women and three men. Each class is large enough by itself, but the
         // earlier release reveals who is new.

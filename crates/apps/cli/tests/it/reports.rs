@@ -51,14 +51,14 @@ fn released_report(home: &Home) -> Value {
 fn the_level_depends_on_the_recipient() {
     let home = home();
     let printed = deid(&home, "").stderr;
-    let figures = "level 2: Ra = 0.000, Rb = 0.100, Rc = 0.100, pr(context) = 1.000, R = 0.1000";
+    let figures = "level 2 of 4: overall risk R = 10.0 %";
     assert!(printed.contains(figures) && printed.contains("--recipient"), "{printed}");
     let answer = deid(&home, &format!("--json {TRUSTED}")).json();
     assert_eq!(answer["grading"]["level"], 3);
     let report = released_report(&home);
     assert_eq!(report["grading"], answer["grading"]);
     assert_eq!(report["files"][0]["evaluation"]["level"], 3);
-    assert!(home.text("out/report.html").contains("0.0140"));
+    assert!(home.text("out/report.html").contains(">1.4 %<"));
 }
 
 #[test]
@@ -69,6 +69,25 @@ fn columns_lost_by_rule_or_search_are_named_and_rounded_ones_are_not() {
     home.write("p.toml", home.text("p.toml").replace("k=5", "k=400"));
     assert!(deid(&home, "").stderr.contains("their information (3): t.age, "));
     assert_eq!(released_report(&home)["lost_columns"], json!({"t.csv": ["age", "shift", "batch"]}));
+}
+
+#[test]
+fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
+    let home = Home::new();
+    home.ok(&["synth", "--patients", "60", "--seed", "7", "--formats", "csv", "--out", "raw"]);
+    let run = |line: &str| {
+        let said = home.ok(&line.split(' ').collect::<Vec<_>>()).all();
+        assert!(said.lines().all(|line| line.chars().count() <= 80), "{said}");
+        said.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let scanned = run("scan raw");
+    assert!(scanned.starts_with("Direct identifiers") && !scanned.contains("(+50)"), "{scanned}");
+    assert!(run("scan raw/patients.csv --evidence").contains("(+50)"));
+    let released = run("deid raw --plan research-cohort --key k.key --out out");
+    let (work, conclusion) = released.split_once("only under a contract").unwrap();
+    assert!(work.contains("Removed: ") && work.contains("resident_id"), "{work}");
+    assert!(conclusion.contains("the plan allows 20") && conclusion.contains("Next: "));
+    assert!(run("verify out/receipt.json").contains("The release matches its receipt"));
 }
 
 #[test]

@@ -13,7 +13,7 @@ use medveil_deid_core::plan::{Match, Plan};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, message};
-use medveil_report::{Document, IDENTIFIERS_REMOVED, LocalRecoding, Report, Warning, counted};
+use medveil_report::{Document, Report, Warning, counted};
 use medveil_run::{
     self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
 };
@@ -45,6 +45,12 @@ pub fn check(args: &DeidArgs) -> Result<(), Failure> {
     stage.map(drop).map_err(Failure::invalid)
 }
 
+const STAGES: [(&str, &str); 3] = [
+    ("studying the data", "分析数据"),
+    ("de-identifying", "去标识化"),
+    ("measuring and checking", "度量与核查"),
+];
+
 /// De-identifies files or folders.
 pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
@@ -71,7 +77,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     }
     let explanation = begin_explanation(args)?;
     let cancelled = interruptible();
-    let bar = console.progress(total_size(&args.inputs));
+    let bar = console.stages(total_size(&args.inputs), STAGES);
     let progress = |bytes| bar.inc(bytes);
     let target = args.into.as_deref().map(database::open).transpose()?;
     let mut deliver = |receipt: &Receipt, folder: &Path| {
@@ -157,10 +163,29 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         }));
     }
     summary(&released, plan, console);
-    extract_summary::conclusions(&document, console);
-    extract_summary::verdict(&released.report, console);
+    extract_summary::losses(&document, console);
+    console.note("");
+    if warnings(&released, plan, console) {
+        console.note("");
+    }
+    extract_summary::risk(&document, console);
+    places(args, plan, study, (&steward, sheet.as_deref()), console);
+    extract_summary::conclusion(&document, &released.report, console);
+    next_step(&document, args, &steward, console);
+    Ok(())
+}
+
+/// Prints where the release and the steward's files are, and what a later run must know.
+fn places(
+    args: &DeidArgs,
+    plan: &Plan,
+    study: &Study,
+    (steward, sheet): (&Path, Option<&Path>),
+    console: &Console,
+) {
+    console.note("");
     if args.key.is_none() {
-        console.note(console.text(
+        console.wrapped(console.text(
             "no key file was given: this release cannot be extended, restored or proven later",
             "未提供密钥文件：此发布包日后无法追加、还原或证明",
         ));
@@ -172,27 +197,43 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             study.day().to_iso(),
         ));
     }
-    console.note(format_args!("{} {}", console.text("release:", "发布目录："), args.out.display()));
-    console.note(format_args!(
-        "{} {}",
-        console.text(
-            "confidential report with exact figures, for the steward only:",
-            "精确指标（仅供数据管理员，不得随发布交付）："
-        ),
-        steward.display()
-    ));
+    console.note(format_args!("{} {}", console.text("release:", "发布包："), args.out.display()));
+    let label =
+        console.text("confidential report, for the steward only:", "内部报告（请勿外传）：");
+    console.warn(format_args!("{label} {}", steward.display()));
     if let Some(sheet) = sheet {
         let label =
             console.text("images to review, with patient data:", "待审核的图像（含患者数据）：");
-        console.note(format_args!("{label} {}", sheet.display()));
+        console.warn(format_args!("{label} {}", sheet.display()));
         if args.key.is_none() {
-            console.note(console.text(
+            console.wrapped(console.text(
                 "  decisions can only be applied if this run has --key; repeat it before review",
                 "  本次运行须带 --key，审核决定才能生效；请先重新运行，再审核",
             ));
         }
     }
-    Ok(())
+}
+
+fn next_step(document: &Document, args: &DeidArgs, steward: &Path, console: &Console) {
+    let has_questions = document.conclusion.as_ref().is_some_and(|found| found.open_questions > 0);
+    let (steward, out) = (steward.display(), args.out.display());
+    let (en, zh) = if document.sharing().is_refusal() {
+        (
+            format!("Next: read {steward}, change the plan, and run again."),
+            format!("下一步：阅读 {steward}，修改方案后重新运行。"),
+        )
+    } else if has_questions {
+        (
+            "Next: answer the questions with `medveil review`, and run again.".to_owned(),
+            "下一步：用 `medveil review` 答复问题，再重新运行。".to_owned(),
+        )
+    } else {
+        (
+            format!("Next: have {steward} signed before you hand over {out}."),
+            format!("下一步：请负责人签署 {steward}，之后才可交付 {out}。"),
+        )
+    };
+    console.note(wrap(console.text(&en, &zh), 0));
 }
 
 /// The name of a built-in plan means the version that the study already uses.
@@ -318,86 +359,15 @@ fn refused(
     Failure::refusal(Message::verbatim(message).or_code("release.refused"))
 }
 
-/// The warnings that are also printed.
-const TOLD: [&str; 3] = [IDENTIFIERS_REMOVED, "identifiers-inside", Warning::RECODED];
-
-/// Prints the most important facts for a steward. The report contains the rest.
+/// Prints what the run did to files and columns. The report has the details.
 fn summary(released: &Released, plan: &Plan, console: &Console) {
-    const FEW_TABLES: usize = 5;
-    urgent(&released.report, console);
+    extract_summary::records(released, console);
     for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
         console.wrapped(note.words.in_language(console.language()));
     }
-    extract_summary::attention(&released.report, console);
-    let schema = released.receipt.schema().unwrap_or_default();
-    if !schema.tables().is_empty() {
-        extract_summary::columns(&released.report, console);
-    }
-    let is_large = schema.tables().len() > FEW_TABLES;
-    if is_large {
-        extract_summary::totals(released, console);
-    }
-    let files = released.report.files.iter();
-    for file in files.filter(|file| !is_large || schema.table(&file.path).is_none()) {
-        let records = console.count(file.records_out, ["record", "records", "条记录"]);
-        console.note(format_args!("{}  {} -> {records}", file.path, file.records_in));
-        for note in released
-            .notes
-            .iter()
-            .filter(|(name, _)| *name == file.path)
-            .flat_map(|(_, notes)| notes)
-        {
-            console.note(format_args!("  {}", console.text(&note.en, &note.zh)));
-        }
-        let measured = file.assessment.as_ref().filter(|found| found.identified.is_empty());
-        if file.assessment.is_some() && measured.is_none() {
-            console.note(console.text(
-                "  re-identification risk: 100 %, because direct identifiers are kept",
-                "  重标识风险：100 %，因为保留了直接标识符",
-            ));
-        }
-        let risks = measured.and_then(|found| found.before.as_ref().zip(found.after.as_ref()));
-        if let Some((before, after)) = risks {
-            console.note(format_args!(
-                "  {}: {:.1} % -> {:.1} %; {}: {} -> {}",
-                console.text("average risk by its classes alone", "仅按等价类计的平均风险"),
-                before.prosecutor.average.value * 100.0,
-                after.prosecutor.average.value * 100.0,
-                console.text("smallest class", "最小等价类"),
-                before.min_class,
-                after.min_class,
-            ));
-        }
-        for warning in file.warnings.iter().filter(|warning| {
-            TOLD.contains(&warning.code)
-                || warning.code.starts_with("pixels-")
-                || warning.is_about_persons()
-        }) {
-            console.note(format_args!("  {}", warning.words.in_language(console.language())));
-        }
-        if let Some(search) = file.search.as_ref().filter(|search| search.found.changed())
-            && LocalRecoding::new(&search.found).is_none()
-        {
-            let found = &search.found;
-            let coarser = found.columns.iter().filter(|column| column.level > 0);
-            let levels: Vec<String> = coarser
-                .map(|column| {
-                    format!("{} {}/{}", column.column.escape_debug(), column.level, column.highest)
-                })
-                .collect();
-            console.note(format_args!(
-                "  {}: {}; {} {:.4}; {}: {}",
-                console.text("generalised", "泛化层级"),
-                if levels.is_empty() { "-".to_owned() } else { levels.join(", ") },
-                found.metric,
-                found.score,
-                console.text("records dropped for it", "为此丢弃的记录"),
-                found.suppressed,
-            ));
-        }
-    }
+    extract_summary::joins(&released.report, console);
     if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
-        console.note(match console.lang() {
+        console.wrapped(match console.lang() {
             Lang::En => format!(
                 "pseudonyms of the consortium: {} by identity number, {by_name} by name and birth \
                  date; {} nobody elsewhere",
@@ -410,46 +380,55 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
             ),
         });
     }
-    let joined = |what: &str, joined: &Joined| {
-        console.note(format_args!(
-            "{what}: {}{}{}",
-            console.count(joined.patients, ["patient", "patients", "名患者"]),
-            console.text("; smallest joined class: ", "；最小联合等价类："),
-            console.count(joined.min_class, ["patient", "patients", "名"]),
-        ));
-    };
-    for tables in &released.receipt.linked {
-        joined(&tables.parts.join(" + "), tables);
-    }
     if let Some(earlier) = &released.receipt.earlier {
-        joined(console.text("with earlier releases", "与历次发布联合"), &earlier.joined);
+        let Joined { patients, min_class, .. } = earlier.joined;
+        console.wrapped(format_args!(
+            "{}{}{}{}",
+            console.text("with earlier releases: ", "与历次发布联合："),
+            console.count(patients, ["patient", "patients", "名患者"]),
+            console.text("; smallest joined class: ", "；最小联合等价类："),
+            console.count(min_class, ["patient", "patients", "名"]),
+        ));
     }
+    idle_rules(&released.unused, plan, console);
+    super::left_out::print_unreleased(released, console);
+    console.note("");
+    for (title, names) in released.report.treated_columns() {
+        let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
+        console.wrapped(format_args!("{title}{colon}{}", console.list(&names, 40)));
+    }
+}
+
+/// Prints what the steward must look at. Returns whether there was anything.
+fn warnings(released: &Released, plan: &Plan, console: &Console) -> bool {
+    let mut lines = urgent(&released.report, console);
+    lines.extend(extract_summary::attention(&released.report, console));
+    lines.extend(extract_summary::remarks(released, console));
     let names_person = |file: &&FileReceipt| names_person(&file.path);
     if let Some(file) = released.receipt.files.iter().find(names_person) {
-        console.note(match console.lang() {
-            Lang::En => format!(
-                "{}: the name seems to identify a person, and is kept; rename the file or sheet \
-                 and run again",
-                file.path
-            ),
-            Lang::Zh => {
-                format!("{}：名称疑似含个人信息且会保留：请重命名文件或工作表后再运行", file.path)
-            }
-        });
+        let advice = console.text(
+            ": the name seems to identify a person, and is kept; rename the file or sheet and run \
+             again",
+            "：名称疑似含个人信息且会保留：请重命名文件或工作表后再运行",
+        );
+        lines.push(format!("{}{advice}", file.path));
     }
     let formats = released.receipt.files.iter().map(|file| Format::described(&file.format));
     if !plan.infers_schema()
         && formats.flatten().any(|format| format.facts().is_named_after_patients)
     {
-        console.note(console.text(
+        let advice = console.text(
             "file names are kept: if they name patients, rename the inputs and run again",
             "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",
-        ));
+        );
+        lines.push(advice.to_owned());
     }
-    let mut unused = released.unused.clone();
-    unused.retain(|rule| !is_large || matches!(plan.rules[*rule].matcher, Match::Column(_)));
-    idle_rules(&unused, plan, console);
-    super::left_out::print_unreleased(released, console);
+    lines.extend(extract_summary::unsettled(&released.report, console));
+    if !lines.is_empty() {
+        console.note(console.text("Check before you sign:", "签署前请核对："));
+    }
+    lines.iter().for_each(|line| console.warn(format_args!("  {line}")));
+    !lines.is_empty()
 }
 
 /// Whether the name of a file seems to be that of a person, or holds an identifier.
@@ -468,8 +447,8 @@ fn is_urgent(warning: &Warning) -> bool {
     warning.is_urgent() || warning.code == "direct-identifiers-kept"
 }
 
-/// Prints the urgent warnings, each once with its files.
-fn urgent(report: &Report, console: &Console) {
+/// The urgent warnings, each once with its files.
+fn urgent(report: &Report, console: &Console) -> Vec<String> {
     const FEW: usize = 3;
     let mut told: Vec<(&str, Vec<&str>)> = Vec::new();
     for file in &report.files {
@@ -481,33 +460,27 @@ fn urgent(report: &Report, console: &Console) {
             }
         }
     }
-    for (words, files) in told {
+    let line = |(words, files): (&str, Vec<&str>)| {
         let files = match files.len() {
             ..=FEW => files.join(", "),
             many => format!("{many} {}", console.text("files", "个文件")),
         };
-        console.note(format_args!("{files}: {words}"));
-    }
+        format!("{files}: {words}")
+    };
+    told.into_iter().map(line).collect()
 }
 
-/// Prints the rules that matched nothing, if there are only a few. The report names all of them.
+/// Prints the rules that matched nothing and may be misspelt. A general plan has many rules for
+/// data that an extract lacks, and only the report lists those.
 fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
     const FEW: usize = 8;
+    let mut rules = rules.to_vec();
     if rules.len() > FEW {
-        console.note(format_args!(
-            "{} ({}): {}",
-            console.text(
-                "rules that matched nothing, listed in the report",
-                "未匹配任何数据的规则，详见报告"
-            ),
-            rules.len(),
-            ranges(rules),
-        ));
-        return;
+        rules.retain(|rule| matches!(plan.rules[*rule].matcher, Match::Column(_)));
     }
-    for rule in rules {
+    for rule in rules.iter().take(FEW) {
         let matcher = &plan.rules[*rule].matcher;
-        console.note(format_args!(
+        console.warn(format_args!(
             "{} {} ({matcher}): {}",
             console.text("rule", "规则"),
             rule + 1,
@@ -518,28 +491,11 @@ fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
             },
         ));
     }
-}
-
-/// The numbers of rules, counted from 1, with sequences written as `4-9`.
-fn ranges(rules: &[usize]) -> String {
-    let runs = rules.chunk_by(|one, next| one + 1 == *next);
-    let run = |run: &[usize]| match run {
-        [only] => (only + 1).to_string(),
-        [first, .., last] => format!("{}-{}", first + 1, last + 1),
-        [] => String::new(),
-    };
-    runs.map(run).collect::<Vec<_>>().join(", ")
+    if let Some(more) = extract_summary::more(rules.len().saturating_sub(FEW), console) {
+        console.warn(format_args!("  {more}"));
+    }
 }
 
 fn hex(hash: &[u8; 32]) -> String {
     hash.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn runs_of_rules_are_written_short() {
-        assert_eq!(super::ranges(&[0, 2, 3, 4, 8, 9]), "1, 3-5, 9-10");
-        assert_eq!(super::ranges(&[]), "");
-    }
 }

@@ -13,7 +13,7 @@ pub(super) fn print_unreleased(released: &Released, console: &Console) {
     for name in &released.skipped {
         match notes.get(name).and_then(|notes| notes.first()) {
             Some(note) => {
-                console.note(format_args!("{name}: {}", console.text(&note.en, &note.zh)))
+                console.warn(format_args!("{name}: {}", console.text(&note.en, &note.zh)))
             }
             None => without_data.push(name.clone()),
         }
@@ -26,7 +26,7 @@ pub(super) fn print_unreleased(released: &Released, console: &Console) {
 pub(super) fn print_unscanned(found: &ScannedInputs, console: &Console) {
     for (name, reason) in &found.unreadable {
         let reason = console.translate(reason);
-        console.note(format_args!("{name}: {}{reason}", console.text("not read: ", "未读取：")));
+        console.warn(format_args!("{name}: {}{reason}", console.text("not read: ", "未读取：")));
     }
     let reason = console.text("not a data file, skipped", "不是数据文件，已跳过");
     print_skipped(&found.skipped, reason, console);
@@ -36,11 +36,11 @@ pub(super) fn print_unscanned(found: &ScannedInputs, console: &Console) {
 pub(super) fn print_skipped(names: &[String], reason: &str, console: &Console) {
     const SHOWN: usize = 8;
     for name in names.iter().take(SHOWN) {
-        console.note(format_args!("{name}: {reason}"));
+        console.warn(format_args!("{name}: {reason}"));
     }
     if names.len() > SHOWN {
         let more =
             console.text("more skipped; --json lists all", "个其他文件已跳过；--json 可列出全部");
-        console.note(format_args!("{} {more}", names.len() - SHOWN));
+        console.warn(format_args!("{} {more}", names.len() - SHOWN));
     }
 }

@@ -46,6 +46,7 @@ pub mod plan_file;
 pub mod reidentify;
 pub mod review;
 pub mod scan;
+mod scan_summary;
 #[cfg(feature = "node")]
 pub mod syndromes;
 #[cfg(feature = "node")]

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Instant;
 
-use comfy_table::{ContentArrangement, Table, presets};
 use medveil_deid_core::detect::{Options, Thoroughness, draft_extract_plan};
 use medveil_deid_core::hierarchy::{self, Hierarchy};
 use medveil_deid_core::kind::{Class, Kind};
@@ -20,6 +19,12 @@ use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
 use crate::resources::Resources;
 
+const STAGES: [(&str, &str); 3] = [
+    ("opening the files", "打开文件"),
+    ("reading the columns", "读取各列"),
+    ("checking the joins", "核对关联"),
+];
+
 /// Describes the data.
 pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
@@ -27,7 +32,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
     let drafts = args.write_plan.is_some() || args.write_hierarchies.is_some();
     // Hierarchies need a second pass, over all values of the columns that the first pass found to
     // be quasi-identifiers.
-    let bar = console.progress(total_size(&args.inputs) * if drafts { 2 } else { 1 });
+    let bar = console.stages(total_size(&args.inputs) * if drafts { 2 } else { 1 }, STAGES);
     let progress = |bytes| bar.inc(bytes);
     let thoroughness = if args.full { Thoroughness::Full } else { Thoroughness::Sample };
     let options = Options { thoroughness, ..Options::default() };
@@ -50,9 +55,9 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         if let Some(folder) = &args.write_hierarchies {
             written = write_hierarchies(folder, &values, &kinds, args)?;
             for hierarchy in &written {
-                console.note(format_args!("{}", hierarchy.describe(folder, console)));
+                console.warn(format_args!("{}", hierarchy.describe(folder, console)));
             }
-            console.note(console.text(
+            console.warn(console.text(
                 "hierarchies contain data values: protect them like the raw data, and review \
                  them before use",
                 "泛化层次文件含有数据中的值：请与数据同等保管，使用前请审阅",
@@ -67,7 +72,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         write_new(path, extract.schema.to_toml().as_bytes(), args.overwrite, false)?;
         let done = console
             .text("written: correct it, and pass it to --schema", "已写入：核对后可交给 --schema");
-        console.note(format_args!("{} {done}", path.display()));
+        console.warn(format_args!("{} {done}", path.display()));
     }
     if args.json {
         let mut found = json!({ "files": scanned, "resources": Resources::since(start) });
@@ -81,26 +86,13 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&found);
     }
     for file in scanned {
-        console.print(format_args!("{}  ({})", file.path, file.format))?;
-        for note in [dataset::notes_on_format(&file.format), dataset::notes_on_hidden(&file.hidden)]
-            .concat()
-        {
-            console.note(format_args!("  {}", console.text(&note.en, &note.zh)));
+        let notes =
+            [dataset::notes_on_format(&file.format), dataset::notes_on_hidden(&file.hidden)];
+        for note in notes.concat() {
+            console.warn(format_args!("{}: {}", file.path, console.text(&note.en, &note.zh)));
         }
-        let model = extract.schema.table(&file.path);
-        if let Some(model) = model {
-            console
-                .print(format_args!("  {}", dataset::describe_table(model, console.language())))?;
-        }
-        for join in extract.joins.iter().filter(|join| join.file == file.path) {
-            console.print(format_args!(
-                "  {}",
-                dataset::describe_join(join).in_language(console.language())
-            ))?;
-        }
-        console.print(table(file, model, console))?;
     }
-    Ok(())
+    super::scan_summary::print(&extract, args.evidence, console)
 }
 
 /// The most distinct values of a hierarchy, since it is held in memory. No attribute of people that
@@ -249,69 +241,17 @@ fn write_plan(
     let values = values.into_iter().filter_map(|(name, values)| Some((name, values?))).collect();
     let plan = draft_extract_plan(&extract.tables(), ReleaseModel::Controlled, &values);
     write_new(path, plan.as_bytes(), overwrite, false)?;
-    console.note(format_args!(
+    console.warn(format_args!(
         "{} {}",
         path.display(),
         console.text("written: review this draft before use", "已写入：这是草案，请审阅后定稿")
     ));
     if extract.files.iter().any(|file| !file.is_table) {
-        console.note(console.text(
+        console.warn(console.text(
             "it has rules for tables only; for FHIR and HL7 v2, take those of a built-in plan \
              (medveil plan show NAME)",
             "其中仅有表格规则；FHIR 和 HL7 v2 请采用内置方案的规则（medveil plan show NAME）",
         ));
     }
     Ok(())
-}
-
-fn table(file: &Scanned, model: Option<&medveil_schema::Table>, console: &Console) -> Table {
-    let language = console.language();
-    let mut table = Table::new();
-    table
-        .load_style(presets::UTF8_HORIZONTAL_ONLY)
-        .set_content_arrangement(ContentArrangement::Dynamic);
-    table.set_header([
-        console.text("column", "列"),
-        console.text("kind", "识别结果"),
-        console.text("confidence", "置信度"),
-        console.text("evidence", "依据"),
-    ]);
-    for (at, column) in file.columns.iter().enumerate() {
-        let model = model.and_then(|model| model.columns.get(at));
-        let (kind, confidence) = match column.kind {
-            Some(kind) => {
-                let title = kind.title();
-                (
-                    format!("{kind} ({})", console.text(title.en, title.zh)),
-                    column.confidence.to_string(),
-                )
-            }
-            None if model.is_some() => {
-                (console.text("study content", "研究内容").to_owned(), String::new())
-            }
-            None => (console.text("not recognised", "未识别").to_owned(), String::new()),
-        };
-        let mut why: Vec<String> =
-            column.evidence.iter().map(|evidence| evidence.explain(language)).collect();
-        if let Some(model) = model.filter(|_| why.is_empty()) {
-            let reason = console.text("inferred from the whole input", "由全部输入推断");
-            why.push(format!("{reason}: {}", json!(model.value_type).as_str().unwrap_or_default()));
-        }
-        for (kind, share) in &column.also_contains {
-            let title = kind.title();
-            why.push(format!(
-                "{} {:.0}% {}",
-                console.text("in", "在"),
-                share * 100.0,
-                match console.lang() {
-                    Lang::En => format!("of the values: {}", title.en),
-                    Lang::Zh => format!("的值中含有{}", title.zh),
-                }
-            ));
-        }
-        // Names of columns come from the file. Escaping them keeps control characters out of the
-        // terminal.
-        table.add_row([column.name.escape_debug().to_string(), kind, confidence, why.join("; ")]);
-    }
-    table
 }

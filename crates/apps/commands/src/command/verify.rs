@@ -1,5 +1,6 @@
 //! `medveil verify`.
 
+use std::io::IsTerminal as _;
 use std::time::Instant;
 
 use medveil_errors::{message, recall};
@@ -10,14 +11,13 @@ use serde_json::json;
 
 #[cfg(feature = "node")]
 use super::consortium::{emergency::report, trace_evidence};
-use super::extract_summary::conclusion_lines;
-use super::job;
+use super::{extract_summary, job};
 use crate::args::VerifyArgs;
-use crate::console::{Console, interruptible};
+use crate::console::{Console, Lang, fit, interruptible};
 use crate::failure::{Failure, JsonError};
 use crate::resources::Resources;
 
-/// Checks a receipt or an evidence file, and prints every check. If one does not hold, the exit
+/// Checks a receipt or an evidence file, and prints the result. If a check does not hold, the exit
 /// code is 1. If only another version can repeat the run, it is 3.
 pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     #[cfg(feature = "node")]
@@ -63,11 +63,14 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         folder: args.hierarchies.as_deref(),
         earlier: &args.earlier,
     });
-    let (result, conclusion) = dataset::verify_and_measure(
-        &args.file,
-        rerun.as_ref(),
-        &job(&args.run, &cancelled, &progress),
-    )?;
+    let spinner = console.spinner(match rerun {
+        Some(_) => console.text("repeating the run", "正在重现运行"),
+        None => console.text("checking the files", "正在核对文件"),
+    });
+    let job = job(&args.run, &cancelled, &progress);
+    let verified = dataset::verify_and_measure(&args.file, rerun.as_ref(), &job);
+    spinner.finish_and_clear();
+    let (result, conclusion) = verified?;
     let verdict = verdict(&result);
     if args.json {
         let error = |difference: &str| JsonError::new(&recall(difference), console.language());
@@ -87,22 +90,47 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         }
         console.json(&printed)?;
     } else {
-        for check in &result.checks {
-            let mark = if check.holds {
-                console.text("holds ", "成立  ")
-            } else {
-                console.text("FAILED", "不成立")
-            };
-            console
-                .print(format_args!("{mark}  {}", check.title().in_language(console.language())))?;
-            if let Some(difference) = &check.difference {
-                console.print(format_args!("        {}", console.translate(difference)))?;
-            }
+        if let Some(conclusion) = &conclusion {
+            extract_summary::grades(conclusion, console);
+            console.wrapped(conclusion.headline().in_language(console.language()));
+            extract_summary::findings(conclusion, console);
+            console.note("");
         }
-        let lines = conclusion.map(|conclusion| conclusion_lines(&conclusion, console));
-        lines.into_iter().flatten().for_each(|line| console.wrapped(line));
+        print(&result, rerun.is_some(), console)?;
     }
     verdict
+}
+
+/// Prints the checks that failed, or else what is proven. `--json` lists every check.
+fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<(), Failure> {
+    let is_terminal = std::io::stdout().is_terminal();
+    for check in result.checks.iter().filter(|check| !check.holds) {
+        let (mark, title) = (console.text("FAILED", "不成立"), check.title());
+        let mut text = format!("{mark}  {}", title.in_language(console.language()));
+        if let Some(difference) = &check.difference {
+            text += &format!("\n        {}", console.translate(difference));
+        }
+        console.print(fit(text, is_terminal))?;
+    }
+    let (all, held) =
+        (result.checks.len(), result.checks.iter().filter(|check| check.holds).count());
+    let count = match console.lang() {
+        Lang::En => format!("{held} of {all} checks hold."),
+        Lang::Zh => format!("{all} 项检查中有 {held} 项成立。"),
+    };
+    let meaning = match (result.holds(), is_repeated) {
+        (false, _) => "",
+        (true, true) => console.text(
+            " The release is exactly what its plan makes of the raw data.",
+            "发布包正是该方案处理原始数据的结果。",
+        ),
+        (true, false) => console.text(
+            " The release matches its receipt. To prove how it was made, its owner can add --raw \
+             and --key.",
+            "发布包与回执一致。数据方可加上 --raw 和 --key，证明其生成过程。",
+        ),
+    };
+    console.paragraph(count + meaning, 0)
 }
 
 #[derive(Serialize)]
