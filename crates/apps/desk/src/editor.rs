@@ -23,7 +23,6 @@ use crate::{
     plan::{Column, Plan, action},
     purpose,
     run::Run,
-    sample,
     scan::{Scan, Table},
     steps,
     tools::Failed,
@@ -45,14 +44,12 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let at = visitor.table(&scan);
     let result = run.job.outcome(PATIENCE).await;
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
-    let row = visitor.number("row");
-    let rows = sample::comparison(&visitor, &work, &scan, &run, at).await;
     let title = look.say("Adjust the plan", "调整方案");
     Ok(visitor.page(title).script("plan.js").body(html! {
         (steps(look, &work, "/plan"))
         h1 { (title) }
         p .lead { bdi { (purpose::title(look, &run.plan)) } }
-        form #plan .editor method="post" action=(work.url(&format!("/plan?table={at}&row={row}")))
+        form #plan .editor method="post" action=(work.url(&format!("/plan?table={at}")))
             data-busy=(look.say("Saving…", "正在保存…"))
             data-done=(look.say("The preview is up to date.", "预览已更新。")) {
             (form::revision(run.revision))
@@ -63,7 +60,18 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             div #findings data-result {
                 @if let Some(output) = output { (outcome::findings(look, &work, output)) }
             }
-            (tabs(look, &work, &scan, at))
+            @if scan.tables.get(at).is_some_and(Table::has_columns) {
+                p .rows {
+                    a .button.quiet href=(work.url(&format!("/compare?table={at}"))) {
+                        (look.say("Compare before and after", "对比处理前后"))
+                        (look.say(" (patient data)", "（含患者数据）"))
+                    }
+                    a .button.quiet href=(work.url("/curve")) {
+                        (look.say("Try other values of k", "试算不同的 k"))
+                    }
+                }
+            }
+            (tabs(look, &scan, at, &work.url("/plan?")))
             @match scan.tables.get(at).filter(|table| table.has_columns()) {
                 Some(table) => (columns(look, &run.plan, table, output.map(|it| &it.figures))),
                 None => p .note { (look.say(
@@ -72,7 +80,6 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
                     "图像、文本、FHIR 和 HL7 数据按所选用途的规则处理，可在下方的方案文件中修改。"
                 )) },
             }
-            div #rows data-result { (rows) }
             (action::classes(look))
             p .next { button name="next" value="release" { (look.say("Continue", "下一步")) } }
             p .told role="status" {}
@@ -108,13 +115,14 @@ fn group_size(look: &Look, run: &Run) -> Markup {
     }
 }
 
-fn tabs(look: &Look, work: &Work, scan: &Scan, current: usize) -> Markup {
+/// A link to each table. `url` ends where the parameter `table` can follow.
+pub(crate) fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Markup {
     html! {
         @if scan.tables.len() > 1 {
             nav .tables aria-label=(look.say("Tables", "数据表")) {
                 @for (at, table) in scan.tables.iter().enumerate() {
                     @if table.has_columns() {
-                        a href=(work.url(&format!("/plan?table={at}")))
+                        a href={ (url) "table=" (at) }
                             aria-current=[(at == current).then_some("true")] {
                             bdi { (table.path) }
                         }
@@ -191,7 +199,7 @@ async fn change(
     let at = visitor.number("table");
     let next = match fields.get("next") {
         "release" => "/release".to_owned(),
-        _ => format!("/plan?table={at}&row={}", visitor.number("row")),
+        _ => format!("/plan?table={at}"),
     };
     Ok(visitor.save(&work, &fields, &next, |draft| {
         if fields.find("k").is_some() {

@@ -86,6 +86,8 @@ impl Note {
 pub(crate) struct Totals {
     /// The share of patients who are found with the knowledge that the plan assumes.
     pub(crate) risk: Option<f64>,
+    /// The plan's limit on that share.
+    pub(crate) limit: Option<f64>,
     /// The smallest class in any table, or over linked tables.
     pub(crate) smallest_class: Option<u64>,
     pub(crate) records_in: u64,
@@ -111,6 +113,7 @@ impl Figures {
         let identifies = !self.identifiers().is_empty();
         Totals {
             risk: if identifies { Some(1.0) } else { guess },
+            limit: self.conclusion.as_ref().and_then(|conclusion| conclusion.limit),
             smallest_class: if identifies { Some(1) } else { classes.min() },
             records_in: self.files.iter().map(|file| file.input.records).sum(),
             records_out: self.files.iter().map(|file| file.output.records).sum(),

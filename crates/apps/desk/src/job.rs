@@ -3,7 +3,7 @@
 use std::{
     future::Future,
     sync::{
-        Arc,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -83,6 +83,25 @@ impl<T: Send + Sync + 'static> Job<T> {
     /// For how long it has been running.
     pub(super) fn seconds(&self) -> u64 {
         self.began.elapsed().as_secs()
+    }
+}
+
+/// A job that starts when a page first asks for it.
+pub(super) struct OnDemand<T>(Mutex<Option<Arc<Job<T>>>>);
+
+impl<T: Send + Sync + 'static> OnDemand<T> {
+    pub(super) fn new() -> Self {
+        Self(Mutex::default())
+    }
+
+    pub(super) fn get_or_start(&self, start: impl FnOnce() -> Job<T>) -> Arc<Job<T>> {
+        let mut job = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(job.get_or_insert_with(|| Arc::new(start())))
+    }
+
+    /// Cancels the job unless it has finished. The next request starts it again.
+    pub(super) fn stop(&self) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).take_if(|job| job.peek().is_none());
     }
 }
 

@@ -16,7 +16,8 @@
 //! |---|---|
 //! | `upload`, `columns`, `purpose`, `editor`, `review`, `release` | the pages, in order |
 //! | `questions` | the open questions about columns |
-//! | `links`, `reading`, `outcome`, `sample`, `phrases`, `images` | their sections |
+//! | `comparison`, `distribution`, `curve` | the consequences of a plan |
+//! | `links`, `diagram`, `reading`, `outcome`, `sample`, `phrases`, `images` | sections |
 //! | `work`, `draft`, `corrections`, `form` | inputs, settings and concurrent edits |
 //! | `scan`, `run`, `figures`, `job` | background work and its results |
 //! | `backend`, [`tools`] | calls of the library and of the program |
@@ -26,7 +27,11 @@
 
 mod backend;
 mod columns;
+mod comparison;
 mod corrections;
+mod curve;
+mod diagram;
+mod distribution;
 mod draft;
 mod editor;
 #[doc(hidden)]
@@ -119,6 +124,8 @@ fn router(backend: Backend, options: Options) -> Router {
         .merge(editor::routes())
         .merge(reading::routes())
         .merge(sample::routes())
+        .merge(comparison::routes())
+        .merge(curve::routes())
         .merge(questions::routes())
         .merge(review::routes())
         .merge(release::routes())

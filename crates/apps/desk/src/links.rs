@@ -35,6 +35,7 @@ pub(crate) fn overview(look: &Look, work: &Work, scan: &Scan, current: usize) ->
     let first = current - current % FILES_PER_PAGE;
     let rows = scan.tables.iter().enumerate().skip(first).take(FILES_PER_PAGE).map(row);
     html! {
+        (crate::diagram::tables(look, scan))
         (parts::table(look, look.say("Tables and links", "数据表及其关联"), &heads, rows))
         p .rows {
             @if first > 0 { a href=(url(first - 1)) { (look.say("Previous files", "上一页")) } }
@@ -79,7 +80,7 @@ fn places(scan: &Scan) -> impl Iterator<Item = Place<'_>> {
 }
 
 /// The primary column of the same key, or else its first column in another table.
-fn referenced<'a>(scan: &'a Scan, table: &Table, column: &Column) -> Option<Place<'a>> {
+pub(crate) fn referenced<'a>(scan: &'a Scan, table: &Table, column: &Column) -> Option<Place<'a>> {
     places(scan)
         .filter(|(other, it)| it.key == column.key && (it.primary || other.file != table.file))
         .min_by_key(|(_, it)| !it.primary)

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::{Conclusion, IDENTIFIERS_REMOVED, LocalRecoding, Warning};
+use medveil_report::{Conclusion, IDENTIFIERS_REMOVED, LocalRecoding, Sharing, Warning, Words};
 use medveil_web::Look;
 
 use crate::{
@@ -71,13 +71,15 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         (name, shown, remark)
     };
     let read = format!("{}{}", look.say("of ", "原始记录数："), parts::number(now.records_in));
+    let limit = now.limit.map_or_else(|| look.say("none", "无").to_owned(), percent);
+    let found = look.say(
+        "patients found with the assumed knowledge; limit: ",
+        "按假定的背景知识可找出的患者；上限：",
+    );
     parts::figures([
         figure(
             look.say("Re-identification risk", "重标识风险"),
-            look.say(
-                "patients found with the knowledge that the plan assumes",
-                "按方案假定的背景知识可找出的患者",
-            ),
+            &format!("{found}{limit}"),
             &|it| it.risk.map(percent),
         ),
         figure(
@@ -124,9 +126,7 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     html! {
         (named_people(look, &figures.identifiers()))
         (questions::notice(look, work, output.questions.len()))
-        @for sentence in figures.conclusion.iter().flat_map(Conclusion::sentences) {
-            p .conclusion { (look.say(&sentence.en, &sentence.zh)) }
-        }
+        @if let Some(conclusion) = &figures.conclusion { (verdict(look, conclusion)) }
         (parts::notices(
             look.say("Columns that lose most of their information", "丢失大部分信息的列"),
             &lost.collect::<Vec<_>>(), 3
@@ -143,6 +143,21 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
             }
         }
     }
+}
+
+/// The decision and its reasons, in the words of the report.
+fn verdict(look: &Look, conclusion: &Conclusion) -> Markup {
+    let class = match conclusion.sharing() {
+        sharing if sharing.is_refusal() => "panel alarm",
+        Sharing::LowRisk => "notice good",
+        _ => "notice",
+    };
+    let say = |words: Words| html! { (look.say(&words.en, &words.zh).replace('`', "")) };
+    html! { div class=(class) {
+        strong .sentence { (say(conclusion.headline())) }
+        ul .notes { @for sentence in conclusion.findings() { li { (say(sentence)) } } }
+        @for step in conclusion.advice() { p .note { (say(step)) } }
+    } }
 }
 
 fn is_urgent(note: &Note) -> bool {

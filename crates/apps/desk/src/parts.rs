@@ -45,6 +45,17 @@ pub(crate) fn patient_data_notice(look: &Look) -> Markup {
     }
 }
 
+/// Cuts a label of a chart to about `width` Latin letters, since SVG does not wrap text.
+pub(crate) fn shortened(text: &str, width: usize) -> String {
+    let mut used = 0;
+    let fits = |letter: &char| {
+        used += if letter.is_ascii() { 1 } else { 2 };
+        used <= width
+    };
+    let start: String = text.chars().take_while(fits).collect();
+    if start.len() < text.len() { start + "…" } else { start }
+}
+
 /// A text of a JSON value: a string without quotes, nothing for `null`.
 pub(crate) fn text(value: &Value) -> String {
     match value {

@@ -17,15 +17,17 @@ use medveil_words::Language;
 
 use crate::{
     backend::{Backend, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
+    comparison::Pseudonyms,
+    curve::Point,
     draft::Draft,
     figures::{Figures, Totals},
     files::{Item, list},
     images::{IdScope, ImageChoice},
-    job::Job,
+    job::{Job, OnDemand},
     phrases::Removal,
     plan::Plan,
     tools::Failed,
-    work::Folder,
+    work::{Folder, Work},
 };
 
 pub(crate) struct Run {
@@ -39,6 +41,9 @@ pub(crate) struct Run {
     pub(crate) job: Arc<Job<Output>>,
     /// The verified files, once the steward has asked for the release.
     pub(crate) release: OnceLock<Job<Vec<Item>>>,
+    /// The results of the same plan with other values of k.
+    pub(crate) curve: OnDemand<Vec<Point>>,
+    pub(crate) pseudonyms: OnDemand<Pseudonyms>,
     folder: Folder,
 }
 
@@ -55,6 +60,7 @@ pub(crate) struct Output {
 }
 
 /// What a run starts from.
+#[derive(Clone)]
 pub(crate) struct Setup {
     pub(crate) revision: usize,
     pub(crate) draft: Arc<Draft>,
@@ -63,11 +69,13 @@ pub(crate) struct Setup {
     pub(crate) stamp: u64,
     pub(crate) language: Language,
     pub(crate) previous: Option<Totals>,
+    pub(crate) lists_pseudonyms: bool,
 }
 
 impl Run {
     pub(crate) fn start(backend: &Backend, setup: Setup) -> Result<Self, Failed> {
-        let Setup { revision, draft, plan, input, stamp, language, previous } = setup;
+        let Setup { revision, draft, plan, input, stamp, language, previous, lists_pseudonyms } =
+            setup;
         let folder = Folder::new()?;
         let scope = IdScope { key: draft.key.clone(), study: draft.study(), stamp };
         let deid = Deid {
@@ -75,6 +83,7 @@ impl Run {
             key: scope.key.clone(),
             study: scope.study.clone(),
             earlier: draft.earlier.clone(),
+            lists_pseudonyms,
             language,
         };
         fs::create_dir(deid.path(SETTINGS))?;
@@ -86,7 +95,34 @@ impl Run {
         let progress = Arc::clone(&input.progress);
         let task = execute(backend.clone(), input, deid, draft.images.clone(), scope.clone());
         let (job, release) = (Arc::new(Job::tracked(progress, task)), OnceLock::new());
-        Ok(Self { revision, draft, plan, scope, language, previous, job, release, folder })
+        let (curve, pseudonyms) = (OnDemand::new(), OnDemand::new());
+        Ok(Self {
+            revision,
+            draft,
+            plan,
+            scope,
+            language,
+            previous,
+            job,
+            release,
+            curve,
+            pseudonyms,
+            folder,
+        })
+    }
+
+    /// The setup of a trial with the same draft, which never becomes the release.
+    pub(crate) fn trial(&self, work: &Work) -> Setup {
+        Setup {
+            revision: self.revision,
+            draft: Arc::clone(&self.draft),
+            plan: self.plan.clone(),
+            input: work.input(&self.draft.reading),
+            stamp: self.scope.stamp,
+            language: self.language,
+            previous: None,
+            lists_pseudonyms: false,
+        }
     }
 
     /// Verifies the output as soon as it is complete, whether or not a page is open.

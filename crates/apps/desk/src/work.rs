@@ -176,7 +176,16 @@ impl Work {
             let (revision, draft) = (state.history.len(), Arc::clone(&state.draft));
             let Some(plan) = draft.plan()? else { return Ok(None) };
             let (input, previous) = (self.input(&draft.reading), state.totals);
-            let setup = Setup { revision, draft, plan, input, stamp, language, previous };
+            let setup = Setup {
+                revision,
+                draft,
+                plan,
+                input,
+                stamp,
+                language,
+                previous,
+                lists_pseudonyms: false,
+            };
             state.run = Some(Arc::new(Run::start(backend, setup)?));
         }
         Ok(state.run.clone())
@@ -187,6 +196,10 @@ impl Work {
         let mut state = self.state();
         state.scan.take_if(|scan| scan.job.peek().is_none());
         state.run.take_if(|run| run.is_busy());
+        if let Some(run) = &state.run {
+            run.curve.stop();
+            run.pseudonyms.stop();
+        }
         if let Some(publication) = &state.publication {
             publication.job.cancel();
         }

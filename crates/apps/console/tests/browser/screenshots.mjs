@@ -31,20 +31,22 @@ task("desk", "a picture of the desk's preview", async ({ actAs }) => {
   await u.click(["Choose a purpose", "选择用途"]);
   await u.click(["Share with a research partner", "提供给合作单位做研究"]);
   await u.see(["Records released", "输出记录数"]);
-  await save(u, "desk");
+  await save(u, "desk", 1120, 760);
+  await u.click(["Compare before and after", "对比处理前后"]);
+  await u.see(["Next patient", "下一名患者"]);
+  const charts = await u.page.locator("figure").first().boundingBox();
+  await save(u, "desk-compare", 1120, charts ? Math.ceil(charts.y + charts.height) + 8 : 670);
 });
 
-task("report", "a picture of the report that the tour writes", async ({ actAs, lang }) => {
+task("report", "a picture of the guide's report", async ({ actAs, lang }) => {
   /** @param {string} line */
   const medveil = (line) =>
     execFileSync(MEDVEIL, ["--lang", lang, ...line.split(" ")], { cwd: HOSPITAL, stdio: "pipe" });
-  const tables = ["patients", "visits", "diagnoses", "labs", "medications"];
-  const files = tables.map((table) => `sample/${table}.csv`).join(" ");
   medveil("synth --patients 200 --seed 1 --formats csv --out sample --overwrite");
-  medveil(`deid ${files} --plan hipaa-safe-harbor --key keys/data.key --out shown --overwrite`);
-  const u = await actAs("visitor", { url: pathToFileURL(`${HOSPITAL}/shown/report.html`).href });
-  await u.page.setViewportSize({ width: 940, height: 640 });
-  const list = u.page.locator("dl", { hasText: "Records released" }).first();
-  const figures = await list.boundingBox();
-  await save(u, "report", 940, figures ? Math.ceil(figures.y + figures.height) + 16 : 640);
+  const options = "--plan research-cohort --key keys/data.key --study glucose-2026";
+  medveil(`deid sample ${options} --out shown --overwrite`);
+  const u = await actAs("visitor", { url: pathToFileURL(`${HOSPITAL}/shown.steward.html`).href });
+  await u.page.setViewportSize({ width: 992, height: 640 });
+  const first = await u.page.locator(".first").boundingBox();
+  await save(u, "report", 992, first ? Math.ceil(first.y + first.height) + 24 : 640);
 });

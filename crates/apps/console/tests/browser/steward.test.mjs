@@ -21,6 +21,7 @@ const UPDATED = ["The preview is up to date.", "预览已更新。"];
 const NEXT = ["Continue", "下一步"];
 const CREATE = ["Create the release", "生成发布包"];
 const ZIP = ["Download all", "全部下载"];
+const COMPARE = ["Compare before and after", "对比处理前后"];
 const SAVE = ["Save corrections", "保存更正"];
 
 /** @param {User} u */
@@ -139,6 +140,42 @@ task(14, "a workbook is published without an address or a key", async ({ actAs, 
   await u.see(["Contract name", "合同名称"]);
 });
 
+task("compare", "one patient is compared before and after", async ({ actAs, say }) => {
+  const [u, markup] = [await actAs("desk"), "<b>x</b>"];
+  // A result that only one patient has shows whether both sides are the same person.
+  const rows = data.PATIENTS.map(({ id, name, age }, at) => [id, name, age, 4 + at / 100, markup]);
+  const table = data.csv([["patient_id", "name", "age", "glucose", "department"], ...rows]);
+  await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
+  await choose(u);
+  await u.click(COMPARE);
+  await u.click(["Next patient", "下一名患者"]);
+  await u.see(["Previous patient", "上一名患者"]);
+  const cells = (/** @type {string} */ column) =>
+    u.within(new RegExp(`^${column}`)).scope.locator("td").allInnerTexts();
+  const [, id, pseudonym] = await cells("patient_id");
+  const [, name, , glucose] = rows.find((row) => row[0] === id) ?? [];
+  assert.deepEqual(await cells("name"), ["name", name, say("removed", "已删除")]);
+  assert.deepEqual(await cells("glucose"), ["glucose", `${glucose}`, say("unchanged", "未改动")]);
+  assert.equal((await cells("department"))[1], markup);
+  assert.ok(!u.page.url().includes(id));
+  await u.page.getByRole("img", { name: /% → / }).first().waitFor();
+  await u.click(["Back to the plan", "返回方案"]);
+  const file = `${await release(u)}/visits.csv`;
+  const at = data.column(file, "patient_id").indexOf(pseudonym);
+  assert.equal(data.column(file, "glucose")[at], `${glucose}`);
+});
+
+task("curve", "k is chosen from its risk and loss", async ({ actAs }) => {
+  const u = await actAs("desk");
+  await u.upload(FILES, data.workbook());
+  await choose(u);
+  await u.click(["Try other values of k", "试算不同的 k"]);
+  const risk = await u.page.locator("tr", { hasText: "k = 20" }).locator("td").nth(1).innerText();
+  await u.click(["Use k = 20", "采用 k = 20"]);
+  await u.see(["Smallest group", "最小等价类"]);
+  assert.ok((await smallestGroup(u)) >= 20 && (await u.text()).includes(risk));
+});
+
 task("links", "a corrected link gives the command line's release", async ({ actAs }) => {
   const [u, input] = [await actAs("desk"), data.linkedFiles("F7")];
   await u.upload(FOLDER, input);
@@ -166,8 +203,9 @@ task("text", "a wrong removal is overruled", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FOLDER, data.folderOf({ "notes.csv": data.csv([["mrn", "note"], ...rows]) }));
   await choose(u, ["Consult a doctor elsewhere", "远程会诊"]);
-  await u.click(["Show rows before and after", "查看处理前后的数据"]);
+  await u.click(COMPARE);
   await u.see("[person-name]");
+  await u.click(["Back to the plan", "返回方案"]);
   await u.click(["Review removed text", "审核被删除的文本"]);
   await u.within("Mercy Hospital").see(/^20$/);
   await u.within("Mercy Hospital").check(["Keep in the text", "不删除"]);

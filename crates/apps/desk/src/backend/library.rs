@@ -24,7 +24,7 @@ use medveil_table::{Hints, Job};
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::{Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
+use super::{CROSSWALK, Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
 use crate::{figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed};
 
 /// Cancels a run when its caller stops waiting.
@@ -127,6 +127,7 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
     (options.key, options.study) = (Some(deid.key.clone()), Some(deid.study.clone()));
     (options.decisions, options.review_images) = (Some(Arc::clone(decisions)), true);
     options.earlier.clone_from(&deid.earlier);
+    options.crosswalk = deid.lists_pseudonyms.then(|| deid.path(CROSSWALK));
     options.trial = Some(deid.path(TRIAL_CHOICES));
     Run::new(plan, options).map_err(Failed::coded)
 }

@@ -54,6 +54,8 @@ pub(crate) struct Deid {
     pub(crate) key: PathBuf,
     pub(crate) study: String,
     pub(crate) earlier: Vec<PathBuf>,
+    /// Whether to write [`CROSSWALK`]. Only the library does.
+    pub(crate) lists_pseudonyms: bool,
     pub(crate) language: Language,
 }
 
@@ -86,6 +88,7 @@ pub(crate) const SETTINGS: &str = "settings";
 pub(crate) const STEWARD_REPORT: &str = "steward.html";
 /// The choices of a preview, which enter the study's record only with its release.
 pub(crate) const TRIAL_CHOICES: &str = "choices.json";
+pub(crate) const CROSSWALK: &str = "crosswalk.csv";
 pub(crate) const REFUSED_REPORT: &str = "refused.html";
 
 impl Backend {
