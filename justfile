@@ -5,7 +5,7 @@ set shell := ["bash", "-euo", "pipefail", "-c"]
 _default:
     @just --list --unsorted
 
-# The README's tour: a synthetic hospital, de-identified and shared in a consortium.
+# The README's first example: one study in a synthetic consortium.
 demo:
     @awk '$0 == "```sh demo" { on = 1; next } /^```/ { on = 0 } on' README.md | bash -euxo pipefail
 

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use comfy_table::{Table, presets};
 use medveil_commands::console::{Console, Lang};
 use medveil_commands::failure::Failure;
 use medveil_commands::node_args::NodeArgs;
@@ -22,7 +21,7 @@ use medveil_run::Stage;
 use medveil_synth::{csv, fhir};
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, ClusterError, LOG, free_ports};
+use crate::cluster::{Cluster, ClusterError, free_ports};
 use crate::layout::{CUSTODIAN, DATA_KEY, GENOTYPES, PATIENTS, TABLE, VISITS};
 use crate::showcase::{Lobby, MIN_PATIENTS, Showcase};
 use crate::{first_release, tour};
@@ -59,6 +58,25 @@ impl DemoArgs {
     }
 }
 
+/// `medveil demo`, with the flags that came after [`DemoArgs`] was released.
+#[doc(hidden)]
+#[derive(Args, Clone, Debug)]
+#[non_exhaustive]
+pub struct DemoCommand {
+    #[command(flatten)]
+    args: DemoArgs,
+    /// Follow one study on a screen or two: consent, application, delivery and withdrawal
+    #[arg(long, conflicts_with_all = ["tour", "json"])]
+    study: bool,
+}
+
+impl DemoCommand {
+    /// Runs the demo.
+    pub fn run(&self, console: &Console) -> Result<(), Failure> {
+        start(self.args.clone(), self.study, console)
+    }
+}
+
 const DEFAULT_DIR: &str = "medveil-demo";
 
 /// The members: name on the ledger, display name and role.
@@ -80,9 +98,16 @@ const READY: Duration = Duration::from_secs(300);
 
 /// Runs the demo.
 pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
+    start(args.clone(), false, console)
+}
+
+fn start(mut args: DemoArgs, study: bool, console: &Console) -> Result<(), Failure> {
     let interrupted = medveil_commands::signals::service();
-    let mut args = args.clone();
-    if args.tour && args.dir == Path::new(DEFAULT_DIR) {
+    if study && args.patients() < MIN_PATIENTS as u64 {
+        let label = console.text("--study needs at least", "--study 至少需要");
+        return Err(Failure::unusable(format!("{label} --patients {MIN_PATIENTS}")));
+    }
+    if (args.tour || study) && args.dir == Path::new(DEFAULT_DIR) {
         args.dir = untoured(&args.dir);
     }
     let args = &args;
@@ -100,10 +125,19 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
     let report = (args.tour && !args.json && !tour::has_run(&args.dir))
         .then(|| first_release::run(&args.dir.join(MEMBERS[0].0), console))
         .transpose()?;
-    let start = Instant::now();
     let lang = if console.lang() == Lang::Zh { "zh" } else { "en" };
     let mut cluster = Cluster::open(&args.dir, Some(args.port), &["--lang", lang])
         .map_err(|error| failed(&error, console))?;
+    let is_browsed = !args.exit && !args.json;
+    let lobby = if is_browsed { lobby(args, &cluster, console)? } else { None };
+    let link = format!(
+        "{}\n  {}\n",
+        console.text("Open in a browser:", "请在浏览器中打开："),
+        lobby.as_ref().map_or_else(|| pages(&cluster), Lobby::url)
+    );
+    if is_browsed {
+        console.print(&link)?;
+    }
     if !args.json {
         console.note(console.text("Starting seven nodes ...", "七个节点正在启动……"));
     }
@@ -114,9 +148,10 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
     }
     ready.map_err(|error| failed(&error, console))?;
     let note = notarise(args, &cluster, console)?;
-    let elapsed = start.elapsed();
-    if !args.json {
-        show(args, &cluster, &note, continued, elapsed, console)?;
+    if study {
+        tour::study::run(&args.dir, args.patients(), &cluster, &interrupted, console)?;
+    } else if !args.json {
+        show(args, &cluster, &note, continued, console)?;
     }
     let tour = match args.tour {
         true => tour::run(&args.dir, args.patients(), &cluster, &interrupted, args.json, console)?,
@@ -134,26 +169,21 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
         console.print(format_args!("{label}{}", report.display()))?;
     }
     if !args.exit {
-        let lobby = if args.json { None } else { showcase(args, &cluster, &interrupted, console)? };
-        if !args.json && !interrupted.load(Ordering::SeqCst) {
-            console.print(format_args!(
-                "\n{} {}",
-                console.text("Open in a browser:", "请在浏览器中打开："),
-                lobby.as_ref().map_or_else(|| pages(&cluster), Lobby::url)
-            ))?;
+        if let Some(Err(failure)) = lobby.as_ref().map(|lobby| lobby.populate(&interrupted)) {
+            let label = console.text("the sample content is incomplete: ", "示例内容不完整：");
+            console.note(format!("{label}{failure}"));
+        }
+        // The first link has scrolled away.
+        if is_browsed && (args.tour || study) {
+            console.print(format_args!("\n{link}"))?;
         }
         wait(&mut cluster, &interrupted, console)?;
     }
     stopped(cluster, args, console)
 }
 
-/// Adds the sample content, and serves the start page.
-fn showcase(
-    args: &DemoArgs,
-    cluster: &Cluster,
-    interrupted: &AtomicBool,
-    console: &Console,
-) -> Result<Option<Lobby>, Failure> {
+/// Serves the start page, if the consortium can have sample content.
+fn lobby(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Option<Lobby>, Failure> {
     let showcase = Showcase::new(&args.dir, cluster, *console);
     // `--dir` may name any consortium, but only the demo's keys may reach a browser.
     let genesis = read_genesis(&args.dir.join(Folder::GENESIS));
@@ -164,11 +194,6 @@ fn showcase(
         let label = console.text("sample content needs at least", "生成示例内容至少需要");
         console.note(format!("{label} --patients {MIN_PATIENTS}"));
         return Ok(None);
-    }
-    console.note(console.text("\npreparing the sample content ...", "\n正在准备示例内容……"));
-    if let Err(failure) = showcase.populate(interrupted) {
-        let label = console.text("the sample content is incomplete: ", "示例内容不完整：");
-        console.note(format!("{label}{failure}"));
     }
     Lobby::start(showcase, args.port.wrapping_add(MEMBERS.len() as u16)).map(Some)
 }
@@ -375,110 +400,44 @@ fn summary(args: &DemoArgs, cluster: &Cluster, note: &Note, continued: bool) -> 
     })
 }
 
-/// Prints the addresses and files of the consortium.
+/// Prints the members, and commands to try.
 fn show(
     args: &DemoArgs,
     cluster: &Cluster,
     note: &Note,
     continued: bool,
-    elapsed: Duration,
     console: &Console,
 ) -> Result<(), Failure> {
-    let genesis_file = args.dir.join(Folder::GENESIS);
-    let chain =
-        read_genesis(&genesis_file).map_err(|refusal| refused(&refusal, console))?.chain_id();
-    console.print(match (console.lang(), continued) {
-        (Lang::En, false) => {
-            format!(
-                "A new seven-node consortium started in {:.1} s: chain {chain}",
-                elapsed.as_secs_f64()
-            )
-        }
-        (Lang::En, true) => {
-            format!("The consortium continues after {:.1} s: chain {chain}", elapsed.as_secs_f64())
-        }
-        (Lang::Zh, false) => {
-            format!("由七个成员组成的新联盟已运行（{:.1} 秒）：链 {chain}", elapsed.as_secs_f64())
-        }
-        (Lang::Zh, true) => format!("联盟继续运行（{:.1} 秒）：链 {chain}", elapsed.as_secs_f64()),
+    console.print(match continued {
+        true => console.text("The consortium continues:", "联盟继续运行："),
+        false => console.text("A new consortium is running:", "新联盟已运行："),
     })?;
-    let mut table = Table::new();
-    table.load_style(presets::UTF8_BORDERS_ONLY).set_header(match console.lang() {
-        Lang::En => ["member", "name", "HTTP", "folder", "block"],
-        Lang::Zh => ["成员", "名称", "HTTP", "文件夹", "区块"],
-    });
-    for (member, digest) in cluster.members.iter().zip(&note.digests) {
+    for member in &cluster.members {
         let name = MEMBERS.iter().find(|(organisation, ..)| *organisation == member.organisation);
         // A name consists of the Chinese name, a space and the English name.
-        let name = name.and_then(|(_, name, _)| name.split_once(' ')).unwrap_or_default();
-        table.add_row([
-            member.organisation.clone(),
-            console.text(name.1, name.0).to_owned(),
-            member.url(),
-            member.folder.display().to_string(),
-            format!("{} {}", note.height, digest.get(..8).unwrap_or(digest)),
-        ]);
+        let (zh, en) = name.and_then(|(_, name, _)| name.split_once(' ')).unwrap_or_default();
+        let (id, name) = (&member.organisation, console.text(en, zh));
+        console.print(format_args!("  {id:<12} {}  {name}", member.url()))?;
     }
-    console.print(table)?;
-    let Note { id, height, latency, .. } = note;
-    console.print(match console.lang() {
+    let (dir, height) = (args.dir.display(), note.height);
+    let text = match console.lang() {
         Lang::En => format!(
-            "hospital-1 noted that its extract was captured: transaction {id}\
-             \n  final at height {height} after {} ms, the same block on all seven nodes",
-            latency.as_millis()
+            "All seven nodes agree on block {height}. Each member's settings, keys, log and \
+             synthetic patients are in {dir}. Try:"
         ),
         Lang::Zh => format!(
-            "hospital-1 在账本上记录了数据采集：交易 {id}\
-             \n  {} 毫秒后于高度 {height} 最终确认，七个节点上的区块相同",
-            latency.as_millis()
+            "七个节点对区块 {height} 达成一致。各成员的设置、密钥、日志和虚构的患者数据都在 \
+             {dir} 中。可以尝试："
         ),
-    })?;
-    let first = &cluster.members[0];
-    let url = first.url();
-    let of_first = |name: &str| first.folder.join(name).display().to_string();
-    let administrator = Folder::new(&first.folder).administrator_key_file().display().to_string();
-    let patients = args.dir.join("hospital-N").join(PATIENTS).display().to_string();
-    let evidence = args.dir.join(EVIDENCE).display().to_string();
-    let genesis = genesis_file.display().to_string();
-    let places = [
-        (("settings", "设置"), of_first("node.toml"), ("", "")),
-        (
-            ("keys", "密钥"),
-            of_first("keys"),
-            (
-                "node.key votes, custodian.key and administrator.key sign transactions",
-                "node.key 用于投票，custodian.key 与 administrator.key 用于签署交易",
-            ),
-        ),
-        (("log", "日志"), of_first(LOG), ("", "")),
-        (("patients", "患者"), patients, ("made up", "均为虚构")),
-        (
-            ("evidence", "证据"),
-            evidence.clone(),
-            ("of the note above, from hospital-2's node", "上述记录的证据，取自 hospital-2 的节点"),
-        ),
-        (
-            ("genesis", "创世"),
-            genesis.clone(),
-            ("all that is needed to check evidence", "核验证据只需此文件"),
-        ),
-    ];
-    let mut table = Table::new();
-    table.load_style(presets::NOTHING);
-    for (name, path, remark) in places {
-        table.add_row([
-            console.text(name.0, name.1).to_owned(),
-            path,
-            console.text(remark.0, remark.1).to_owned(),
-        ]);
-    }
-    console.print(format_args!("\n{}\n{table}", console.text("Files", "各项内容的位置")))?;
+    };
+    console.print("")?;
+    console.paragraph(text, 0)?;
+    let (url, evidence) = (cluster.members[0].url(), args.dir.join(EVIDENCE));
     console.print(format_args!(
-        "\n{}\n  medveil verify {evidence} --genesis {genesis}\n  medveil node status --node {url}\
-         \n  medveil audit trail organisation/hospital-1 --node {url}\
-         \n  medveil governance propose --help   ({}: --account {administrator})",
-        console.text("Try", "可以尝试"),
-        console.text("sign with", "签署用"),
+        "  medveil verify {} --genesis {}\n  medveil node status --node {url}\
+         \n  medveil audit trail organisation/hospital-1 --node {url}",
+        evidence.display(),
+        args.dir.join(Folder::GENESIS).display(),
     ))
 }
 
@@ -497,20 +456,12 @@ fn wait(cluster: &mut Cluster, interrupted: &AtomicBool, console: &Console) -> R
 
 /// Stops the nodes and prints a message.
 fn stopped(mut cluster: Cluster, args: &DemoArgs, console: &Console) -> Result<(), Failure> {
-    let start = Instant::now();
     cluster.stop_all();
     if !args.json || std::io::stderr().is_terminal() {
-        let (took, dir) = (start.elapsed().as_secs_f64(), args.dir.display());
+        let dir = args.dir.display();
         console.note(match console.lang() {
-            Lang::En => {
-                format!(
-                    "all nodes stopped in {took:.1} s; their data remain in {dir}; delete it to \
-                     start over"
-                )
-            }
-            Lang::Zh => format!(
-                "全部节点已在 {took:.1} 秒内停止；所有内容均在 {dir} 中，删除后即可重新开始"
-            ),
+            Lang::En => format!("All nodes have stopped. Delete {dir} to start over."),
+            Lang::Zh => format!("全部节点已停止。删除 {dir} 即可重新开始。"),
         });
     }
     Ok(())

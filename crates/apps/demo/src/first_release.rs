@@ -51,40 +51,54 @@ fn medveil(folder: &Path, command: &str, console: &Console) -> Result<(), Failur
     Err(Failure::Refused(console.text("the command above failed", "上述命令执行失败").to_owned()))
 }
 
-/// Prints every column of one visit before and after, with the detail that the column keeps.
-fn show_visit(source: &Path, release: &Path, console: &Console) -> Result<(), Failure> {
+/// Prints every column of one visit before and after.
+pub fn show_visit(source: &Path, release: &Path, console: &Console) -> Result<(), Failure> {
     let (before, after) = (Csv::read(source, "visits")?, Csv::read(release, "visits")?);
-    // The release is shuffled, but the plan keeps costs, so a unique cost finds the same visit.
-    let (costs, released_costs) = (before.column("cost")?, after.column("cost")?);
-    let (row, released_row) = costs
+    // The release is shuffled, but the plan keeps results, so unique ones find the same visit.
+    let (results, released_results) = (before.results()?, after.results()?);
+    let (row, released_row) = results
         .iter()
-        .zip(before.column("hba1c")?)
         .enumerate()
         .filter(|(_, (_, hba1c))| !hba1c.is_empty())
-        .filter(|(_, (cost, _))| costs.iter().filter(|other| other == cost).count() == 1)
-        .find_map(|(row, (cost, _))| Some((row, released_costs.iter().position(|c| c == cost)?)))
+        .filter(|(_, own)| results.iter().filter(|other| other == own).count() == 1)
+        .find_map(|(row, own)| Some((row, released_results.iter().position(|other| other == own)?)))
         .ok_or_else(|| {
             Failure::unusable(
                 console
                     .text("too few visits: increase --patients", "就诊记录太少：请增大 --patients"),
             )
         })?;
-    let distinct = |values: &[&str]| {
-        values.iter().filter(|value| !value.is_empty()).collect::<HashSet<_>>().len()
-    };
     let mut table = Table::new();
-    table.load_style(presets::UTF8_BORDERS_ONLY).set_header([
-        console.text("one visit", "一次就诊"),
-        console.text("source", "原始数据"),
-        console.text("release", "发布数据"),
-        console.text("distinct values", "不同取值数"),
+    table.load_style(presets::NOTHING).set_header([
+        console.text("One visit", "一次就诊"),
+        console.text("in the hospital", "原始数据"),
+        console.text("in the release", "发布数据"),
     ]);
+    let mut unchanged = Vec::new();
     for name in before.header() {
-        let (values, released) = (before.column(name)?, after.column(name)?);
-        let detail = format!("{} -> {}", distinct(&values), distinct(&released));
-        table.add_row([name, values[row], released[released_row], &detail]);
+        // A release lacks the columns that its request did not ask for.
+        let released = after.column(name).map_or("", |cells| cells[released_row]);
+        match (before.column(name)?[row], released) {
+            (value, released) if value == released => unchanged.push(name),
+            (value, released) => {
+                let removed = console.text("(removed)", "（已删除）");
+                let released = if released.is_empty() { removed } else { released };
+                table.add_row([name, &shortened(value), released]);
+            }
+        }
     }
-    console.print(format_args!("\n{table}"))
+    console.print("")?;
+    table.lines().try_for_each(|line| console.print(format_args!("  {}", line.trim_end())))?;
+    let label = console.text("Unchanged: ", "未改动：");
+    console.paragraph(format_args!("   {label}{}", unchanged.join(", ")), 5)
+}
+
+/// Cuts a Chinese address to the width of an identity number.
+fn shortened(value: &str) -> String {
+    match value.char_indices().nth(9) {
+        Some((end, _)) if !value.is_ascii() => format!("{}...", &value[..end]),
+        _ => value.to_owned(),
+    }
 }
 
 /// Prints the result of the same analysis on the source and on the release.
@@ -164,6 +178,11 @@ impl Csv {
         self.rows.first().into_iter().flatten().map(String::as_str)
     }
 
+    /// The glucose and the HbA1c of each visit.
+    fn results(&self) -> Result<Vec<(&str, &str)>, Failure> {
+        Ok(std::iter::zip(self.column("glucose")?, self.column("hba1c")?).collect())
+    }
+
     fn column(&self, name: &str) -> Result<Vec<&str>, Failure> {
         self.header()
             .position(|column| column == name)
@@ -177,7 +196,7 @@ impl Csv {
 }
 
 const TABLES: [&str; 5] = ["patients", "visits", "diagnoses", "labs", "medications"];
-const PLAN: &str = "hipaa-safe-harbor";
+const PLAN: &str = "research-cohort";
 
 /// The folder of the release, in the hospital's folder.
 const RELEASE: &str = "tour-release";

@@ -9,7 +9,7 @@
 //! | `layout`, `genotypes` | the files of its hospitals |
 //! | `first_release` | the opening of the tour: one hospital, before and after de-identification |
 //! | `showcase` | its sample content, and the start page with its roles |
-//! | `tour` | `medveil demo --tour`, one file for each step |
+//! | `tour` | `medveil demo --tour`, one file for each step, and its short form `--study` |
 //! | `drill` | `medveil drill`: an emergency as an exercise |
 //! | `bench` | `medveil bench`, one module for each benchmark |
 //! | `cluster` | node processes on this machine, for all of the above |

@@ -16,11 +16,12 @@ pub enum Command {
     /// Run a whole consortium on this machine: five hospitals, two regulators
     #[command(after_help = "Examples:\
                             \n  medveil demo\
+                            \n  medveil demo --study --exit\
                             \n  medveil demo --tour --exit\
                             \n  medveil demo --dir trial --port 9000 --exit\n\n\
                             Ctrl-C stops it. The next start continues the same chain; remove DIR \
                             to start over.")]
-    Demo(medveil_demo::consortium::DemoArgs),
+    Demo(medveil_demo::consortium::DemoCommand),
     /// Found a consortium: create its genesis file
     Network(network::NetworkArgs),
     /// Set up, run, inspect, back up and restore a node
@@ -103,7 +104,7 @@ impl Command {
     /// Runs the command.
     pub fn run(&self, console: &Console) -> Result<(), Failure> {
         match self {
-            Command::Demo(args) => medveil_demo::consortium::run(args, console),
+            Command::Demo(args) => args.run(console),
             Command::Network(args) => network::run(args, console),
             Command::Node(args) => node::run(args, console),
             Command::Account(args) => account::run(args, console),

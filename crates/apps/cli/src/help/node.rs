@@ -10,7 +10,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "在本机运行一个完整的联盟：五家医院、两家监管机构"),
             (
                 "after",
-                "示例：\n  medveil demo\n  medveil demo --tour --exit\
+                "示例：\n  medveil demo\n  medveil demo --study --exit\
+                 \n  medveil demo --tour --exit\
                  \n  medveil demo --dir trial --port 9000 --exit\n\n\
                  按 Ctrl-C 停止。下次启动将继续同一条链；删除 DIR 即可重新开始。",
             ),
@@ -24,6 +25,7 @@ pub(super) const TEXTS: &[Texts] = &[
                 "先对一家医院的数据表去标识化，再逐步演示数据集在联盟中的流转。\
                  未指定 --dir 时，再次演示会使用带编号的新文件夹",
             ),
+            ("study", "用一两屏的篇幅演示一项研究：授权、申请、交付、撤回"),
             ("port", "各节点依次使用 127.0.0.1 的此端口及其后六个端口提供 HTTP 服务"),
             ("exit", "展示完毕即停止"),
             ("json", "以一个 JSON 对象代替表格输出"),

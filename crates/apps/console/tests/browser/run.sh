@@ -37,10 +37,12 @@ export MEDVEIL_URL=http://localhost:$port
   >"$folder/log" 2>&1 &
 demo=$!
 trap 'kill -INT "$demo" 2>/dev/null; wait "$demo" 2>/dev/null || true; rm -rf "$folder"' EXIT
-until MEDVEIL_START=$(grep -so 'http://localhost:.*' "$folder/log"); do
+# The link comes first, and this hint when the sample content is complete.
+until grep -qs Ctrl-C "$folder/log"; do
   kill -0 "$demo" 2>/dev/null || { cat "$folder/log" >&2; exit 1; }
   sleep 0.2
 done
+MEDVEIL_START=$(grep -o -m1 'http://localhost:.*' "$folder/log")
 if grep -A5 'content is incomplete\|示例内容不完整' "$folder/log" >&2; then exit 1; fi
 
 # In a debug build, an empty block each second costs the seven nodes half a core. Blocks with

@@ -10,6 +10,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Child, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::Router;
@@ -50,8 +51,8 @@ impl Lobby {
         let listener = bind(port).or_else(|_| bind(0))?;
         listener.set_nonblocking(true)?;
         let host = format!("localhost:{}", listener.local_addr()?.port());
-        let (invitation, desk) = Default::default();
-        let server = Arc::new(Server { demo, host, secret, invitation, desk });
+        let (is_ready, invitation, desk) = Default::default();
+        let server = Arc::new(Server { demo, host, secret, is_ready, invitation, desk });
         let router =
             Router::new().merge(assets::routes()).fallback(get(serve)).with_state(server.clone());
         let runtime =
@@ -59,6 +60,13 @@ impl Lobby {
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         runtime.spawn(async { axum::serve(listener, router).await });
         Ok(Self { server, _runtime: runtime })
+    }
+
+    /// Adds the sample content that is still missing. Until then, visitors are asked to wait.
+    pub fn populate(&self, interrupted: &AtomicBool) -> Result<(), Failure> {
+        let outcome = super::scenario::run(&self.server.demo, interrupted);
+        self.server.is_ready.store(true, Ordering::SeqCst);
+        outcome
     }
 
     /// The start page's URL, with its secret.
@@ -71,6 +79,7 @@ struct Server {
     demo: Showcase,
     host: String,
     secret: String,
+    is_ready: AtomicBool,
     invitation: Mutex<Option<Invitation>>,
     desk: Mutex<Option<Desk>>,
 }
@@ -86,6 +95,9 @@ async fn serve(State(server): State<Arc<Server>>, request: Parts) -> Response {
     let Some(role) = server.admit(&request).map(str::to_owned) else {
         return page::forbidden(look);
     };
+    if !server.is_ready.load(Ordering::SeqCst) {
+        return page::preparing(look);
+    }
     let respond =
         move || server.respond(&look, &role).unwrap_or_else(|error| page::failed(look, &error));
     let response = tokio::task::spawn_blocking(respond).await;

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::atomic::AtomicBool;
 
 use medveil_client::Client;
 use medveil_commands::console::Console;
@@ -48,11 +47,6 @@ impl Showcase {
     /// The ids of the first hospital's patients.
     pub fn patients(&self) -> Vec<String> {
         crate::tour::patient_ids(&self.dir.join(people::HOSPITAL), usize::MAX).unwrap_or_default()
-    }
-
-    /// Adds the sample content that is still missing.
-    pub fn populate(&self, interrupted: &AtomicBool) -> Result<(), Failure> {
-        scenario::run(self, interrupted)
     }
 
     fn person(&self, id: &str) -> Result<&Person, Failure> {

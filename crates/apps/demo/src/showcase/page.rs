@@ -93,6 +93,20 @@ fn letter(look: &Look, url: &str, invitation: &str) -> Markup {
     }
 }
 
+/// A page that reloads itself until the roles are ready.
+pub(super) fn preparing(look: Look) -> Response {
+    let title = look.say("The demo is starting", "演示正在启动");
+    let text = look.say(
+        "The nodes are starting, and sample content is being added. Your terminal shows the \
+         progress, and this page continues by itself.",
+        "正在启动节点并添加示例内容。进度见终端，完成后本页会自动跳转。",
+    );
+    let content = html! { h1 { (title) } p { (text) } };
+    let mut response = Page::new(&SITE, look, title.to_owned()).body(content);
+    response.headers_mut().insert("refresh", axum::http::HeaderValue::from_static("2"));
+    response
+}
+
 pub(super) fn forbidden(look: Look) -> Response {
     let title = look.say("Open the link in your terminal", "请打开终端中显示的链接");
     let text =

@@ -49,7 +49,15 @@ pub(super) fn run(demo: &Showcase, interrupted: &AtomicBool) -> Result<(), Failu
     prepare(demo).map_err(Failure::unusable)?;
     let scenario: Scenario =
         toml::from_str(include_str!("scenario.toml")).map_err(Failure::unusable)?;
-    scenario.stage.iter().try_for_each(|stage| stage.run(demo, interrupted))
+    let label = demo.console.text("adding sample content, stage", "正在添加示例内容，阶段");
+    demo.console.note("");
+    for (number, stage) in (1..).zip(&scenario.stage) {
+        if stage.step.iter().any(|step| !output_file(demo, &step.id).exists()) {
+            demo.console.note(format_args!("{label} {number}/{}", scenario.stage.len()));
+        }
+        stage.run(demo, interrupted)?;
+    }
+    Ok(())
 }
 
 /// Writes the input files and the new people's keys.

@@ -2,7 +2,8 @@
 
 use medveil_commands::command::plan_file::load_plan;
 use medveil_commands::failure::Failure;
-use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestSubmit};
+use medveil_ledger::action::{ContractAssume, ContractCountersign, ContractPublish, RequestSubmit};
+use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::terms::{Epsilon, Terms};
@@ -12,7 +13,7 @@ use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{
-    HOSPITALS, INSTITUTE, PLAN, Step, Tour, height, organisation, request, set, settlement,
+    HOSPITALS, INSTITUTE, Step, Tour, height, organisation, request, set, settlement, study,
 };
 
 /// The label of the contract.
@@ -23,7 +24,12 @@ pub(super) fn published(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let publisher = tour.administrator(HOSPITALS[0])?;
     let terms = terms(tour)?;
     let contract = ContractId::derive(tour.chain, organisation(HOSPITALS[0]), label);
-    let least = terms.min_cohort;
+    let (least, plan) = (terms.min_cohort, tour.plan);
+    if plan == study::PLAN {
+        // This plan protects against known demographics only, so the recipient needs controls.
+        let assumptions = Assumptions::new(Knowledge::Demographics, Controls::Medium);
+        tour.act(&publisher, ContractAssume { label, revision: 1, assumptions })?;
+    }
     tour.act(&publisher, ContractPublish { label, revision: 1, terms })?;
     tour.act(&publisher, settlement::tariff(contract))?;
     tour.study = Some(contract);
@@ -49,12 +55,12 @@ pub(super) fn published(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             tour.say(
                 format!(
                     "hospital-1/{LABEL}, from the template `multi-centre-study`: research on \
-                     diabetes, consented data only, plan `{PLAN}`, at least {least} patients a \
+                     diabetes, consented data only, plan `{plan}`, at least {least} patients a \
                      release, 2 of 3 approvals"
                 ),
                 format!(
                     "hospital-1/{LABEL}，依模板“多中心研究”：糖尿病研究，仅限已授权数据，\
-                     方案 `{PLAN}`，每次发布至少 {least} 名患者，3 票中 2 票批准"
+                     方案 `{plan}`，每次发布至少 {least} 名患者，3 票中 2 票批准"
                 ),
             ),
             tour.say(
@@ -96,7 +102,7 @@ pub(super) fn terms(tour: &Tour<'_>) -> Result<Terms, Failure> {
     let mut terms = Template::MultiCentreStudy.terms(&Particulars {
         owner,
         datasets: set(tour.datasets.values().copied())?,
-        plan: Digest(load_plan(PLAN)?.digest()),
+        plan: Digest(load_plan(tour.plan)?.digest()),
         ethics: request::approval(),
         now_ms: tour.now_ms(HOSPITALS[0])?,
         committee: set(committee)?,

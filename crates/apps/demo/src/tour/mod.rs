@@ -28,6 +28,7 @@ mod release;
 mod request;
 mod sandbox;
 mod settlement;
+pub mod study;
 mod withdrawal;
 
 use std::collections::BTreeMap;
@@ -72,7 +73,7 @@ const INSTITUTE: &str = "institute-1";
 /// The node that the institute's people use.
 const INSTITUTE_NODE: &str = "hospital-3";
 
-/// The plan in the studies' contracts.
+/// The plan in the tour's contracts.
 const PLAN: &str = "diabetes-research";
 
 /// The state of the tour, with the results of its steps.
@@ -80,6 +81,8 @@ pub struct Tour<'a> {
     folder: &'a Path,
     cluster: &'a Cluster,
     patients_each: u64,
+    /// The built-in plan that the study's contract names.
+    plan: &'static str,
     console: &'a Console,
     interrupted: &'a AtomicBool,
     genesis: Genesis,
@@ -202,31 +205,7 @@ pub fn run(
     as_json: bool,
     console: &Console,
 ) -> Result<Value, Failure> {
-    let genesis = read_genesis(&folder.join(Folder::GENESIS))
-        .map_err(|refusal| refused(&refusal, console))?;
-    // An earlier start may have created the consortium with fewer patients.
-    let mut there = patients_each;
-    for hospital in HOSPITALS {
-        there = there.min(patient_ids(&folder.join(hospital), usize::MAX)?.len() as u64);
-    }
-    let mut tour = Tour {
-        folder,
-        cluster,
-        patients_each: there,
-        console,
-        interrupted,
-        chain: genesis.chain_id(),
-        genesis,
-        wallets: BTreeMap::new(),
-        datasets: BTreeMap::new(),
-        study: None,
-        request: None,
-        releases: BTreeMap::new(),
-        durations: StageDurations::default(),
-        short_grant: None,
-        destroyed: None,
-        proofs: Vec::new(),
-    };
+    let mut tour = Tour::new(folder, patients_each, cluster, interrupted, console)?;
     let start = Instant::now();
     let mut told = Vec::new();
     for (number, (en, zh, stage)) in (1..).zip(STAGES) {
@@ -275,18 +254,15 @@ fn print(
     took: Duration,
     console: &Console,
 ) -> Result<(), Failure> {
-    console.print(format_args!("\n{number:>2}  {title}  ({:.1} s)", took.as_secs_f64()))?;
-    for line in &step.said {
-        console.print(format_args!("    {line}"))?;
+    console.print("")?;
+    console.paragraph(format_args!("{number:>2}  {title}  ({:.1} s)", took.as_secs_f64()), 4)?;
+    let decided = format!("{}: {}", console.text("decided by", "裁决"), step.decided);
+    let height = format!("{}: {}", console.text("height", "高度"), step.height);
+    for line in step.said.iter().chain([&decided, &height]) {
+        console.paragraph(format_args!("    {line}"), 6)?;
     }
-    for (en, zh, text) in [
-        ("decided by", "裁决", &step.decided),
-        ("height", "高度", &step.height.to_string()),
-        ("check", "核验", &step.check),
-    ] {
-        console.print(format_args!("    {}: {text}", console.text(en, zh)))?;
-    }
-    Ok(())
+    // A command stays in one line, so that it can be copied.
+    console.print(format_args!("    {}: {}", console.text("check", "核验"), step.check))
 }
 
 /// A refusal by a rule.
@@ -309,7 +285,42 @@ impl Refused {
     }
 }
 
-impl Tour<'_> {
+impl<'a> Tour<'a> {
+    fn new(
+        folder: &'a Path,
+        patients_each: u64,
+        cluster: &'a Cluster,
+        interrupted: &'a AtomicBool,
+        console: &'a Console,
+    ) -> Result<Self, Failure> {
+        let genesis = read_genesis(&folder.join(Folder::GENESIS))
+            .map_err(|refusal| refused(&refusal, console))?;
+        // An earlier start may have created the consortium with fewer patients.
+        let mut there = patients_each;
+        for hospital in HOSPITALS {
+            there = there.min(patient_ids(&folder.join(hospital), usize::MAX)?.len() as u64);
+        }
+        Ok(Tour {
+            folder,
+            cluster,
+            patients_each: there,
+            plan: PLAN,
+            console,
+            interrupted,
+            chain: genesis.chain_id(),
+            genesis,
+            wallets: BTreeMap::new(),
+            datasets: BTreeMap::new(),
+            study: None,
+            request: None,
+            releases: BTreeMap::new(),
+            durations: StageDurations::default(),
+            short_grant: None,
+            destroyed: None,
+            proofs: Vec::new(),
+        })
+    }
+
     /// The text in the user's language.
     fn say(&self, en: String, zh: String) -> String {
         match self.console.lang() {
