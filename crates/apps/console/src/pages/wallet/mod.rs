@@ -215,16 +215,18 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
         earnings::section(&visit, &patient),
         visit.get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle)),
     )?;
+    let (stopped, offer_to_stop) = opt_out::sections(look, &patient);
     Ok(visit.page(title).script("wallet.js").body(html! {
         p .kicker { (hospital) }
         h1 { (title) }
         (recovery(look, &patient))
         (notices)
-        (opt_out::section(look, &patient))
+        (stopped)
         (referrals)
         (cohorts)
         (uses)
         (consents::section(look, &patient, &names))
+        (offer_to_stop)
         (recorded::section(look, &patient, &names))
         (grants::section(look, &patient, &names))
         (earnings)

@@ -20,8 +20,8 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/wallet/{handle}/stop", post(stop).get(back))
 }
 
-/// Says whether sharing is stopped, and offers to stop it.
-pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
+/// The notice that sharing is stopped, and the offer to stop it. One of them is empty.
+pub(super) fn sections(look: &Look, patient: &Patient) -> (Markup, Markup) {
     // The ledger's clock may be a little ahead of this one.
     let soon_ms = now_ms() + 60_000;
     let wanted = [objection(soon_ms, soon_ms + 1)];
@@ -29,19 +29,19 @@ pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
     let stopped = active
         .flat_map(|given| given.consent.provisions.iter())
         .filter(|provision| is_narrower(std::slice::from_ref(*provision), &wanted));
-    html! {
-        @if let Some(until_ms) = stopped.map(|provision| provision.until_ms).max() {
-            section .notice.good {
-                p { strong {
-                    (look.say("Sharing is stopped until ", "已停止共享，有效期至 "))
-                    (parts::day(until_ms))
-                } }
-                (limits(look))
-            }
-        } @else {
-            (offer_objection(look, &patient.path()))
+    let Some(until_ms) = stopped.map(|provision| provision.until_ms).max() else {
+        return (html! {}, offer_objection(look, &patient.path()));
+    };
+    let notice = html! {
+        section .notice.good {
+            p { strong {
+                (look.say("Sharing is stopped until ", "已停止共享，有效期至 "))
+                (parts::day(until_ms))
+            } }
+            (limits(look))
         }
-    }
+    };
+    (notice, html! {})
 }
 
 /// The form that stops sharing. `page` is the path of the patient's page.
