@@ -111,6 +111,10 @@ endpoints! {
         "待审核的结果及原因，仅限节点所属医院的账户";
     Member GET "/api/v1/job-reviews"
         "jobs whose answers have been held, once for each review" "结果曾被暂扣待审的任务";
+    Supervisor GET "/api/v1/overview"
+        "flows between members, monthly counts and overdue deletions" "数据流向与月度统计";
+    Supervisor GET "/api/v1/overview/events"
+        "the events that a figure of the overview counts" "总览中某项数字对应的事件";
     Supervisor GET "/api/v1/small-selections"
         "queries to this node's hospital that selected too few patients, by recipient"
         "向本院提出且选中患者过少的问题，按接收方列出";

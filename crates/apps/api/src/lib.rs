@@ -39,6 +39,7 @@
 //! | `forecasts`, `rehearsal`, `consent_counts` | what the ledger would answer to a request |
 //! | `plans`, `staff` | what is kept off the ledger: plans of contracts, names of people |
 //! | `catalogue`, `documents` | descriptions of datasets; applications and reasons for votes |
+//! | `overview` | who sends what to whom, and the events behind each figure |
 //! | `alerts` | early warning of misuse, and what people decide on it |
 //! | `custody` | shards between members, and custody for owners and readers |
 //! | `status`, `health`, `metrics`, `sources` | the state of the node itself |
@@ -95,6 +96,7 @@ mod node_reads;
 mod objects;
 mod offers;
 mod openapi;
+mod overview;
 mod pages;
 mod patients;
 mod payments;

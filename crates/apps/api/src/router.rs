@@ -50,7 +50,7 @@ use crate::{
     lookup::by_id,
     metrics,
     monotonic_reads::{self, HEIGHT_HEADER},
-    objects, offers, openapi, pages, patients, payments, plans, previews,
+    objects, offers, openapi, overview, pages, patients, payments, plans, previews,
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
@@ -72,6 +72,8 @@ pub(crate) fn router(app: App) -> Router {
         .route("/blocks/{height}", get(blocks::get))
         .route("/events", get(events::list))
         .route("/events/{height}/{index}", get(events::get))
+        .route("/overview", get(overview::get))
+        .route("/overview/events", get(overview::events))
         .route("/members", get(objects::members))
         .route("/members/{id}", get(objects::member))
         .route("/accounts", get(objects::accounts))

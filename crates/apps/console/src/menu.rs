@@ -32,6 +32,7 @@ const SUPERVISORS: Roles = &["steward", "regulator", "operator", "reader"];
 
 /// A `guest` is not signed in. Neither is a `reader`, but the node shows them everything.
 const MENU: &[Entry] = &[
+    entry(&["/overview"], ("Overview", "总览"), &["regulator"], SUPERVISORS),
     entry(&["/datasets"], ("Datasets", "数据集"), DATA_USERS, STAFF),
     entry(&["/contracts", "/budgets"], ("Contracts", "合同"), DATA_USERS, STAFF),
     entry(&["/requests/waiting"], ("Approvals", "审批"), &["steward", "committee"], &[]),

@@ -7,6 +7,7 @@ use medveil_words::Language;
 
 use crate::document::{Content, DocumentKind, InvalidDocument, check_line, check_paragraphs};
 use crate::message::messages;
+use crate::{DatasetProfile, VariableProfile};
 
 messages! {
     /// What an owner tells all members about a dataset. A text without `_zh` may be in any
@@ -18,6 +19,8 @@ messages! {
         pub description: Option<String>,
         pub description_zh: Option<String>,
         pub period: Option<Years>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub profile: Option<DatasetProfile>,
         #[serde(default)]
         pub variables: Vec<Variable>,
     }
@@ -39,6 +42,14 @@ messages! {
         pub label_zh: Option<String>,
         #[serde(default)]
         pub classes: Vec<DataClass>,
+        /// The detected kind, by which a plan finds its rule, such as `birth-date`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub kind: Option<String>,
+        /// The unit that the owner has stated. The tests in a table of results have their own.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub unit: Option<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub profile: Option<VariableProfile>,
     }
 
     /// A dataset with its description.
@@ -47,7 +58,8 @@ messages! {
         pub organisation: OrganisationId,
         pub label: Slug,
         pub records: u64,
-        /// In a list, it has only the first 20 variables that match the search.
+        /// In a list, it has only the first 20 variables that match the search, each with the
+        /// first 5 values that match.
         pub description: Option<Description>,
         /// The dataset has a description, but no reachable node has a valid copy. Every search
         /// returns such an entry, since it might match.
@@ -59,6 +71,11 @@ impl Description {
     /// The title for a reader of this language.
     pub fn title_in(&self, language: Language) -> &str {
         self.title_zh.as_ref().filter(|_| language == Language::Zh).unwrap_or(&self.title)
+    }
+
+    /// The period that the owner has stated, or else the one that the data show.
+    pub fn years(&self) -> Option<Years> {
+        self.period.or_else(|| self.profile.as_ref()?.period)
     }
 
     /// The description for a reader of this language.
@@ -78,7 +95,9 @@ impl Variable {
     /// # Errors
     /// One is empty, too long, or has a control character.
     pub fn validate(&self) -> Result<(), InvalidDocument> {
-        self.texts().try_for_each(|text| check_line("variables", text))
+        let mut texts = self.texts().chain(self.kind.as_deref()).chain(self.unit.as_deref());
+        texts.try_for_each(|text| check_line("variables", text))?;
+        self.profile.as_ref().map_or(Ok(()), VariableProfile::validate)
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {
@@ -93,7 +112,7 @@ impl CatalogueEntry {
     /// Words match as substrings, since Chinese has no spaces.
     pub fn search(mut self, query: &str, year: Option<u16>) -> Option<Self> {
         let query = fold(query);
-        let words: Vec<&str> = query.split_whitespace().collect();
+        let words: Vec<&str> = query.split_whitespace().map(stem).collect();
         let mut missing = words.clone();
         let mut scan = |text: &str| {
             let text = fold(text);
@@ -106,10 +125,16 @@ impl CatalogueEntry {
             for text in texts.into_iter().flatten().chain([&found.title]) {
                 scan(text);
             }
-            found.variables.retain(|variable| scan(&Vec::from_iter(variable.texts()).join(" ")));
+            found.variables.retain_mut(|variable| {
+                let is_named = scan(&Vec::from_iter(variable.texts()).join(" "));
+                let Some(profile) = &mut variable.profile else { return is_named };
+                profile.values.retain(|value| scan(&Vec::from_iter(value.texts()).join(" ")));
+                profile.values.truncate(5);
+                is_named || !profile.values.is_empty()
+            });
             found.variables.truncate(20);
         }
-        let period = self.description.as_ref().and_then(|found| found.period);
+        let period = self.description.as_ref().and_then(Description::years);
         let is_covered = year.is_none_or(|year| period.is_some_and(|years| years.contains(year)));
         (self.unavailable || missing.is_empty() && is_covered).then_some(self)
     }
@@ -125,7 +150,8 @@ impl Content for Description {
         for text in self.description.iter().chain(&self.description_zh) {
             check_paragraphs("description", text)?;
         }
-        if self.period.is_some_and(|period| !period.is_valid()) {
+        let measured = self.profile.as_ref().and_then(|profile| profile.period);
+        if self.period.into_iter().chain(measured).any(|period| !period.is_valid()) {
             return Err(invalid_period());
         }
         self.variables.iter().try_for_each(Variable::validate)
@@ -170,6 +196,18 @@ fn invalid_period() -> InvalidDocument {
 fn choose<'a>(language: Language, any: &'a Option<String>, zh: &'a Option<String>) -> &'a str {
     let (first, second) = if language == Language::Zh { (zh, any) } else { (any, zh) };
     first.as_deref().or(second.as_deref()).unwrap_or_default()
+}
+
+/// The part of a folded word that must occur: the category of an ICD-10 code, which is all that a
+/// profile lists, or a long English word without its ending, so that `diabetic` finds `diabetes`.
+fn stem(word: &str) -> &str {
+    match word.as_bytes() {
+        [b'a'..=b'z', b'0'..=b'9', b'0'..=b'9', b'.', ..] => &word[..3],
+        letters if letters.len() >= 8 && letters.iter().all(u8::is_ascii_lowercase) => {
+            &word[..word.len() - 2]
+        }
+        _ => word,
+    }
 }
 
 /// Lowercases a text, and narrows the full-width letters that Chinese input methods produce.

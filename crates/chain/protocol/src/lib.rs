@@ -31,6 +31,7 @@
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | [`custody`] | the custody interface, its messages and request signatures |
 //! | [`document`], `catalogue`, `application` | what the ledger binds by salted digests |
+//! | `profile`, `overview` | the protected figures of a dataset; who sends what to whom |
 //! | [`reader`] | reading the ledger's state by key |
 //! | `account_key`, [`keys`], `operator_token`, `refusal` | credentials, and their errors |
 //! | `message`, `system` | how messages are declared; the clock and atomic file writes |
@@ -57,9 +58,11 @@ pub mod keys;
 mod list;
 mod message;
 mod operator_token;
+mod overview;
 mod patient;
 mod preview;
 mod problem;
+mod profile;
 mod proof;
 pub mod reader;
 mod recipient;
@@ -90,10 +93,15 @@ pub use list::List;
 pub use medveil_ledger::Facts;
 pub use message::Empty;
 pub use operator_token::OperatorToken;
+#[doc(hidden)]
+pub use overview::{
+    Activity, CountRange, CountedEvent, DataFlow, MonthlyCounts, OverdueDeletion, Overview,
+};
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
 #[doc(hidden)]
 pub use preview::{DraftContract, PreviewVerdict, Previews, ReleasePreview};
 pub use problem::Problem;
+pub use profile::{CommonRange, CommonValue, DatasetProfile, VariableProfile};
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
 pub use recipient::{AnswerKey, AnswerKeyRequest, CohortCount, DownloadKeys, EncodedDocument};
 pub use record::{

@@ -27,7 +27,7 @@ messages! {
         pub unavailable: Vec<OrganisationId>,
     }
 
-    /// What a release of one dataset would be. A committee gets a noisy size, and no risk.
+    /// What a release of one dataset would be. A committee gets a noisy size.
     pub struct ReleasePreview {
         pub dataset: DatasetId,
         pub verdict: PreviewVerdict,
@@ -35,7 +35,7 @@ messages! {
         pub patients: Option<u64>,
         /// The minimum that this number does not reach.
         pub below: Option<u64>,
-        /// The risk of re-identification, in parts per million.
+        /// The risk of re-identification, in parts per million. A committee gets an upper bound.
         pub risk_ppm: Option<u32>,
         /// The columns that lose most of their information, by file.
         pub lost_columns: BTreeMap<String, Vec<String>>,

@@ -45,7 +45,7 @@
 //! | `exports`, `source_fault` | a changed source as the next version; why it waits |
 //! | `comparison`, `changes` | whether a source has changed; the counts of its changes |
 //! | `record_order` | keeps records at their positions, and so their noise |
-//! | `variables` | the draft of a dataset's variables, for the catalogue |
+//! | `variables`, `profile` | a dataset's variables and protected figures, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
 //! | `confirmed_schema` | the steward's schema, which a registration binds |
 //! | `record_patients` | the patient of every record, also through other tables |
@@ -127,6 +127,7 @@ pub mod payroll;
 mod plan_store;
 mod plans;
 pub mod preview;
+mod profile;
 mod progress;
 #[doc(hidden)]
 pub mod project;

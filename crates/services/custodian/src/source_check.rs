@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
-use medveil_protocol::Variable;
+use medveil_protocol::{DatasetProfile, Variable};
 use medveil_run::fingerprint;
 use medveil_vault::store::Buckets;
 use serde::Serialize;
@@ -43,6 +43,9 @@ pub struct Contents {
     pub omitted_variables: usize,
     /// The columns without a data class, by file. Only a grant of every class covers them.
     pub unclassified: BTreeMap<String, Vec<String>>,
+    /// The protected figures for its description, if they were asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub profile: Option<DatasetProfile>,
 }
 
 /// What one file of a source contains.
@@ -64,7 +67,19 @@ pub struct FileContents {
 /// # Errors
 /// The reason why nothing could be released from it.
 pub fn check(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, Reason> {
-    read(settings, dataset).map_err(to_reason)
+    read(settings, dataset, false).map_err(to_reason)
+}
+
+/// Like [`check`], with the protected figures of the dataset and of its variables.
+///
+/// # Errors
+/// As [`check`], or the figures cannot be stored.
+#[doc(hidden)]
+pub fn check_and_profile(
+    settings: &Settings,
+    dataset: &DatasetSettings,
+) -> Result<Contents, Reason> {
+    read(settings, dataset, true).map_err(to_reason)
 }
 
 /// Writes what a database or a server has now into a new folder, as a custodian would.
@@ -125,7 +140,11 @@ pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, 
     Ok(path)
 }
 
-fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobError> {
+fn read(
+    settings: &Settings,
+    dataset: &DatasetSettings,
+    with_profile: bool,
+) -> Result<Contents, JobError> {
     make_private(&settings.folder)?;
     // If this process is killed, the custodian's next start removes the folder by its prefix.
     let work = tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder);
@@ -170,7 +189,12 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
     if patients == 0 {
         return Err(Reason::Source { fault: "no record names a patient".into() }.into());
     }
-    let (variables, omitted_variables) = crate::variables::draft(&source.schema, &ids, &patient);
+    let (mut variables, omitted_variables) =
+        crate::variables::draft(&source.schema, &ids, &patient);
+    let memory = settings.folder.join("profiles").join(format!("{}.json", dataset.label));
+    let profile = with_profile
+        .then(|| crate::profile::profile(&source, &of_records, &patient, &mut variables, &memory))
+        .transpose()?;
     let unclassified = unclassified(&source.schema, &patient);
     Ok(Contents {
         files: files.collect(),
@@ -179,6 +203,7 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
         variables,
         omitted_variables,
         unclassified,
+        profile,
     })
 }
 

@@ -22,22 +22,25 @@ pub(crate) fn draft(
     let (mut variables, mut seen, mut omitted) = (Vec::new(), BTreeSet::new(), 0);
     for (file, ids) in files.iter().zip(ids) {
         let is_table = file.layout().is_some_and(Layout::is_table);
-        let stem = names.stem(file, ids);
-        let format = file.format.split(' ').next().unwrap_or_default();
-        let table = Some(stem.trim_matches(SEPARATORS)).filter(|stem| !stem.is_empty());
-        let table = table.unwrap_or(format);
+        let table = names.table(file, ids);
         // The first record of a table without headers takes their place.
         let lacks_headers = is_table && names.is_value(file.patient_column(patient));
-        for name in file.column_names().filter(|name| seen.insert((table.to_owned(), *name))) {
+        for name in file.column_names().filter(|name| seen.insert((table.clone(), *name))) {
             let label =
                 file.content_kind(name).filter(|kind| *kind != Kind::Measure).map(Kind::title);
             let classes = is_table.then(|| classify(file, name, patient)).flatten();
+            let model =
+                file.latest_model().and_then(|model| model.columns.get(model.position(name)?));
+            let kind = model.map_or_else(|| file.content_kind(name), |model| model.kind);
             let variable = build!(Variable {
-                table: table.to_owned(),
+                table: table.clone(),
                 name: name.to_owned(),
                 label: label.map(|label| label.en.to_owned()),
                 label_zh: label.map(|label| label.zh.to_owned()),
-                classes: classes.into_iter().flatten().collect()
+                classes: classes.into_iter().flatten().collect(),
+                kind: kind.map(|kind| kind.name().to_owned()),
+                unit: None,
+                profile: None
             });
             if lacks_headers || names.is_value(name) || variable.validate().is_err() {
                 omitted += 1;
@@ -57,6 +60,14 @@ pub(crate) struct PublicNames<'a> {
 impl<'a> PublicNames<'a> {
     pub(crate) fn new(ids: &'a [Vec<Option<String>>]) -> Self {
         Self { patients: ids.iter().flatten().flatten().map(String::as_str).collect() }
+    }
+
+    /// The name under which a file's variables are listed: its [stem](Self::stem), or its format.
+    pub(crate) fn table(&self, file: &SchemaFile, ids: &[Option<String>]) -> String {
+        let stem = self.stem(file, ids);
+        let format = file.format.split(' ').next().unwrap_or_default();
+        let stem = Some(stem.trim_matches(SEPARATORS)).filter(|stem| !stem.is_empty());
+        stem.unwrap_or(format).to_owned()
     }
 
     /// A table's name, up to the first word that may be patient data.

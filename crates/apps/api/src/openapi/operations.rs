@@ -130,6 +130,12 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
             "GET /api/v1/job-reviews",
             Op::list::<Record<Job>>(&["from", "to", "limit", "cursor-place"]),
         ),
+        ("GET /api/v1/overview", Op::json::<Overview>().with(&["party", "month"])),
+        (
+            "GET /api/v1/overview/events",
+            Op::list::<CountedEvent>(&["activity", "party", "sender", "recipient"])
+                .with(&["month", "limit", "cursor"]),
+        ),
         ("GET /api/v1/small-selections", Op::list::<SmallSelections>(&[])),
         ("GET /api/v1/accesses", Op::list::<Record<Access>>(LIST)),
         ("GET /api/v1/accesses/{id}", Op::record::<Access>()),

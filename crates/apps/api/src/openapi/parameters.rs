@@ -116,6 +116,23 @@ fn all() -> Vec<Parameter> {
             "Words that must all occur",
             "检索词，须全部出现",
         ),
+        parameter(
+            "activity",
+            "activity",
+            one_of(&crate::overview::activities()),
+            "What was counted; `release` by default",
+            "统计项目，默认为 `release`",
+        ),
+        parameter(
+            "month",
+            "month",
+            matching("^[0-9]{4}-(0[1-9]|1[0-2])$"),
+            "One month in UTC, instead of the last twelve",
+            "指定月份（UTC），默认为最近 12 个月",
+        ),
+        parameter("party", "organisation", name(), "The sender or recipient", "提供方或接收方"),
+        parameter("sender", "sender", name(), "The owner of the data", "数据提供方"),
+        parameter("recipient", "recipient", name(), "The recipient of the data", "数据接收方"),
         parameter("year", "year", number(u16::MAX.into()), "A year in the period", "涵盖的年份"),
         parameter(
             "answer-format",

@@ -63,6 +63,7 @@ fn explorer_answers_on_a_long_ledger() {
         "/api/v1/events?limit=50&organisation=research-1&kind=request.submitted".to_owned(),
         format!("/api/v1/audits?limit=50&object={dataset}"),
         "/".to_owned(),
+        "/overview".to_owned(),
         "/ledger".to_owned(),
         format!("/blocks/{middle}"),
         "/transactions".to_owned(),

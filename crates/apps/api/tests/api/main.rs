@@ -30,6 +30,7 @@ mod many_clients;
 mod notices;
 mod openapi;
 mod other_process;
+mod overview;
 mod payments;
 mod proofs;
 mod proxy;

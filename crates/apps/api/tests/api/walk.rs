@@ -92,6 +92,8 @@ fn each_role_opens_the_pages_of_its_work() {
         (format!("/patients/{}", site.handle(OWN)), &with_patient),
         (format!("/requests/{}", site.consultation), supervisors),
         (format!("/events/{}", site.seen), supervisors),
+        ("/overview".to_owned(), supervisors),
+        ("/overview/events".to_owned(), supervisors),
         ("/trail".to_owned(), supervisors),
         ("/trail.csv".to_owned(), supervisors),
     ];

@@ -153,7 +153,11 @@ async fn vote(visit: &Visit, id: &str, sent: &Form, approve: bool) -> Result<Res
     let (names, action) = (Names::ask(visit).await?, RequestVote { request, approve });
     let forecast = forecast(visit, &names, &actor, &action).await?;
     let outlook = if approve {
-        super::application::before_approval(visit, id, &value).await
+        let contract = format!("contracts/{}", value.ask.contract);
+        let terms = visit.get::<Record<Contract>>(contract).await?.value.terms;
+        let outlook = super::application::before_approval(visit, id, &value).await;
+        let previews = super::previews::before_voting(visit, &names, id, &value, &terms).await;
+        html! { (outlook) (previews) }
     } else {
         html! {}
     };

@@ -1,14 +1,15 @@
 //! The descriptions of datasets, as parts of their pages.
 
-use maud::{Markup, html};
-use medveil_identifiers::kind::{Class, Kind};
-use medveil_protocol::{CatalogueEntry, List, Variable};
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::{
-    parts,
-    visit::{Fault, Look, Visit, part},
-    words,
-};
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_identifiers::kind::{Class, Kind};
+use medveil_ledger::{Digest, terms::Terms};
+use medveil_protocol::{CatalogueEntry, ContractPlan, List, Variable};
+
+use crate::visit::{Fault, Look, Visit, part};
 
 /// The entries that match a search. Visitors who are not members get none.
 pub(super) async fn search(visit: &Visit, words: &str) -> Result<Vec<CatalogueEntry>, Fault> {
@@ -47,30 +48,33 @@ pub(super) fn kind(variable: &Variable) -> Option<Kind> {
     Kind::ALL.iter().copied().find(|kind| variable.label.as_deref() == Some(kind.title().en))
 }
 
-pub(super) fn variables(look: &Look, variables: &[Variable]) -> Markup {
-    let heading = look.say("Variables", "变量");
-    let columns = [("Variable", "变量"), ("Label", "含义"), ("Table", "表"), ("Class", "类别")];
-    let columns = columns.map(|(en, zh)| (look.say(en, zh), false));
-    let rows = variables.iter().map(|variable| {
-        let classes = variable.classes.iter().map(|class| words::class(look, class.name()));
-        let classes = if has_class(variable, Class::DirectIdentifier) {
-            look.say("direct identifier", "直接标识符").to_owned()
-        } else {
-            Vec::from_iter(classes).join(look.say(", ", "、"))
-        };
-        let cells = [&variable.name, variable.label_in(look.language), &variable.table, &classes];
-        cells.map(|text| html! { bdi { (if text.is_empty() { "–" } else { text }) } }).to_vec()
-    });
-    html! {
-        @if !variables.is_empty() {
-            h2 { (heading) }
-            details open[variables.len() <= 40] {
-                summary {
-                    (look.say("Variables before de-identification: ", "去标识化前的变量数："))
-                    (variables.len())
-                }
-                (parts::table(look, heading, &columns, rows))
-            }
-        }
+/// Whether a variable names a person, or numbers their records.
+pub(super) fn is_identifier(variable: &Variable) -> bool {
+    has_class(variable, Class::DirectIdentifier)
+}
+
+/// Whether a variable is a field of another format than tables. It is then listed under the
+/// format's name, and classified record by record.
+pub(super) fn is_field(variable: &Variable) -> bool {
+    ["fhir", "hl7", "dicom"].iter().any(|format| variable.table.starts_with(format))
+}
+
+/// A contract's plan; `None` if no reachable node has it.
+pub(super) async fn plan(
+    visit: &Visit,
+    contract: impl Display,
+    terms: &Terms,
+) -> Result<Option<Arc<Plan>>, Fault> {
+    // Finding a built-in plan by its digest parses all of them.
+    static BUILT_IN: Mutex<BTreeMap<Digest, Option<Arc<Plan>>>> = Mutex::new(BTreeMap::new());
+    let built_in = {
+        let mut known = BUILT_IN.lock().unwrap_or_else(PoisonError::into_inner);
+        let find = || builtin::of_digest(&terms.plan.0).map(Arc::new);
+        known.entry(terms.plan).or_insert_with(find).clone()
+    };
+    if built_in.is_some() {
+        return Ok(built_in);
     }
+    let stored = visit.allowed::<ContractPlan>(format!("contracts/{contract}/plan")).await?;
+    Ok(stored.and_then(|stored| Plan::read(stored.text.as_bytes()).ok()).map(Arc::new))
 }

@@ -12,9 +12,9 @@ use medveil_ledger::{
         dataset::Dataset,
     },
 };
-use medveil_protocol::{CatalogueEntry, List, Record, build};
+use medveil_protocol::{CatalogueEntry, Description, List, Record, build};
 
-use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance};
+use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance, variables};
 use crate::{
     Console,
     names::Names,
@@ -88,7 +88,10 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         p .note role="status" { (look.say("Datasets found: ", "检索结果：")) (entries.len()) }
         @if entries.is_empty() && !filters.is_empty() {
             p .empty { (look.say(
-                "Try fewer words, or remove a filter.", "请减少关键词或筛选条件；多个词用空格分隔。"
+                "Try fewer words, or remove a filter. To protect patients, the catalogue does not \
+                 list codes that fewer than about 25 of them have.",
+                "请减少关键词或筛选条件；多个词用空格分隔。\
+                 为保护患者，目录不收录不足约 25 人的编码。"
             )) }
         }
         @for entry in entries.iter().skip(start).take(PAGE) {
@@ -157,7 +160,7 @@ fn search_form(visit: &Visit, names: &Names) -> Markup {
     html! {
         form .filters {
             label {
-                (visit.say("Disease, test or variable", "疾病、检验项目或变量"))
+                (visit.say("Disease, test, code or variable", "疾病、检验项目、编码或变量"))
                 input type="search" name="q" maxlength="200" value=[visit.parameter("q")];
             }
             label {
@@ -195,9 +198,13 @@ fn result(
         section .panel.found {
             h2 { a href={ "/datasets/" (entry.dataset) } { bdi { (title) } } }
             p .note {
-                (names.link(entry.organisation)) " · " (parts::number(entry.records)) " "
+                (names.link(entry.organisation)) " · "
+                @if let Some(patients) = described.and_then(|found| patients(look, found)) {
+                    (patients) (look.say(" patients", " 名患者")) " · "
+                }
+                (parts::number(entry.records)) " "
                 (parts::noun(look, entry.records, "record", "records", "条记录"))
-                @if let Some(period) = described.and_then(|it| it.period) { " · " (period) }
+                @if let Some(period) = described.and_then(Description::years) { " · " (period) }
                 @if entry.unavailable { " · " (parts::text(catalogue::title(look, entry))) }
             }
             @if let Some(described) = described {
@@ -208,6 +215,7 @@ fn result(
                         (look.say("Matching variables:", "匹配的变量："))
                         @for variable in &described.variables { " " code { (variable.name) } }
                     }
+                    (matching_values(look, described))
                 }
             }
             p .note {
@@ -217,6 +225,42 @@ fn result(
                 }
             }
         }
+    }
+}
+
+/// The codes, terms and tests that a search has found, each once.
+fn matching_values(look: &Look, description: &Description) -> Markup {
+    let profiles = description.variables.iter().flat_map(|variable| &variable.profile);
+    let mut seen = BTreeSet::new();
+    let values = profiles.flat_map(|profile| &profile.values);
+    html! {
+        @for value in values.filter(|value| seen.insert(&value.value)).take(5) {
+            p .name {
+                strong { bdi { (value.value) } } " "
+                bdi { (value.name_in(look.language).unwrap_or_default()) } " · "
+                (look.say("about ", "约 ")) (parts::number(value.patients))
+                (look.say(" patients", " 名患者"))
+            }
+        }
+    }
+}
+
+/// The protected number of patients, if the description has a profile.
+fn patients(look: &Look, description: &Description) -> Option<String> {
+    Some(match description.profile.as_ref()?.patients {
+        Some(count) => format!("{}{}", look.say("about ", "约 "), parts::number(count)),
+        None => look.say("about 25 or fewer", "至多约 25").to_owned(),
+    })
+}
+
+/// What a level of sensitivity means, after GB/T 39725-2020.
+fn sensitivity(look: &Look, level: &str) -> &'static str {
+    match level {
+        "1" => look.say("of 5: may be made public", "共 5 级：可公开"),
+        "2" => look.say("of 5: identifies nobody", "共 5 级：不能识别个人"),
+        "3" => look.say("of 5: patients might be recognised", "共 5 级：可能识别患者"),
+        "4" => look.say("of 5: the source identifies patients", "共 5 级：原始数据可识别患者"),
+        _ => look.say("of 5: especially sensitive diseases", "共 5 级：涉及特殊病种"),
     }
 }
 
@@ -251,7 +295,11 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         object: format!("dataset/{id}"),
     };
     let citation = citation.section(&visit).await?;
-    let period = described.and_then(|it| it.period).map_or("–".to_owned(), |it| it.to_string());
+    let period =
+        described.and_then(Description::years).map_or("–".to_owned(), |it| it.to_string());
+    let patients = described.and_then(|found| patients(look, found)).unwrap_or("–".to_owned());
+    let variables = described.map_or(&[][..], |found| &found.variables);
+    let variables = variables::section(&visit, variables, &contracts).await?;
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title).script("research.js").body(html! {
         p .kicker { (names.link(value.organisation)) " · " bdi { (value.label) } }
@@ -264,13 +312,17 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (oversight)
         (parts::figures([
             (
+                look.say("Patients", "患者数"), patients,
+                html! { (look.say("before consents apply", "未考虑授权情况")) }
+            ),
+            (
                 look.say("Records", "记录数"), parts::number(print.count),
                 html! { (look.say("updated ", "更新于 ")) (parts::day(found.time_ms)) }
             ),
             (look.say("Period", "时间范围"), period, html! {}),
             (
                 look.say("Sensitivity", "敏感等级"), print.level.to_string(),
-                html! { (look.say("on a scale of 1 to 5", "最高为 5 级")) }
+                html! { (sensitivity(look, &print.level.to_string())) }
             ),
         ]))
         h2 { (look.say("Access", "获取方式")) }
@@ -278,7 +330,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if may_manage {
             p { a .button.quiet href="/contracts/new" { (look.say("New contract", "新建合同")) } }
         }
-        @if let Some(it) = described { (catalogue::variables(look, &it.variables)) }
+        (variables)
         @if may_manage { (class_correction(look, value.label.as_str())) }
         @if let Some(picture) = picture { h2 { (look.say("Data flow", "数据去向")) } (picture) }
         (citation)

@@ -71,7 +71,16 @@ async fn home(visit: Visit) -> Result<Response, Fault> {
 
 async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
     let (headings, requests): (Vec<_>, Vec<_>) = sections(visit).into_iter().unzip();
-    let results = headings.into_iter().zip(join_all(requests).await);
+    let has_overview = visit.viewer.has("regulator") || visit.viewer.has("steward");
+    let overview = async {
+        if has_overview {
+            Box::pin(super::overview::summary(visit)).await
+        } else {
+            html! {}
+        }
+    };
+    let (results, overview) = futures::join!(join_all(requests), overview);
+    let results = headings.into_iter().zip(results);
     let sections: Vec<Markup> =
         results.filter_map(|(heading, todos)| section(visit, heading, todos)).collect();
     let (role, title) = (menu::main_role(visit), visit.say("Your work", "我的工作台"));
@@ -80,7 +89,9 @@ async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
             (parts::name("organisation", &organisation)) " · " (words::session_role(visit, role))
         }
         h1 { (title) }
-        @if sections.is_empty() {
+        // Watching the flows is a regulator's work. A hospital's staff have other tasks first.
+        @if role == "regulator" { (overview) }
+        @if sections.is_empty() && role != "regulator" {
             p .empty { (visit.say("Nothing needs your attention.", "暂无待办事项。")) }
         }
         @for section in &sections { (section) }
@@ -90,6 +101,7 @@ async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
                 li { a href=(task.path) { (task.label(visit)) } }
             }
         }
+        @if role != "regulator" { (overview) }
     })
 }
 
@@ -195,7 +207,7 @@ const TASKS: &[Task] = &[
         role: "researcher",
         path: "/datasets",
         name: ("Find data", "查找数据"),
-        about: ("Search by disease, test or variable.", "按疾病、检验项目或变量检索。"),
+        about: ("Search by disease, test or code.", "按疾病、检验项目或编码检索。"),
     },
     Task {
         role: "researcher",

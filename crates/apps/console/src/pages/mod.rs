@@ -32,6 +32,7 @@ pub(crate) mod jobs;
 mod ledger;
 mod members;
 mod new_key;
+mod overview;
 mod patients;
 mod previews;
 mod progress;
@@ -51,6 +52,7 @@ mod staff;
 mod standing;
 mod status;
 mod trail;
+mod variables;
 pub(crate) mod wallet;
 
 use axum::{Router, response::Response};
@@ -84,6 +86,7 @@ pub(crate) fn routes() -> Router<Console> {
         jobs::routes(),
         ledger::routes(),
         members::routes(),
+        overview::routes(),
         patients::routes(),
         publication::routes(),
         projects::routes(),

@@ -138,7 +138,8 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     };
     let dossier = dossier::section(&visit, &names, id).await;
     let outlook = super::application::before_approval(&visit, id, value).await;
-    let previews = super::previews::before_voting(&visit, &names, id, value).await;
+    let terms = &contract.value.terms;
+    let previews = super::previews::before_voting(&visit, &names, id, value, terms).await;
     // These hold only digests. The status above says what they mean.
     let (notes, history): (Vec<_>, Vec<_>) =
         history.into_iter().partition(|event| event.kind == "audit.notarised");
@@ -197,9 +198,15 @@ fn facts(look: &Look, names: &Names, request: &Request) -> Markup {
         ("Types of data", "数据类别", html! { (classes) }),
         ("Commercial use", "商业用途", flag(ask.commercial)),
         ("Transfer abroad", "数据出境", flag(ask.abroad.is_some())),
-        ("Privacy budget (ε)", "隐私预算（ε）", html! { (fields::decimal(ask.epsilon)) }),
         ("Ethics approval", "伦理批件", dossier::ethics(look, ask.ethics)),
     ];
+    if ask.epsilon > 0 {
+        facts.push((
+            "Privacy budget (ε)",
+            "隐私预算（ε）",
+            html! { (fields::decimal(ask.epsilon)) },
+        ));
+    }
     if ask.subject != Subject::Cohort {
         facts.push(("Scope", "范围", html! { (look.say("One patient", "单个患者")) }));
     }

@@ -77,7 +77,7 @@ function statusFor(u, path, method = "GET") {
 task(9, "a researcher finds data on diabetes, and its variables", async ({ actAs, say }) => {
   const u = await actAs("researcher");
   await u.menu(["Datasets", "数据集"]);
-  await u.fill(["Disease, test or variable", "疾病、检验"], say("diabetes HbA1c", "糖尿病 HbA1c"));
+  await u.fill(["Disease, test, code", "疾病、检验"], say("diabetes HbA1c", "糖尿病 HbA1c"));
   await u.click(["Find datasets", "查找数据集"]);
   await u.see(["Matching variables", "匹配的变量"]);
   assert.doesNotMatch(await u.text(), /Prescriptions|处方用药/);

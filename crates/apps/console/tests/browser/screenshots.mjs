@@ -21,7 +21,7 @@ async function save({ page, run }, name, width = 1120, height = 670) {
 
 task("console", "pictures of the console", async ({ actAs }) => {
   await save(await actAs("visitor", { url: MEDVEIL_START }), "demo");
-  await save(await actAs("researcher"), "home");
+  await save(await actAs("regulator"), "home", 1120, 760);
   await save(await actAs("patient", { phone: true }), "my-data", 360, 720);
 });
 

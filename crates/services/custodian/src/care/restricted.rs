@@ -29,6 +29,11 @@ pub(super) fn withhold(entries: &mut Vec<CareEntry>) {
     }
 }
 
+/// Whether a name or a code, of a diagnosis, test or drug, reveals such a disease.
+pub(crate) fn is_restricted(cell: &str) -> bool {
+    is_named(cell) || is_diagnosis_code(cell) || is_drug_code(cell)
+}
+
 fn is_named(text: &str) -> bool {
     let joined = text.to_lowercase().replace(' ', "");
     let mut words = text.split(|letter: char| !letter.is_ascii_alphabetic());

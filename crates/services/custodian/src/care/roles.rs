@@ -31,18 +31,18 @@ const ASIDE: &str = "reason indication type status category method specimen 原�
 const LATER_DATE: &str = "end stop discharge expir updat creat onset death 出院 结束 停 死亡 发病";
 
 /// A column of a table.
-pub(super) struct Column {
-    pub(super) name: String,
-    pub(super) kind: Option<Kind>,
-    pub(super) value_type: ValueType,
+pub(crate) struct Column {
+    pub(crate) name: String,
+    pub(crate) kind: Option<Kind>,
+    pub(crate) value_type: ValueType,
     /// The classes that it needs; `None` if it is unclassified.
-    pub(super) classes: Option<BTreeSet<DataClass>>,
+    pub(crate) classes: Option<BTreeSet<DataClass>>,
     /// Whether it is about the patient's health, and no key or personal detail.
-    pub(super) is_clinical: bool,
+    pub(crate) is_clinical: bool,
 }
 
 impl Column {
-    pub(super) fn new(file: &SchemaFile, name: String, patient: &str) -> Self {
+    pub(crate) fn new(file: &SchemaFile, name: String, patient: &str) -> Self {
         let model = file.latest_model().and_then(|table| table.columns.get(table.position(&name)?));
         let kind = model.map_or_else(|| file.content_kind(&name), |model| model.kind);
         let is_clinical =
@@ -51,7 +51,7 @@ impl Column {
         Self { classes: classify(file, &name, patient), name, kind, value_type, is_clinical }
     }
 
-    pub(super) fn has(&self, words: &str) -> bool {
+    pub(crate) fn has(&self, words: &str) -> bool {
         has_word(&self.name, words)
     }
 
@@ -66,7 +66,7 @@ impl Column {
     }
 
     /// Whether this cell says that its row never took place.
-    pub(super) fn cancels(&self, cell: &str) -> bool {
+    pub(crate) fn cancels(&self, cell: &str) -> bool {
         let cell = cell.to_lowercase();
         let is_set = ["yes", "y", "true", "t", "1", "是"].contains(&cell.as_str());
         let is_cancelled = || CANCELLED.split(' ').any(|word| cell.contains(word));
@@ -79,7 +79,7 @@ impl Column {
     }
 
     /// The URI of the code system that its header names.
-    pub(super) fn system(&self) -> Option<&'static str> {
+    pub(crate) fn system(&self) -> Option<&'static str> {
         let systems = [
             ("loinc", "http://loinc.org"),
             ("atc", "http://www.whocc.no/atc"),
@@ -91,26 +91,26 @@ impl Column {
 
 /// The roles of a table's visible columns, by their indexes.
 #[derive(Default)]
-pub(super) struct Roles {
-    pub(super) date: Option<usize>,
-    pub(super) title: Option<usize>,
-    pub(super) code: Option<usize>,
-    pub(super) value: Option<usize>,
-    pub(super) unit: Option<usize>,
-    pub(super) low: Option<usize>,
-    pub(super) high: Option<usize>,
-    pub(super) range: Option<usize>,
-    pub(super) flag: Option<usize>,
+pub(crate) struct Roles {
+    pub(crate) date: Option<usize>,
+    pub(crate) title: Option<usize>,
+    pub(crate) code: Option<usize>,
+    pub(crate) value: Option<usize>,
+    pub(crate) unit: Option<usize>,
+    pub(crate) low: Option<usize>,
+    pub(crate) high: Option<usize>,
+    pub(crate) range: Option<usize>,
+    pub(crate) flag: Option<usize>,
     /// Columns that are entries of their own, such as the diagnosis or the glucose of a visit.
-    pub(super) extras: Vec<Extra>,
-    pub(super) details: Vec<usize>,
+    pub(crate) extras: Vec<Extra>,
+    pub(crate) details: Vec<usize>,
 }
 
 /// A further entry of a row. The title of a result is its header.
-pub(super) struct Extra {
-    pub(super) section: CareSection,
-    pub(super) column: usize,
-    pub(super) code: Option<usize>,
+pub(crate) struct Extra {
+    pub(crate) section: CareSection,
+    pub(crate) column: usize,
+    pub(crate) code: Option<usize>,
 }
 
 /// The columns that have no role yet.
@@ -135,7 +135,7 @@ fn is_apart(file: &str) -> bool {
 }
 
 /// The section of a table's rows. It does not depend on what is withheld.
-pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
+pub(crate) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
     let name = table_name(&file.path);
     let topics = file.classes.get("*").cloned().unwrap_or_else(|| topics(name));
     let is_about = |classes: &[DataClass]| classes.iter().any(|class| topics.contains(class));
@@ -162,7 +162,7 @@ pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
 }
 
 impl Roles {
-    pub(super) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
+    pub(crate) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
         let (mut free, mut roles) = (Unassigned(visible), Self::default());
         let is_apart = is_apart(file);
         let is_date = |column: &Column| column.kind == Some(Kind::EventDate);

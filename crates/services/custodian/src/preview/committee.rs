@@ -1,5 +1,5 @@
-//! Previews a pending request for its committee: the size of the cohort, the verdict and the lost
-//! columns.
+//! Previews a pending request for its committee: the size of the cohort, the verdict, a bound on
+//! the risk, and the lost columns.
 //!
 //! Criteria could be chosen so that one patient decides the answer. So the size has the noise of a
 //! feasibility count, each request is previewed once, previews are rationed like counts, and
@@ -31,6 +31,8 @@ use crate::settings::Settings;
 
 /// Four times the scale of a count's noise.
 const MARGIN: u64 = 20;
+/// The risk is rounded up to five percentage points.
+const RISK_STEP_PPM: u32 = 50_000;
 
 /// Previews each of the `owner`'s datasets in a request. `criteria` is the document that the
 /// request binds, if any. There are no previews unless the request is for a cohort and pending.
@@ -139,7 +141,15 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
                 let cohort = Cohort { at: tip.height, dataset_version, patients, added, removed };
                 self.trial(dataset, grant, selection, cohort, members)
             };
-            judged(dataset, outcome(try_plan())?.as_ref())
+            let tried = outcome(try_plan())?;
+            let mut preview = judged(dataset, tried.as_ref());
+            // Under criteria, the bound says no more than the verdict does.
+            let limit = grant.obligations.max_risk_ppm;
+            preview.risk_ppm = tried.ok().map(|estimate| match has_criteria {
+                true => limit,
+                false => estimate.risk_ppm.max(1).next_multiple_of(RISK_STEP_PPM).min(limit),
+            });
+            preview
         };
         (preview.patients, preview.below) = (size.ok(), size.err());
         Ok(preview)

@@ -33,6 +33,7 @@ mod pacs;
 mod partitions;
 mod payrolls;
 mod previews;
+mod profiles;
 mod projects;
 mod recoding;
 mod refusals;

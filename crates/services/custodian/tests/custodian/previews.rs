@@ -107,11 +107,12 @@ fn for_committee(world: &World, plan: &str, criteria: Option<&str>) -> impl Fn()
 }
 
 #[test]
-fn the_committee_sees_a_rounded_size_the_verdict_and_the_lost_columns_once() {
+fn the_committee_sees_a_rounded_size_and_risk_the_verdict_and_the_lost_columns_once() {
     let world = clinic();
     let preview = for_committee(&world, "gbt-37964-controlled", None);
     let first = preview();
-    assert_eq!((first.verdict, first.risk_ppm), (PreviewVerdict::Passes, None));
+    assert_eq!(first.verdict, PreviewVerdict::Passes);
+    assert_eq!(first.risk_ppm, Some(90_910), "rounded up, as far as the contract's limit");
     assert!(first.patients.is_some_and(|size| size % 10 == 0 && size.abs_diff(120) <= 60));
     fs::write(world.home.path().join("data/more.csv"), "patient_id,sex\nP0200,male\n").unwrap();
     world.keeper().turn().unwrap();
@@ -128,5 +129,6 @@ fn criteria_that_select_few_patients_are_not_tried() {
     let world = clinic();
     let preview = for_committee(&world, "gbt-37964-controlled", Some(criteria))();
     assert_eq!(preview.verdict, PreviewVerdict::Untried, "{preview:?}");
+    assert_eq!(preview.risk_ppm, None);
     assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
 }

@@ -21,11 +21,13 @@
 //! | `writer`, `bulk` | the entries for a block; inserts of many rows |
 //! | `query`, `list`, `rows` | lists and searches; their SQL statements; their rows and filters |
 //! | `documents` | audit entries that bind documents |
+//! | `activity` | monthly counts of what members send to each other; open deletions |
 //! | `follower` | the task that follows the chain |
 //! | `runs`, `names`, `place` | places by digest; names as numbers; places in the chain |
 //! | `facts`, `mention` | facts of events in compact form; objects that events mention |
 //! | `waiters` | requests that wait for a transaction |
 
+mod activity;
 mod bulk;
 mod documents;
 mod facts;
@@ -55,6 +57,8 @@ use tokio::sync::{broadcast, oneshot, watch};
 
 use crate::Rules;
 
+#[doc(hidden)]
+pub use activity::{ActivityCount, ActivityFilter, ActivityRow};
 pub(crate) use follower::{Follower, first_available};
 pub use place::Place;
 pub use rows::{

@@ -10,7 +10,7 @@ use medveil_ledger::{
 };
 use rusqlite::{Connection, ErrorCode, OptionalExtension as _, params, types::Value};
 
-use super::{Index, IndexError, Place, bulk, facts, mention, names::Names, runs::RUN};
+use super::{Index, IndexError, Place, activity, bulk, facts, mention, names::Names, runs::RUN};
 
 /// The events of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +37,11 @@ pub(crate) struct Writer {
 const OBJECTS: usize = 1 << 16;
 
 impl Writer {
-    pub(crate) fn new(connection: Connection, index: Index) -> Result<Self, IndexError> {
+    pub(crate) fn new(mut connection: Connection, index: Index) -> Result<Self, IndexError> {
+        let transaction = connection.transaction()?;
+        transaction.execute_batch(activity::TABLES)?;
+        count_activity(&transaction, &index)?;
+        transaction.commit()?;
         Ok(Self { connection, index, objects: HashMap::default(), run: RUN })
     }
 
@@ -98,7 +102,8 @@ impl Writer {
             }
         }
         transaction.prepare_cached("UPDATE state SET height = ?")?.execute([integer(height)])?;
-        if let Err(error) = transaction.commit() {
+        let counted = count_activity(&transaction, &self.index);
+        if let Err(error) = counted.and_then(|()| transaction.commit()) {
             self.objects.clear();
             return Err(error.into());
         }
@@ -171,6 +176,10 @@ impl Writer {
 struct NewDigests {
     transactions: Vec<(Digest, Place)>,
     externals: Vec<([u8; 32], Place)>,
+}
+
+fn count_activity(connection: &Connection, index: &Index) -> rusqlite::Result<()> {
+    activity::catch_up(connection, &index.0.names.read().unwrap_or_else(PoisonError::into_inner))
 }
 
 fn write<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {

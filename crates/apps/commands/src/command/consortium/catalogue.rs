@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_custodian::source_check::{Contents, check};
+use medveil_custodian::source_check::{Contents, check, check_and_profile};
 use medveil_deid_core::input;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::{DatasetId, ObjectRef, OrganisationId};
@@ -40,6 +40,9 @@ pub(super) struct DescriptionArgs {
     /// The years covered, such as 2015..2024, or 2015.. if collection continues
     #[arg(long, value_name = "YEARS")]
     period: Option<Years>,
+    /// Describe the variables without numbers of patients, common values and distributions
+    #[arg(long)]
+    pub(super) no_profile: bool,
 }
 
 /// `medveil dataset describe`.
@@ -49,9 +52,13 @@ pub struct DescribeArgs {
     dataset: IdOrLabel,
     #[command(flatten)]
     texts: DescriptionArgs,
-    /// Draft the variables from the source of the node in this folder; existing labels are kept
+    /// Draft the variables and their figures from the source of the node in this folder; existing
+    /// labels and units are kept
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
+    /// State the unit of a variable, such as glucose=mmol/L; may be repeated
+    #[arg(long, value_name = "VARIABLE=UNIT")]
+    unit: Vec<String>,
     /// Replace the description with this TOML file
     #[arg(long, value_name = "FILE")]
     from: Option<PathBuf>,
@@ -89,7 +96,8 @@ pub(super) struct Publication {
 impl DescriptionArgs {
     /// The description that these options make, if any is given.
     pub(super) fn to_description(&self) -> Option<Description> {
-        (*self != Self::default()).then(|| self.apply(Description::default()))
+        let without_texts = Self { no_profile: self.no_profile, ..Self::default() };
+        (*self != without_texts).then(|| self.apply(Description::default()))
     }
 
     fn apply(&self, mut to: Description) -> Description {
@@ -146,8 +154,14 @@ pub(super) fn describe(args: &DescribeArgs, console: &Console) -> Result<(), Fai
         None => current.clone(),
     });
     if let Some(dir) = &args.dir {
-        redraft(&mut description, &read_source(dir, &entry, console)?, console);
+        let source = read_source(dir, &entry, !args.texts.no_profile, console)?;
+        redraft(&mut description, &source, console);
     }
+    if args.texts.no_profile {
+        description.profile = None;
+        description.variables.iter_mut().for_each(|variable| variable.profile = None);
+    }
+    args.unit.iter().try_for_each(|unit| set_unit(&mut description, unit, console))?;
     if let Some(path) = &args.out {
         let text = toml::to_string(&description).map_err(Failure::unusable)?;
         write_new(path, text.as_bytes(), false, false)?;
@@ -207,13 +221,21 @@ pub(super) fn search(args: &SearchArgs, console: &Console) -> Result<(), Failure
     Ok(())
 }
 
-/// Replaces the variables with those of the source, but keeps their present labels.
+/// Replaces the variables with those of the source, but keeps their present labels and units.
 pub(super) fn redraft(description: &mut Description, source: &Contents, console: &Console) {
     let old = std::mem::replace(&mut description.variables, source.variables.clone());
     for new in &mut description.variables {
         if let Some(old) = old.iter().find(|old| old.table == new.table && old.name == new.name) {
             (new.label, new.label_zh) = (old.label.clone(), old.label_zh.clone());
+            new.unit.clone_from(&old.unit);
         }
+    }
+    description.profile.clone_from(&source.profile);
+    if shorten(description) {
+        console.note(console.text(
+            "some figures were left out, since a description may have at most 1 MiB",
+            "说明至多 1 MiB，部分统计数字未写入",
+        ));
     }
     if source.omitted_variables > 0 {
         let text = console.text(
@@ -224,7 +246,54 @@ pub(super) fn redraft(description: &mut Description, source: &Contents, console:
     }
 }
 
-fn read_source(dir: &Path, entry: &CatalogueEntry, console: &Console) -> Result<Contents, Failure> {
+/// Drops the least common values, and then all that was added to the variables, until the
+/// description and its draft fit into a document. Returns whether anything was dropped.
+fn shorten(description: &mut Description) -> bool {
+    // This leaves room for the owner's texts and units.
+    let limit = DocumentKind::Description.max_bytes() / 10 * 9;
+    let fits = |description: &Description| {
+        toml::to_string(description).is_ok_and(|draft| draft.len() <= limit)
+            && json!(description).to_string().len() <= limit
+    };
+    if fits(description) {
+        return false;
+    }
+    for most in [500, 100, 20, 0] {
+        let profiles = description.variables.iter_mut().flat_map(|variable| &mut variable.profile);
+        profiles.for_each(|profile| profile.values.truncate(most));
+        if fits(description) {
+            return true;
+        }
+    }
+    for variable in &mut description.variables {
+        (variable.kind, variable.profile) = (None, None);
+    }
+    true
+}
+
+/// Applies `--unit`. The variable may be written with its table, as `labs.glucose`.
+fn set_unit(description: &mut Description, option: &str, console: &Console) -> Result<(), Failure> {
+    let (name, unit) = option.rsplit_once('=').unwrap_or_default();
+    let mut is_found = false;
+    for variable in &mut description.variables {
+        if variable.name == name || format!("{}.{}", variable.table, variable.name) == name {
+            variable.unit = Some(unit.to_owned()).filter(|unit| !unit.is_empty());
+            is_found = true;
+        }
+    }
+    let expected = console.text(
+        "expected VARIABLE=UNIT, with a variable of the description",
+        "应为“变量=单位”，且变量须在说明中",
+    );
+    is_found.then_some(()).ok_or_else(|| Failure::unusable(format!("--unit {option}: {expected}")))
+}
+
+fn read_source(
+    dir: &Path,
+    entry: &CatalogueEntry,
+    with_profile: bool,
+    console: &Console,
+) -> Result<Contents, Failure> {
     let node = medveil_node::Folder::new(dir).settings();
     let node = node.map_err(|refusal| refused(&refusal, console))?;
     let settings = node.releases.unwrap_or_default().within(dir);
@@ -232,7 +301,8 @@ fn read_source(dir: &Path, entry: &CatalogueEntry, console: &Console) -> Result<
     let dataset = dataset.filter(|_| node.organisation == entry.organisation).ok_or_else(|| {
         Failure::unusable(console.text("this node has no such source", "本节点没有该数据源"))
     })?;
-    check(&settings, dataset).map_err(|reason| Failure::Refused(reason.to_string()))
+    let read = if with_profile { check_and_profile } else { check };
+    read(&settings, dataset).map_err(|reason| Failure::Refused(reason.to_string()))
 }
 
 fn read_toml(path: &Path, console: &Console) -> Result<Description, Failure> {
@@ -264,9 +334,13 @@ fn print_summary(entry: &CatalogueEntry, console: &Console) -> Result<(), Failur
         None if entry.unavailable => unavailable(console),
         None => console.text("no description", "暂无说明"),
     };
-    let period = output::text(found.and_then(|found| Some(format!("{}, ", found.period?))));
+    let mut extent = output::text(found.and_then(|found| Some(format!("{}, ", found.years()?))));
+    if let Some(patients) = found.and_then(|found| found.profile.as_ref()?.patients) {
+        let patients = console.count(patients, ["patient", "patients", "名患者"]);
+        extent += &format!("{}{patients}, ", console.text("about ", "约 "));
+    }
     let records = console.count(entry.records, ["record", "records", "条记录"]);
-    let heading = format!("{}/{}: {title} ({period}{records})", entry.organisation, entry.label);
+    let heading = format!("{}/{}: {title} ({extent}{records})", entry.organisation, entry.label);
     section(&heading, found.map_or("", |found| found.text_in(language)), console)
 }
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use medveil_custodian::source_check::{Contents, check, registration};
+use medveil_custodian::source_check::{Contents, check, check_and_profile, registration};
 use medveil_custodian::{Place, PlanStore, Settings};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
@@ -170,7 +170,9 @@ fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure
         settings.plans = trial.path().into();
         copy_corrections(args, &settings.plans)?;
     }
-    check(&settings, &settings.datasets[0])
+    let is_published = !args.dry_run && args.texts.to_description().is_some();
+    let read = if is_published && !args.texts.no_profile { check_and_profile } else { check };
+    read(&settings, &settings.datasets[0])
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
 }
 

@@ -73,7 +73,11 @@ pub(super) fn lines(
             |found| format!("{}/{}", found.value.organisation, found.value.label),
         );
         let risk = preview.risk_ppm.map(|risk| {
-            format!("{}{}", console.text("; risk ", "；风险 "), percent(u64::from(risk)))
+            let label = match is_exact {
+                true => console.text("; risk ", "；风险 "),
+                false => console.text("; risk at most ", "；风险不超过 "),
+            };
+            format!("{label}{}", percent(u64::from(risk)))
         });
         let summary = preview.summary(is_exact);
         let summary = console.text(&summary.en, &summary.zh);

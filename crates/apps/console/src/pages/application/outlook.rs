@@ -4,24 +4,23 @@
 //! applicant's own releases, so it reveals nothing about patients.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use maud::{Markup, html};
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
-use medveil_deid_core::plan::{Knows, Plan, builtin};
+use medveil_deid_core::plan::{Knows, Plan};
 use medveil_ledger::{
     OrganisationId,
     state::request::{Ask, Request, Subject},
     vocabulary::DataClass,
 };
-use medveil_protocol::{
-    CatalogueEntry, ContractPlan, Dossier, Record, Variable, document::DocumentKind,
-};
+use medveil_protocol::{CatalogueEntry, Dossier, Record, Variable, document::DocumentKind};
 use serde::Deserialize;
 
 use super::{Offer, variables::is_unclassified};
 use crate::{
-    pages::catalogue::kind,
+    pages::catalogue::{self, kind},
     visit::{Fault, Look, Visit},
 };
 
@@ -29,7 +28,7 @@ use crate::{
 pub(super) struct Outlook<'a> {
     ask: &'a Ask,
     columns: Columns,
-    plan: Option<Plan>,
+    plan: Option<Arc<Plan>>,
 }
 
 /// The columns of any selection, including one from the command line. No tables means all.
@@ -50,12 +49,7 @@ impl<'a> Outlook<'a> {
         ask: &'a Ask,
         selection: Option<&str>,
     ) -> Result<Self, Fault> {
-        let mut plan = builtin::of_digest(&offer.terms().plan.0);
-        if plan.is_none() {
-            let path = format!("contracts/{}/plan", offer.id);
-            let stored = visit.allowed::<ContractPlan>(path).await?;
-            plan = stored.and_then(|stored| Plan::read(stored.text.as_bytes()).ok());
-        }
+        let plan = catalogue::plan(visit, offer.id, offer.terms()).await?;
         Ok(Self { ask, columns: selection.and_then(Columns::parse).unwrap_or_default(), plan })
     }
 

@@ -10,7 +10,7 @@ use medveil_protocol::{Description, Variable};
 use crate::{
     fields::{Checked, Field},
     form::Form,
-    pages::catalogue::{has_class, kind},
+    pages::catalogue::{has_class, is_field, kind},
     visit::Look,
 };
 
@@ -137,11 +137,9 @@ impl Variables {
     }
 }
 
-/// Whether only a grant of every class covers a variable. Fields of other formats than tables are
-/// listed under the format's name, and are classified record by record.
+/// Whether only a grant of every class covers a variable.
 pub(super) fn is_unclassified(variable: &Variable) -> bool {
-    let is_field = ["fhir", "hl7", "dicom"].iter().any(|it| variable.table.starts_with(it));
-    variable.classes.is_empty() && !is_field
+    variable.classes.is_empty() && !is_field(variable)
 }
 
 /// Explains an empty list.
