@@ -34,6 +34,7 @@ mod pacs;
 mod partitions;
 mod payrolls;
 mod previews;
+mod profiles;
 mod projects;
 mod recoding;
 mod refusals;
