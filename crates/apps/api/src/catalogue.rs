@@ -7,12 +7,16 @@ use axum::{
     http::Uri,
     response::Response,
 };
+use medveil_custodian::common_model::stated_shares;
 use medveil_ledger::{DatasetId, ObjectKind, ObjectRef, state::dataset::Dataset};
 use medveil_node::{
+    custodian::NodeLedger,
     documents::Bindings,
     index::{ObjectFilter, Times},
 };
-use medveil_protocol::{CatalogueEntry, build, document::DocumentKind};
+use medveil_protocol::{CatalogueEntry, UnmappedShare, build, document::DocumentKind};
+use medveil_words::Language;
+use tokio::task::spawn_blocking;
 
 use crate::{
     access::find,
@@ -58,7 +62,23 @@ pub(crate) async fn get(
     uri: Uri,
 ) -> Result<Response, Problem> {
     Params::read(&uri, &[])?;
-    Ok(reply::json(&entry(app, hex_id(&id)?).await?))
+    let id = hex_id(&id)?;
+    let mut entry = entry(app.clone(), id).await?;
+    entry.unmapped = unmapped(&app, id).await?;
+    Ok(reply::json(&entry))
+}
+
+async fn unmapped(app: &App, id: DatasetId) -> Result<Vec<UnmappedShare>, Problem> {
+    let Some(custody) = app.custody() else { return Ok(Vec::new()) };
+    let ledger = NodeLedger::new(custody.agent().clone());
+    let shares = spawn_blocking(move || stated_shares(&ledger, id, u64::MAX).ok()).await;
+    let shares = shares.ok().flatten().ok_or_else(|| Problem::of("node.not_ready"))?;
+    let lines = shares.iter().flat_map(|shares| shares.lines());
+    let in_both = lines.map(|line| {
+        let [en, zh] = [Language::En, Language::Zh].map(|of| line.in_language(of).to_owned());
+        build!(UnmappedShare { en, zh })
+    });
+    Ok(in_both.collect())
 }
 
 async fn entry(app: App, id: DatasetId) -> Result<CatalogueEntry, Problem> {
@@ -77,7 +97,8 @@ async fn entry(app: App, id: DatasetId) -> Result<CatalogueEntry, Problem> {
         label: dataset.label,
         records: dataset.fingerprint.count,
         unavailable: binding.is_some() && description.is_none(),
-        description
+        description,
+        unmapped: Vec::new()
     }))
 }
 

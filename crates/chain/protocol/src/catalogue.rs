@@ -64,6 +64,15 @@ messages! {
         /// The dataset has a description, but no reachable node has a valid copy. Every search
         /// returns such an entry, since it might match.
         pub unavailable: bool,
+        /// For a dataset in the common model, the unmapped share of each table. A list omits them.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub unmapped: Vec<UnmappedShare>,
+    }
+
+    /// How much of a table no query can match, as a line in each language.
+    pub struct UnmappedShare {
+        pub en: String,
+        pub zh: String,
     }
 }
 

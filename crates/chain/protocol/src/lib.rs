@@ -84,7 +84,7 @@ pub use audit::{AuditEntry, AuditValue, Trail, TrailItem};
 pub use backup::Backup;
 pub use block::{Block, BlockSummary};
 pub use case::{CaseFile, CaseRevision};
-pub use catalogue::{CatalogueEntry, Description, Variable, Years};
+pub use catalogue::{CatalogueEntry, Description, UnmappedShare, Variable, Years};
 pub use contract::{ContractPlan, ContractTitle};
 pub use custody::{Committee, Partials};
 pub use event::Event;

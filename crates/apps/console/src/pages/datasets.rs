@@ -12,7 +12,7 @@ use medveil_ledger::{
         dataset::Dataset,
     },
 };
-use medveil_protocol::{CatalogueEntry, Description, List, Record, build};
+use medveil_protocol::{CatalogueEntry, Description, List, Record, UnmappedShare, build};
 
 use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance, variables};
 use crate::{
@@ -140,7 +140,8 @@ async fn undescribed(visit: &Visit) -> Result<Vec<CatalogueEntry>, Fault> {
             label: value.label,
             records: value.fingerprint.count,
             description: None,
-            unavailable: false
+            unavailable: false,
+            unmapped: Vec::new()
         });
         entry.search(words, None)
     };
@@ -325,6 +326,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
                 html! { (sensitivity(look, &print.level.to_string())) }
             ),
         ]))
+        (unmapped(look, entry.as_ref().map_or(&[], |entry| &entry.unmapped)))
         h2 { (look.say("Access", "获取方式")) }
         (offers(look, &names, &contracts))
         @if may_manage {
@@ -343,6 +345,20 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         }
         (evidence(look, &format!("/api/v1/datasets/{id}")))
     }))
+}
+
+/// The unmapped shares of a dataset in the common model.
+fn unmapped(look: &Look, shares: &[UnmappedShare]) -> Markup {
+    html! {
+        @if !shares.is_empty() {
+            h2 { (look.say("Common model", "通用数据模型")) }
+            p { (look.say(
+                "This dataset is in OMOP CDM 5.4. A query cannot match rows that are unmapped or left out.",
+                "该数据集采用 OMOP CDM 5.4。查询无法匹配未映射或未纳入的记录。"
+            )) }
+            ul { @for share in shares { li { (look.say(&share.en, &share.zh)) } } }
+        }
+    }
 }
 
 /// Classes are part of the fingerprint, which only the node that holds the data can compute.

@@ -176,6 +176,9 @@ pub(super) fn describe(args: &DescribeArgs, console: &Console) -> Result<(), Fai
         return console.json(&entry);
     }
     print_summary(&entry, console)?;
+    for share in &entry.unmapped {
+        console.print(format_args!("  {}", console.text(&share.en, &share.zh)))?;
+    }
     let Some(description) = entry.description.filter(|found| !found.variables.is_empty()) else {
         return Ok(());
     };
