@@ -306,8 +306,8 @@ fn names<'a>(figures: impl Iterator<Item = &'a LinkedFigure>) -> (String, String
 pub fn changed_analyses(figures: &[LinkedFigure]) -> Option<Words> {
     let (en, zh) = names(figures.iter().filter(|figure| figure.changed));
     (!en.is_empty()).then(|| Words {
-        en: format!("These analyses give other results than on the input: {en}."),
-        zh: format!("以下分析的结果与原始数据不同：{zh}。"),
+        en: format!("Do not use it for these analyses, whose results change: {en}."),
+        zh: format!("不可用于以下分析，其结果已改变：{zh}。"),
     })
 }
 

@@ -288,7 +288,7 @@ fn the_first_page_has_the_verdict_the_pictures_and_the_signatures() {
     let csv = small().replace("k2\n", "other\n");
     let report = run(&plan("[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]"), &csv);
     let page = first_page(&measured(&report, 0.17));
-    for part in ["low enough to share", "<strong>17 %", "mostly lost", "Privacy officer"] {
+    for part in ["low enough to share", "<strong>17 %", "<li class=\"lost\"", "Privacy officer"] {
         assert!(page.contains(part), "{part}");
     }
     let (_, found) = page.split_once("class=\"found\" d=\"").unwrap();

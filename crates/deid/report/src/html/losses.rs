@@ -43,7 +43,7 @@ pub(super) fn section(document: &Document) -> Markup {
                 "仅对表格度量此项。各条规则改动了多少内容，见附录。",
             )) }
         } @else if losses.is_empty() {
-            p { (say("None, apart from direct identifiers.", "除直接标识符外，没有。")) }
+            p { (say("No column of study content loses information.", "研究内容各列均无信息损失。")) }
         } @else {
             ul .losses { @for loss in shown { (bar(loss)) } }
         }
@@ -58,15 +58,20 @@ pub(super) fn section(document: &Document) -> Markup {
 
 fn bar(loss: &Loss<'_>) -> Markup {
     html! { li .lost[loss.is_mostly_lost] {
-        span { (name(loss.column)) @if loss.tables > 1 { " ×" (loss.tables) } }
+        span {
+            (name(loss.column))
+            @if loss.tables > 1 { " " small { (loss.tables) (say(" tables", " 张表")) } }
+        }
         @match loss.retained { Some(share) => (chart::bar(share)), None => span {} }
         span {
+            @if loss.retained.is_some() { (say("", "保留 ")) }
             @match (loss.retained, loss.step) {
                 (Some(share), None) => { ((share * 100.0).round()) " %" }
                 (Some(share), Some(step)) => (stepped((share / step).round() * step, Some(step))),
+                (None, _) if loss.is_mostly_lost => (say("mostly lost", "损失过半")),
                 (None, _) => "–",
             }
-            @if loss.is_mostly_lost { " " small { (say("mostly lost", "损失过半")) } }
+            @if loss.retained.is_some() { (say(" left", "")) }
         }
     } }
 }
