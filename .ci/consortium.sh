@@ -1,28 +1,10 @@
 #!/usr/bin/env bash
 # Runs the consortium tutorial from its text, and checks what it promises:
 #   consortium.sh PAGE    (in an empty folder, with `medveil` on the path)
-set -euo pipefail
-trap 'jobs -p | xargs -r kill; wait' EXIT
-trap 'echo "failed: $BASH_COMMAND" >&2; tail -n 5 ./*.log >&2' ERR
+# shellcheck source=.ci/tutorial.sh
+source "${BASH_SOURCE[0]%/*}/tutorial.sh"
 
-eventually() {
-  local deadline=$((SECONDS + 120))
-  until "$@" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || { "$@"; return; }
-    sleep 0.5
-  done
-}
-
-# The reader's pause after a block, in which started nodes get ready.
-pause() {
-  local card
-  [[ -n $(jobs -p) ]] || return 0
-  for card in */card.toml; do
-    eventually medveil node status --dir "${card%/*}"
-  done
-}
-
-commands=$(awk '/^```/ { if (inside) print "pause"; inside = $0 == "```sh"; next } inside' "$1")
+commands=$(commands "$1")
 # From founding to the withdrawal, without the command that makes up the data.
 (($(grep '^medveil ' <<<"$commands" | grep -vc '^medveil synth ') <= 25))
 eval "$commands"

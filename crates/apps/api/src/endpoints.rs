@@ -74,8 +74,8 @@ endpoints! {
         "this node's data sources and their errors" "本节点各数据集的数据源及故障";
     Own GET "/api/v1/consents" "consents" "同意列表";
     Own GET "/api/v1/consents/{id}" "a consent" "单项同意";
-    Public GET "/api/v1/contracts" "contracts" "数据合约列表";
-    Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合约";
+    Public GET "/api/v1/contracts" "contracts" "数据合同列表";
+    Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合同";
     Public GET "/api/v1/contracts/{id}/title" "a contract's title" "合同名称";
     Public GET "/api/v1/contracts/{id}/assumptions"
         "the knowledge and controls that a contract assumes of its recipients"
@@ -270,7 +270,7 @@ endpoints! {
         "the answer to a granted batch, for members' nodes" "成员节点请求对已获准批次求值";
     Signed GET "/internal/v1/jobs/{id}/{message}"
         "a sealed message of a job, for members' nodes" "成员节点读取任务的密封消息";
-    Signed GET "/api/v1/plans/{id}" "the plan of a contract, by digest" "按摘要读取合约的方案";
+    Signed GET "/api/v1/plans/{id}" "the plan of a contract, by digest" "按摘要读取合同的方案";
     Signed PUT "/api/v1/plans/{id}" "shares a plan with all members" "向全体成员提供方案";
     Signed GET "/internal/v1/plans/{id}" "a stored plan, for members' nodes" "成员节点读取方案";
     Signed GET "/internal/v1/requests/{id}/previews"

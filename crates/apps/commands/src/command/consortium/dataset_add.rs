@@ -300,7 +300,7 @@ fn note_unmapped(count: usize, console: &Console) {
     if count > 0 {
         let text = console.text(
             "columns without a data class, which most contracts leave out (see `dataset classes`)",
-            "未归类、多数合约不会发布的列（见 `dataset classes`）",
+            "未归类、多数合同不会发布的列（见 `dataset classes`）",
         );
         console.note(format_args!("{text}: {count}"));
     }

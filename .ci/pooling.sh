@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# Runs the tutorial on pooling from its text, and checks what it promises:
+#   pooling.sh PAGE    (in an empty folder, with `medveil` and `sqlite3` on the path)
+# shellcheck source=.ci/tutorial.sh
+source "${BASH_SOURCE[0]%/*}/tutorial.sh"
+
+eval "$(commands "$1")"
+
+# The cohort, the intervals and the regression are those of the unsplit population.
+(($(wc -l <whole.txt) == 3))
+diff whole.txt pooled.txt
+[[ $(tail -1 whole.txt) == "$(sqlite3 <<'END'
+.import --csv answer/answer.csv answer
+SELECT 'regression', group_concat(printf('%.4f', coefficient), '|') FROM answer;
+END
+)" ]]
+
+# Each patient is one person, and all keys of the model hold.
+tables=(person care_site provider concept observation_period condition_occurrence measurement)
+broken=$({
+  for table in "${tables[@]}"; do
+    echo ".import --csv study/omop-5.4/$table.csv $table"
+    echo "SELECT '$table' FROM $table GROUP BY ${table}_id HAVING count(*) > 1;"
+  done
+  echo "SELECT 'persons' WHERE (SELECT count(*) FROM person) <> 1500;"
+  for key in person.care_site {observation_period,condition_occurrence,measurement}.person \
+    {condition_occurrence,measurement}.provider; do
+    echo "SELECT '$key' FROM ${key%.*} WHERE ${key#*.}_id NOT IN (SELECT ${key#*.}_id FROM ${key#*.});"
+  done
+} | sqlite3 -bail)
+[[ -z $broken ]]
+(($(find study/omop-5.4/about/receipts -name '*.json' | wc -l) == 3))
+
+# No patient's id, name or identity number is delivered.
+if tail -n +2 data/north/患者.csv | cut -d, -f1-3 | tr , '\n' | grep . | grep -rlFf - study --include '*.csv'; then
+  exit 1
+fi
