@@ -38,6 +38,7 @@ pub(crate) enum Issue {
     UnreadableEnd,
     UnknownSex,
     UnknownBirth,
+    UnknownRace,
     Contradicted,
 }
 
@@ -138,6 +139,9 @@ impl Issue {
             Issue::UnreadableEnd => phrase!("with an unreadable end date", "结束日期无法识别"),
             Issue::UnknownSex => phrase!("of unknown sex", "性别未知"),
             Issue::UnknownBirth => phrase!("without a readable birth", "出生日期缺失或无法识别"),
+            Issue::UnknownRace => {
+                phrase!("with a race or ethnicity that has no concept", "种族或族裔没有对应的概念")
+            }
             Issue::Contradicted => phrase!(
                 "later rows that contradict a patient's first",
                 "与同一患者首条记录矛盾的后续记录"

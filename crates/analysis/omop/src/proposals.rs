@@ -18,8 +18,8 @@ use crate::vocabulary::{Concept, each_concept};
 
 /// Common tests: the LOINC code, its usual unit, and its names.
 const TESTS: &str = include_str!("../mappings/tests.txt");
-/// A less similar name is no help.
-const MIN_SCORE: f64 = 0.6;
+/// A less similar name is often another test: methaemoglobin scores 0.75 against haemoglobin A1c.
+const MIN_SCORE: f64 = 0.78;
 /// Usagi's export for review. The byte-order mark makes Excel read UTF-8.
 const HEADER: [&str; 10] = [
     "\u{feff}sourceCode",

@@ -10,6 +10,8 @@ use crate::units::ucum;
 const DIGITS: usize = 6;
 /// A longer text in the column of units is no unit, and may say anything.
 const MAX_UNIT: usize = 20;
+/// As in `mL/min/1.73m2`. More digits may be somebody's number.
+const MAX_DIGITS: usize = 4;
 
 /// A result, as the model's columns have it.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -36,7 +38,9 @@ impl Unit {
             Some(text) => Unit { text, is_unknown: false },
             None if cell::is_missing(text) => Unit::default(),
             None => {
-                let text = if text.chars().count() > MAX_UNIT { "" } else { text };
+                let digits = text.bytes().filter(u8::is_ascii_digit).count();
+                let text =
+                    if text.chars().count() > MAX_UNIT || digits > MAX_DIGITS { "" } else { text };
                 Unit { text: text.to_owned(), is_unknown: true }
             }
         }

@@ -54,7 +54,7 @@ impl Terminology {
         })
     }
 
-    /// The standard code for a text: by the code map, or else in the first system whose form it has.
+    /// The standard code for a text: by the code map, or in the first system whose form it has.
     pub(crate) fn code(&self, domain: Domain, text: &str, systems: &[&System]) -> Option<Code> {
         let own = systems.iter().find_map(|system| system.read(text));
         let mapped = self.mapped(domain, text).cloned();

@@ -126,7 +126,9 @@ impl Files<'_> {
         let id = format!("pat-{:06}", patient.number * 7);
         let resource = json!({
             "resourceType": "Patient", "id": id, "name": [{ "text": patient.name.full() }],
-            "identifier": [{ "system": "urn:oid:2.16.156.10011.1.3", "value": patient.resident_id() }],
+            "identifier": [
+                { "system": "urn:oid:2.16.156.10011.1.3", "value": patient.resident_id() },
+            ],
             "gender": if patient.sex == Sex::Male { "male" } else { "female" },
             "birthDate": iso(patient.birth),
         });
@@ -137,7 +139,8 @@ impl Files<'_> {
         for visit in visits {
             for code in visit.diagnoses.iter().map(|diagnosis| diagnosis.disease.international()) {
                 let resource = json!({
-                    "resourceType": "Condition", "subject": subject, "recordedDate": iso(visit.admit),
+                    "resourceType": "Condition", "subject": subject,
+                    "recordedDate": iso(visit.admit),
                     "code": concept("http://hl7.org/fhir/sid/icd-10", code),
                 });
                 self.line("south/Condition.ndjson", &resource.to_string())?;
@@ -148,7 +151,8 @@ impl Files<'_> {
             for (code, value, unit) in glucose.into_iter().chain(hba1c) {
                 let resource = json!({
                     "resourceType": "Observation", "status": "final", "subject": subject,
-                    "code": concept("http://loinc.org", code), "effectiveDateTime": iso(visit.admit),
+                    "code": concept("http://loinc.org", code),
+                    "effectiveDateTime": iso(visit.admit),
                     "valueQuantity": { "value": value, "unit": unit },
                 });
                 self.line("south/Observation.ndjson", &resource.to_string())?;

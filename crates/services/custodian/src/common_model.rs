@@ -1,5 +1,5 @@
-//! Datasets in the common model. The source is mapped before it is registered, so consents, releases
-//! and queries read ordinary tables.
+//! Datasets in the common model. The source is mapped before it is registered, so consents,
+//! releases and queries read ordinary tables.
 //!
 //! The registered schema binds the mapping for auditors. The dataset's audit log tells all members
 //! which shares are unmapped.

@@ -15,6 +15,10 @@ use crate::source::Row;
 /// in which sex they mean.
 const SEXES: [(&str, &str); 2] =
     [("8507", "m male man 男 男性"), ("8532", "f female woman 女 女性")];
+const RACES: [(&str, &str); 3] =
+    [("8527", "white caucasian"), ("8516", "black africanamerican"), ("8515", "asian")];
+const ETHNICITIES: [(&str, &str); 2] =
+    [("38003563", "hispanic latino"), ("38003564", "nonhispanic nothispanic")];
 const VISITS: [(&str, &str); 3] = [
     ("9201", "inpatient imp acute nonac 住院"),
     ("9202", "outpatient ambulatory amb wellness 门诊 体检"),
@@ -89,8 +93,16 @@ pub(super) fn visit_concept(text: &str) -> &str {
     concept(&VISITS, text).unwrap_or_else(|| concept_id(text))
 }
 
+pub(super) fn race_concept(text: &str) -> &str {
+    concept(&RACES, &text.replace([' ', '-'], "")).unwrap_or_else(|| concept_id(text))
+}
+
+pub(super) fn ethnicity_concept(text: &str) -> &str {
+    concept(&ETHNICITIES, &text.replace([' ', '-'], "")).unwrap_or_else(|| concept_id(text))
+}
+
 /// A cell that holds a concept id, or else `0`. Local codes of one or two digits are none.
-pub(super) fn concept_id(text: &str) -> &str {
+fn concept_id(text: &str) -> &str {
     if text.parse::<i32>().is_ok_and(|id| id >= 100) { text } else { "0" }
 }
 

@@ -19,6 +19,8 @@ use crate::vocabulary::{Vocabulary, Wanted};
 const MAX_CODES: usize = 100_000;
 /// The longest local code that is kept.
 const MAX_LOCAL: usize = 24;
+/// A longer number may be that of a person, a telephone or an account.
+const MAX_DIGITS: usize = 8;
 /// LOINC items whose results identify a person, for sources without labels.
 const IDENTIFYING: [(&str, Kind); 6] = [
     ("30525-0", Kind::Age),
@@ -131,14 +133,19 @@ impl<'a> Codes<'a> {
 /// The code of a row. Without one, its label stands for it.
 fn local_code<'a>(row: &Row<'a>) -> &'a str {
     let texts = [row.get(Field::Code), row.get(Field::Label)];
-    texts.into_iter().find(|text| !value::is_missing(text)).unwrap_or_default()
+    // Beside a result, `NA` is sodium.
+    let is_sodium =
+        |text: &str| text.eq_ignore_ascii_case("na") && !row.get(Field::Value).is_empty();
+    texts.into_iter().find(|text| !value::is_missing(text) || is_sodium(text)).unwrap_or_default()
 }
 
-/// Whether a text is a code rather than words. A plan keeps this column, and words may name anybody.
+/// Whether a text is a code rather than words, which may name anybody. A plan keeps this column.
 fn is_code(text: &str) -> bool {
+    let digits = text.bytes().filter(u8::is_ascii_digit).count();
     text.len() <= MAX_LOCAL
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_+*".contains(&byte))
-        && (text.bytes().any(|byte| byte.is_ascii_digit()) || text.len() <= 4)
+        && (digits > 0 || text.len() <= 4)
+        && digits <= MAX_DIGITS
 }
 
 fn add_unmapped(all: &mut BTreeMap<(Domain, String), Unmapped>, domain: Domain, row: &Row<'_>) {

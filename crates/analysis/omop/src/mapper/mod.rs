@@ -27,11 +27,14 @@ use crate::mapping::Mapping;
 use crate::model::{Domain, Field};
 use crate::results::TestResult;
 use crate::source::{Input, Reading, Row};
-use crate::terminology::Terminology;
+use crate::terminology::{LOCAL, Terminology};
 use crate::vocabulary::Vocabulary;
 
 /// OMOP's type concept for a record from an electronic health record.
 pub(crate) const FROM_EHR: &str = "32817";
+
+/// A shorter id occurs in codes by chance.
+const MIN_ID: usize = 4;
 
 /// What a mapping has made of a source.
 #[derive(Clone, Debug, serde::Serialize)]
@@ -237,6 +240,9 @@ impl<'a> Mapper<'a> {
     ) -> Result<(), Message> {
         let found = self.codes.find(reading, row, &mut output.counts);
         let [concept, code, system] = found.cells.each_ref().map(String::as_str);
+        // A plan keeps the columns of codes and units, so neither may hold the patient's id.
+        let has_id = |text: &str| id.len() >= MIN_ID && text.contains(id);
+        let code = if system == LOCAL && has_id(code) { LOCAL } else { code };
         if reading.domain == Domain::Death {
             return output.write(&[id, start, concept, code, system]);
         }
@@ -255,6 +261,7 @@ impl<'a> Mapper<'a> {
         if *has_other_unit {
             output.counts.note(Issue::OtherUnit);
         }
+        let unit = if has_id(unit) { "" } else { unit };
         output.write(&[id, start, concept, code, system, number, unit, text, &self.visit])
     }
 }

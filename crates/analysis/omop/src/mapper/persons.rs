@@ -7,7 +7,7 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::code::resident_id::ResidentId;
 
 use super::Output;
-use super::cells::{Dates, concept_id, sex_concept};
+use super::cells::{Dates, ethnicity_concept, race_concept, sex_concept};
 use crate::coverage::{Counts, Issue};
 use crate::model::{Domain, Field};
 use crate::source::Row;
@@ -51,8 +51,15 @@ impl Persons {
         }
         self.positions.insert(id.into(), self.all.len() as u32);
         self.all.push(Person { is_male, birth_year, death: None, period: None });
-        let unknown =
-            [(is_male.is_none(), Issue::UnknownSex), (birth_year.is_none(), Issue::UnknownBirth)];
+        let origins = [row.get(Field::Race), row.get(Field::Ethnicity)];
+        let [race, ethnicity] = [race_concept(origins[0]), ethnicity_concept(origins[1])];
+        let is_lost =
+            |text: &str, concept: &str| concept == "0" && text != "0" && !cell::is_missing(text);
+        let unknown = [
+            (is_male.is_none(), Issue::UnknownSex),
+            (birth_year.is_none(), Issue::UnknownBirth),
+            (is_lost(origins[0], race) || is_lost(origins[1], ethnicity), Issue::UnknownRace),
+        ];
         for (_, issue) in unknown.into_iter().filter(|(is_unknown, _)| *is_unknown) {
             output.counts.note(issue);
         }
@@ -64,8 +71,8 @@ impl Persons {
             &birth.map(Date::to_iso).unwrap_or_default(),
             &birth_year.map(|year| year.to_string()).unwrap_or_default(),
             sex,
-            concept_id(row.get(Field::Race)),
-            concept_id(row.get(Field::Ethnicity)),
+            race,
+            ethnicity,
             row.get(Field::Name),
             number,
         ])

@@ -36,6 +36,8 @@ pub(super) struct TableCounts {
     pub(super) cut: u64,
     /// Rows whose visit is not in the release.
     pub(super) without_visit: u64,
+    /// Rows that end before they start.
+    pub(super) reversed: u64,
 }
 
 pub(super) type SiteCounts = BTreeMap<Domain, TableCounts>;
@@ -160,6 +162,7 @@ impl Copier<'_> {
         };
         counts.rows += 1;
         let (person, end) = (self.persons.number(self.site, event.pseudonym), day(event.end));
+        counts.reversed += u64::from(end.is_some_and(|end| end < start));
         let mut cut = |text| {
             let end = str::char_indices(text).nth(MAX_TEXT).map(|(at, _)| at);
             counts.cut += u64::from(end.is_some());

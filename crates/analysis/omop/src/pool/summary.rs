@@ -80,7 +80,8 @@ impl Summary {
         ));
         let (found, before) = (percent(self.risk.found), percent(self.risk.found_before_pooling));
         lines.push(phrase!(
-            "by demographics and sites, a best guess finds {found} % of them ({before} % before pooling)",
+            "by demographics and sites, a best guess finds {found} % of them \
+             ({before} % before pooling)",
             "已知人口学信息和就诊机构时，最佳猜测可识别 {found}%（合并前为 {before}%）"
         ));
         lines.push(phrase!(
@@ -117,7 +118,10 @@ impl Summary {
         let is_several = self.sites.len() > 1;
         [
             (!missing.is_empty()).then(|| {
-                phrase!("the data are incomplete; not delivered: {missing}", "数据不完整；未交付：{missing}")
+                phrase!(
+                    "the data are incomplete; not delivered: {missing}",
+                    "数据不完整；未交付：{missing}"
+                )
             }),
             limit.map(|limit| {
                 phrase!(
@@ -145,7 +149,8 @@ impl Summary {
             }),
             (birth_year > 0).then(|| {
                 phrase!(
-                    "persons whose birth year differs between sites, also by recoding: {birth_year}",
+                    "persons whose birth year differs between sites, also by recoding: \
+                     {birth_year}",
                     "{birth_year} 人的出生年份在各机构不一致（局部重编码也会造成差异）"
                 )
             }),
@@ -174,7 +179,7 @@ impl SiteSummary {
         let mut lines = vec![phrase!("{name}: {persons} persons", "{name}：{persons} 人")];
         let stated = self.coverage.iter().flat_map(Shares::lines);
         lines.extend(stated.map(|line| line.map(|text| format!("  {text}"))));
-        for (domain, TableCounts { rows, unmapped, left_out, cut, .. }) in &self.tables {
+        for (domain, TableCounts { rows, unmapped, left_out, cut, reversed, .. }) in &self.tables {
             let table = domain.name();
             if self.coverage.is_none() && Domain::CLINICAL.contains(domain) {
                 let share = (100 * unmapped).div_ceil((*rows).max(1));
@@ -184,6 +189,12 @@ impl SiteSummary {
                 lines.push(phrase!(
                     "  {table}: rows left out, without a patient or a day: {left_out}",
                     "  {table}：{left_out} 行缺少患者或日期，未纳入"
+                ));
+            }
+            if *reversed > 0 {
+                lines.push(phrase!(
+                    "  {table}: rows that end before they start; see the site's report: {reversed}",
+                    "  {table}：{reversed} 行的结束日期早于开始日期，请查看该机构的报告"
                 ));
             }
             if *cut > 0 {

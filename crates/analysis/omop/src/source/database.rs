@@ -2,6 +2,7 @@
 //! does not grow with the source.
 
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -9,8 +10,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use medveil_cohort::sql::{is_allowed, quoted, register};
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
-use medveil_identifiers::code::calendar::Date;
-use medveil_identifiers::{cell, value};
+use medveil_identifiers::cell;
+use medveil_identifiers::code::calendar::{Date, Order};
+use medveil_identifiers::value::{self, DateFormat};
 use medveil_run::temporary::PrivateFolder;
 use rusqlite::config::DbConfig;
 use rusqlite::functions::FunctionFlags;
@@ -29,6 +31,8 @@ const FUNCTIONS: [&str; 4] = ["as_date", "printf", "replace", "trim"];
 pub(super) struct Database {
     /// Tables are read on another thread.
     connection: Mutex<Connection>,
+    /// For each column's name in lower case, whether its first value is a date.
+    pub(super) columns: BTreeMap<String, bool>,
     _folder: PrivateFolder,
 }
 
@@ -37,11 +41,20 @@ impl Database {
         let folder =
             PrivateFolder::new_in(scratch).map_err(|error| error.located(scratch.display()))?;
         let connection = connect(&folder.path().join("source.sqlite")).map_err(failed)?;
-        Ok(Database { connection: Mutex::new(connection), _folder: folder })
+        Ok(Database {
+            connection: Mutex::new(connection),
+            columns: BTreeMap::new(),
+            _folder: folder,
+        })
     }
 
     /// Copies the tables and columns that `sql` mentions.
-    pub(super) fn load(&self, tables: &[Table], sql: &str, job: &Job<'_>) -> Result<(), Message> {
+    pub(super) fn load(
+        &mut self,
+        tables: &[Table],
+        sql: &str,
+        job: &Job<'_>,
+    ) -> Result<(), Message> {
         for table in tables.iter().filter(|table| mentions(sql, &table.name)) {
             let is_wanted = |(at, name): &(usize, &String)| {
                 table.position(&name.to_lowercase()) == Some(*at) && mentions(sql, name)
@@ -52,7 +65,16 @@ impl Database {
                 .unzip();
             if !columns.is_empty() {
                 let insert = self.create(&table.name, names.iter().map(|name| &**name))?;
-                table.each_row(&columns, job, &mut |cells| self.insert(&insert, cells))?;
+                let mut are_dates = vec![None; names.len()];
+                table.each_row(&columns, job, &mut |cells| {
+                    for (known, text) in are_dates.iter_mut().zip(cells) {
+                        *known = known.or_else(|| (!cell::is_missing(text)).then(|| is_date(text)));
+                    }
+                    self.insert(&insert, cells)
+                })?;
+                for (name, is_date) in names.iter().zip(are_dates) {
+                    *self.columns.entry(name.to_lowercase()).or_default() |= is_date == Some(true);
+                }
             }
         }
         Ok(())
@@ -140,6 +162,13 @@ fn connect(path: &Path) -> rusqlite::Result<Connection> {
         _ => Authorization::Allow,
     }))?;
     Ok(connection)
+}
+
+/// Whether a cell is a date in any order of day and month, and no number.
+fn is_date(text: &str) -> bool {
+    let is_read = |order| DateFormat::declared(order).day(text).is_ok();
+    text.trim().parse::<f64>().is_err()
+        && [Order::DayFirst, Order::MonthFirst].into_iter().any(is_read)
 }
 
 /// Orders numbers by their value, and before other texts. So `age >= 18` is false for `9`.

@@ -45,6 +45,7 @@ const EVENT: [&str; 13] = [
     "value",
     "unit",
 ];
+pub(super) const DATES: [&str; 5] = ["birth", "death", "start", "stop", "recorded"];
 const NO_FACT: [&str; 5] = ["entered-in-error", "refuted", "cancelled", "not-done", "not-taken"];
 /// The largest resource or Bundle, in bytes.
 const MAX_RECORD: u64 = 256 << 20;

@@ -3,6 +3,7 @@
 //! A rule that only names columns reads its table as a stream. Any other rule is one SQL query on a
 //! temporary database, which gets only the columns that such rules mention.
 
+mod conversions;
 mod database;
 mod fhir;
 mod query;
@@ -85,10 +86,11 @@ impl Input {
                 unread.push(table.name.clone());
             }
         }
-        let database = Database::new(scratch)?;
+        let mut database = Database::new(scratch)?;
         database.load(&tables, &sql, job)?;
         if !resources.is_empty() && fhir::TABLES.iter().any(|name| query::mentions(&sql, name)) {
             fhir::load(&resources, &database)?;
+            database.columns.extend(fhir::DATES.map(|name| (name.to_owned(), true)));
         }
         let reading = |(domain, rule, queries, place): (_, _, _, String)| {
             Reading::new((domain, &place), rule, queries, &database)

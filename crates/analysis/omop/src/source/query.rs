@@ -4,6 +4,7 @@ use medveil_cohort::sql::{quoted, with_real_division};
 use medveil_errors::{Message, message};
 use medveil_identifiers::cell;
 
+use super::conversions;
 use super::database::Database;
 use super::{Row, Table, no_column};
 use crate::mapping::Rule;
@@ -151,6 +152,7 @@ impl<'a> Query<'a> {
         }
         let filter = with_real_division(self.rule.filter.as_deref().unwrap_or("1"));
         let sql = format!("SELECT {} FROM {from} WHERE ({filter})", columns.join(", "));
+        conversions::check(&sql, &database.columns)?;
         database.check(&sql).map(|()| sql)
     }
 

@@ -41,7 +41,10 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
             "verificationStatus": concept("", status),
         })
     };
-    let part = |code, value| json!({ "code": concept(loinc, code), "valueQuantity": { "value": value, "code": "mm[Hg]" } });
+    let part = |code, value| {
+        let quantity = json!({ "value": value, "code": "mm[Hg]" });
+        json!({ "code": concept(loinc, code), "valueQuantity": quantity })
+    };
     let resources = [
         json!({ "resourceType": "Patient", "id": "p1", "gender": "female", "birthDate": "1950" }),
         condition("confirmed"),
@@ -51,7 +54,10 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
             "effectiveDateTime": "2021-03-04T23:30:00-05:00",
             "component": [part("8480-6", 139), part("8462-4", 88)],
         }),
-        json!({ "resourceType": "Medication", "id": "m", "code": concept("http://www.whocc.no/atc", "A10BA02") }),
+        json!({
+            "resourceType": "Medication", "id": "m",
+            "code": concept("http://www.whocc.no/atc", "A10BA02"),
+        }),
         json!({
             "resourceType": "MedicationRequest", "subject": subject, "authoredOn": "2021-03-05",
             "medicationReference": { "reference": "Medication/m" },

@@ -83,9 +83,11 @@ fn a_code_with_two_targets_or_an_invalid_one_is_refused() {
 
 #[test]
 fn a_vocabulary_resolves_usagis_concepts_and_gives_standard_ones() {
-    let concepts = "concept_id\tconcept_name\tdomain_id\tvocabulary_id\tstandard_concept\tconcept_code\n\
+    let concepts = "concept_id\tconcept_name\tdomain_id\tvocabulary_id\t\
+                    standard_concept\tconcept_code\n\
                     301\tHbA1c\tMeasurement\tLOINC\tS\t4548-4\n\
-                    401\tDiabetes\tCondition\tICD10\t\tE11.9\n402\tDiabetes\tCondition\tSNOMED\tS\t44054006\n";
+                    401\tDiabetes\tCondition\tICD10\t\tE11.9\n\
+                    402\tDiabetes\tCondition\tSNOMED\tS\t44054006\n";
     let links = "concept_id_1\tconcept_id_2\trelationship_id\tinvalid_reason\n\
                  401\t402\tMaps to\t\n401\t301\tMaps to\tD\n";
     let hospital = hospital()

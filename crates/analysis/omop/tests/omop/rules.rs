@@ -122,3 +122,24 @@ fn a_draft_maps_tables_and_columns_but_no_code() {
         "{said}"
     );
 }
+
+#[test]
+fn a_patients_id_is_never_kept_as_a_code_or_a_unit() {
+    let hospital =
+        Hospital::empty().file("data/people.csv", "id,sex,born\nMRN704,F,1971-11-30\n").file(
+            "data/labs.csv",
+            "id,day,code,value,unit\nMRN704,2024-01-05,MRN704,1,g\n\
+             MRN704,2024-01-05,NA,140,MRN704\n",
+        );
+    let rule = "measurement = [{ from = 'labs', person = 'id', date = 'day', code = 'code', \
+                value = 'value', unit = 'unit' }]";
+    hospital.map(rule).unwrap();
+    let rows =
+        ["MRN704,2024-01-05,0,local,local,1,g,,", "MRN704,2024-01-05,0,local:NA,local,140,,,"];
+    assert_eq!(hospital.rows("measurement"), rows);
+
+    let error = hospital.map(&rule.replace("date = 'day'", "date = 'day - 1'")).unwrap_err();
+    assert!(error.contains("write `date(day)`"), "{error}");
+    hospital.map(&rule.replace("date = 'day'", "date = 'date(day) - 1'")).unwrap();
+    assert!(hospital.rows("measurement")[0].contains("2024-01-04"));
+}

@@ -353,7 +353,8 @@ fn unmapped(look: &Look, shares: &[UnmappedShare]) -> Markup {
         @if !shares.is_empty() {
             h2 { (look.say("Common model", "通用数据模型")) }
             p { (look.say(
-                "This dataset is in OMOP CDM 5.4. A query cannot match rows that are unmapped or left out.",
+                "This dataset is in OMOP CDM 5.4. A query cannot match rows that are unmapped or \
+                 left out.",
                 "该数据集采用 OMOP CDM 5.4。查询无法匹配未映射或未纳入的记录。"
             )) }
             ul { @for share in shares { li { (look.say(&share.en, &share.zh)) } } }

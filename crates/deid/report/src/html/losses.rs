@@ -43,7 +43,10 @@ pub(super) fn section(document: &Document) -> Markup {
                 "仅对表格度量此项。各条规则改动了多少内容，见附录。",
             )) }
         } @else if losses.is_empty() {
-            p { (say("No column of study content loses information.", "研究内容各列均无信息损失。")) }
+            p { (say(
+                "No column of study content loses information.",
+                "研究内容各列均无信息损失。",
+            )) }
         } @else {
             ul .losses { @for loss in shown { (bar(loss)) } }
         }

@@ -34,7 +34,8 @@ pub enum OmopCommand {
     Draft(DraftArgs),
     /// Propose standard codes for the local ones that a mapping lacks
     #[command(after_help = "Example:\
-                            \n  medveil omop propose extract/ --mapping mapping.toml --out codes\n\n\
+                            \n  medveil omop propose extract/ --mapping mapping.toml \
+                            --out codes\n\n\
                             A proposal applies only after you set its mappingStatus to APPROVED.")]
     Propose(MapArgs),
     /// Apply a mapping, and report what it covers
@@ -170,7 +171,7 @@ fn propose(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failu
         lines += &format!("\n{} = {}", file.table, toml::Value::from(shown.to_string()));
     }
     console.note(console.text(
-        "Set mappingStatus to APPROVED in each correct row. Standard output belongs in the mapping.",
+        "Set mappingStatus to APPROVED in each correct row. Add standard output to the mapping.",
         "请将正确各行的 mappingStatus 改为 APPROVED。标准输出的内容须加入映射文件。",
     ));
     console.print(lines)

@@ -78,7 +78,10 @@ impl Statement {
         }
         let section = html! {
             h2 { (say("Unmapped data", "未映射的数据")) }
-            p { (say("A query cannot match rows that are unmapped or left out.", "查询无法匹配未映射或未纳入的记录。")) }
+            p { (say(
+                "A query cannot match rows that are unmapped or left out.",
+                "查询无法匹配未映射或未纳入的记录。",
+            )) }
             ul {
                 @for (name, shares) in &self.0 {
                     @for line in shares.lines() {
