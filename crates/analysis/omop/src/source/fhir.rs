@@ -342,7 +342,8 @@ impl Concept {
 impl Reference {
     fn id<'a>(&'a self, ids: &'a Ids) -> &'a str {
         let current = self.reference.split("/_history/").next().unwrap_or_default();
-        ids.get(current).map_or_else(|| current.rsplit(['/', ':']).next().unwrap_or(""), |id| id)
+        let listed = ids.get(current).map(|id| &**id);
+        listed.or_else(|| current.rsplit(['/', ':']).next()).unwrap_or("")
     }
 }
 
