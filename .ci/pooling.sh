@@ -31,6 +31,9 @@ broken=$({
 [[ -z $broken ]]
 (($(find study/omop-5.4/about/receipts -name '*.json' | wc -l) == 3))
 
+# The catalogue states the unmapped shares.
+[[ $(as institute dataset describe north/omop --lang en) == *'measurement (LOINC): 0 % unmapped'* ]]
+
 # No patient's id, name or identity number is delivered.
 if tail -n +2 data/north/患者.csv | cut -d, -f1-3 | tr , '\n' | grep . | grep -rlFf - study --include '*.csv'; then
   exit 1
