@@ -21,8 +21,12 @@ const MAX_CODES: usize = 100_000;
 const MAX_LOCAL: usize = 24;
 /// A longer number may be that of a person, a telephone or an account.
 const MAX_DIGITS: usize = 8;
-/// LOINC items whose results identify a person, for sources without labels.
-const IDENTIFYING: [(&str, Kind); 6] = [
+/// LOINC items whose results identify a person, or repeat what a plan generalises in `person`.
+const IDENTIFYING: [(&str, Kind); 10] = [
+    ("32624-9", Kind::Ethnicity),
+    ("56051-6", Kind::Ethnicity),
+    ("46098-0", Kind::Sex),
+    ("76689-9", Kind::Sex),
     ("30525-0", Kind::Age),
     ("21612-7", Kind::Age),
     ("29553-5", Kind::Age),

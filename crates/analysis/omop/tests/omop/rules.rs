@@ -143,3 +143,14 @@ fn a_patients_id_is_never_kept_as_a_code_or_a_unit() {
     hospital.map(&rule.replace("date = 'day'", "date = 'date(day) - 1'")).unwrap();
     assert!(hospital.rows("measurement")[0].contains("2024-01-04"));
 }
+
+#[test]
+fn a_questionnaire_does_not_repeat_the_race_that_a_plan_generalises() {
+    let answers = "id,day,code,value\nA1,2024-01-05,32624-9,Asian\nA1,2024-01-05,56051-6,Yes\n";
+    let hospital = Hospital::new().file("data/answers.csv", answers);
+    let rule = "observation = [{ from = 'answers', person = 'id', date = 'day', code = 'code', \
+                system = 'LOINC', value = 'value' }]";
+    assert!(hospital.map(rule).unwrap().contains("since they identify a person: 2"));
+    let rows = ["A1,2024-01-05,0,32624-9,LOINC,,,,", "A1,2024-01-05,0,56051-6,LOINC,,,,"];
+    assert_eq!(hospital.rows("observation"), rows);
+}
