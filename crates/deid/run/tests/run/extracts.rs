@@ -434,6 +434,19 @@ fn age_that_a_later_visit_puts_over_89_is_removed() {
 }
 
 #[test]
+fn birth_date_does_not_show_an_age_that_the_plan_pools() {
+    let folder = Folder::new().table("people", "patient_id,birth_date,age", |n| {
+        format!("{n},{}-03-02,{}", [1921, 1924][n % 2], [103, 100][n % 2])
+    });
+    for plan in [SAFE_HARBOR, "gbt-37964-controlled", "gbt-37964-enclave", "research-cohort"] {
+        folder.release(plan);
+        let births = BTreeSet::from_iter(folder.out("people.birth_date"));
+        assert_eq!(births.len(), 1, "{plan}: {births:?}");
+        assert!(births.iter().all(|birth| !birth.contains("192")), "{plan}: {births:?}");
+    }
+}
+
+#[test]
 fn birth_that_an_event_in_the_future_puts_over_89_is_removed() {
     let folder = Folder::new()
         .table("people", "patient_id,birth_date", |n| {
