@@ -12,6 +12,7 @@ use console::Term;
 use indicatif::{ProgressBar, ProgressState, ProgressStyle};
 use medveil_deid_core::detect::Language;
 use medveil_errors::{Coded, recall};
+use medveil_words::Text;
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -68,10 +69,7 @@ impl Console {
 
     /// Like [`Console::text`], for formatted texts and for lists of texts.
     pub fn say<T>(&self, en: T, zh: T) -> T {
-        match self.lang {
-            Lang::En => en,
-            Lang::Zh => zh,
-        }
+        Text::new(en, zh).into_language(self.language())
     }
 
     /// A number with its noun in the user's language. English has one for 1 and one for the rest.

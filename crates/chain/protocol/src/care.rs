@@ -3,7 +3,7 @@
 //! Codes and record numbers travel only in request bodies.
 
 use medveil_ledger::vocabulary::{DataClass, Purpose};
-use medveil_ledger::{AccountId, Digest, OrganisationId};
+use medveil_ledger::{AccountId, Digest, OrganisationId, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::SessionToken;
@@ -47,18 +47,17 @@ impl CareSection {
     ];
 
     /// Its heading.
-    pub const fn title(self) -> medveil_ledger::Text {
-        let (en, zh) = match self {
-            Self::Allergies => ("Allergies", "过敏史"),
-            Self::Diagnoses => ("Diagnoses", "诊断"),
-            Self::Medications => ("Medication", "用药"),
-            Self::Results => ("Results", "检验结果"),
-            Self::Visits => ("Visits", "就诊记录"),
-            Self::Procedures => ("Procedures", "手术与操作"),
-            Self::Reports => ("Reports", "报告"),
-            Self::Other => ("Other records", "其他记录"),
-        };
-        medveil_ledger::Text { en, zh }
+    pub const fn title(self) -> Text {
+        match self {
+            Self::Allergies => Text::new("Allergies", "过敏史"),
+            Self::Diagnoses => Text::new("Diagnoses", "诊断"),
+            Self::Medications => Text::new("Medication", "用药"),
+            Self::Results => Text::new("Results", "检验结果"),
+            Self::Visits => Text::new("Visits", "就诊记录"),
+            Self::Procedures => Text::new("Procedures", "手术与操作"),
+            Self::Reports => Text::new("Reports", "报告"),
+            Self::Other => Text::new("Other records", "其他记录"),
+        }
     }
 
     /// The class without which the section is withheld.
@@ -197,7 +196,7 @@ messages! {
 
 impl ViewedRelease {
     /// What a doctor must be told before reading it.
-    pub const WARNING: medveil_ledger::Text = medveil_ledger::Text {
+    pub const WARNING: Text = Text {
         en: "These records are de-identified: DATES MAY BE SHIFTED and values changed. Do not use \
              them to judge when a test was made. For true dates, ask the patient for a referral \
              code.",

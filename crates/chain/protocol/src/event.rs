@@ -43,24 +43,39 @@ impl Event {
     fn audit_entry(&self) -> Option<Text> {
         let step = self.facts.text("step").filter(|_| self.kind == "audit.notarised")?;
         let details = self.facts.get("details").and_then(|value| value.to_string().parse().ok());
-        let (en, zh) = match (details.and_then(DocumentKind::from_digest), step) {
-            (Some(DocumentKind::Description), _) => ("a description was filed", "已提交数据集说明"),
-            (Some(DocumentKind::Application), _) => ("a study was described", "已提交申请书"),
-            (Some(DocumentKind::Reason), _) => ("a reason for a vote was filed", "已提交审批意见"),
-            (Some(DocumentKind::Title), _) => ("a title was filed", "已提交合同标题"),
-            (_, "capture") => ("a note on collection was recorded", "已记录采集环节的存证"),
-            (_, "deidentify") => {
-                ("a note on de-identification was recorded", "已记录去标识化环节的存证")
+        Some(match (details.and_then(DocumentKind::from_digest), step) {
+            (Some(DocumentKind::Description), _) => {
+                Text::new("a description was filed", "已提交数据集说明")
             }
-            (_, "authorise") => ("a note on a permission was recorded", "已记录授权环节的存证"),
-            (_, "access") => ("a note on an access was recorded", "已记录访问环节的存证"),
-            (_, "result") => ("a note on a result was recorded", "已记录计算结果的存证"),
-            (_, "export") => ("a note on an export was recorded", "已记录导出环节的存证"),
-            (_, "correct") => ("a note on a correction was recorded", "已记录更正环节的存证"),
-            (_, "destroy") => ("a note on a destruction was recorded", "已记录销毁环节的存证"),
-            (_, "incident") => ("a note on a problem was recorded", "已记录异常情况的存证"),
+            (Some(DocumentKind::Application), _) => {
+                Text::new("a study was described", "已提交申请书")
+            }
+            (Some(DocumentKind::Reason), _) => {
+                Text::new("a reason for a vote was filed", "已提交审批意见")
+            }
+            (Some(DocumentKind::Title), _) => Text::new("a title was filed", "已提交合同标题"),
+            (_, "capture") => {
+                Text::new("a note on collection was recorded", "已记录采集环节的存证")
+            }
+            (_, "deidentify") => {
+                Text::new("a note on de-identification was recorded", "已记录去标识化环节的存证")
+            }
+            (_, "authorise") => {
+                Text::new("a note on a permission was recorded", "已记录授权环节的存证")
+            }
+            (_, "access") => Text::new("a note on an access was recorded", "已记录访问环节的存证"),
+            (_, "result") => Text::new("a note on a result was recorded", "已记录计算结果的存证"),
+            (_, "export") => Text::new("a note on an export was recorded", "已记录导出环节的存证"),
+            (_, "correct") => {
+                Text::new("a note on a correction was recorded", "已记录更正环节的存证")
+            }
+            (_, "destroy") => {
+                Text::new("a note on a destruction was recorded", "已记录销毁环节的存证")
+            }
+            (_, "incident") => {
+                Text::new("a note on a problem was recorded", "已记录异常情况的存证")
+            }
             _ => return None,
-        };
-        Some(Text { en, zh })
+        })
     }
 }

@@ -5,7 +5,7 @@ use medveil_deid_core::assess::{
     Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
 };
 use medveil_deid_core::plan::ReleaseModel;
-use medveil_words::{Text, Words, counted};
+use medveil_words::{Text, Words, counted, words};
 use serde::{Deserialize, Serialize};
 
 use crate::{FileReport, Report, Verdict, Warning};
@@ -135,14 +135,16 @@ impl Conclusion {
                 zh: format!("未能度量接收方掌握{knows_zh}时的风险。"),
             };
         };
-        let limit = self.limit.map(|limit| (limit * 1000.0).round() / 10.0);
-        let (en, zh) = match limit {
-            Some(limit) => (format!("; the plan allows {limit}"), format!("；方案允许 {limit} 名")),
-            None => ("; the plan sets no limit".to_owned(), "；方案未设上限".to_owned()),
+        let limit = match self.limit.map(|limit| (limit * 1000.0).round() / 10.0) {
+            Some(limit) => words!("; the plan allows {limit}", "；方案允许 {limit} 名"),
+            None => words!("; the plan sets no limit", "；方案未设上限"),
         };
         Words {
-            en: format!("A recipient who knows {knows} can find {} of 100 patients{en}.", found.en),
-            zh: format!("接收方若掌握{knows_zh}，每 100 名患者中{}{zh}。", found.zh),
+            en: format!(
+                "A recipient who knows {knows} can find {} of 100 patients{}.",
+                found.en, limit.en
+            ),
+            zh: format!("接收方若掌握{knows_zh}，每 100 名患者中{}{}。", found.zh, limit.zh),
         }
     }
 
@@ -279,27 +281,25 @@ pub fn of_hundred(share: f64) -> u32 {
 
 /// What a recipient knows, as the object of a sentence.
 pub fn knowledge(knows: Knowledge) -> Text {
-    let (en, zh) = match knows {
-        Knowledge::Demographics => ("a patient's demographics", "患者的人口学信息"),
-        Knowledge::NamedColumns => ("the plan's quasi-identifiers", "方案指定的准标识符"),
-        Knowledge::OneVisit => ("demographics and one visit", "人口学信息和一次就诊"),
-        Knowledge::TwoDates => ("demographics and two dates", "人口学信息和两个事件日期"),
-        Knowledge::Chart => ("one visit with its chart", "一次就诊及其完整病历"),
-        Knowledge::EveryVisit => ("demographics and every visit", "人口学信息和每次就诊"),
-        Knowledge::Everything => ("every released value", "发布的全部取值"),
-    };
-    Text { en, zh }
+    match knows {
+        Knowledge::Demographics => Text::new("a patient's demographics", "患者的人口学信息"),
+        Knowledge::NamedColumns => Text::new("the plan's quasi-identifiers", "方案指定的准标识符"),
+        Knowledge::OneVisit => Text::new("demographics and one visit", "人口学信息和一次就诊"),
+        Knowledge::TwoDates => Text::new("demographics and two dates", "人口学信息和两个事件日期"),
+        Knowledge::Chart => Text::new("one visit with its chart", "一次就诊及其完整病历"),
+        Knowledge::EveryVisit => Text::new("demographics and every visit", "人口学信息和每次就诊"),
+        Knowledge::Everything => Text::new("every released value", "发布的全部取值"),
+    }
 }
 
 pub(crate) fn analysis(analysis: Analysis) -> Text {
-    let (en, zh) = match analysis {
-        Analysis::Cohorts => ("cohorts by diagnosis", "按诊断划分的队列"),
-        Analysis::Returns => ("returns within 30 days", "30 天内再次就诊"),
-        Analysis::CodesPerPatient => ("diagnoses per patient", "人均诊断数"),
-        Analysis::DaysToDrug => ("days from diagnosis to drug", "确诊至用药的天数"),
-        Analysis::Trend => ("trends of results", "检验结果的趋势"),
-    };
-    Text { en, zh }
+    match analysis {
+        Analysis::Cohorts => Text::new("cohorts by diagnosis", "按诊断划分的队列"),
+        Analysis::Returns => Text::new("returns within 30 days", "30 天内再次就诊"),
+        Analysis::CodesPerPatient => Text::new("diagnoses per patient", "人均诊断数"),
+        Analysis::DaysToDrug => Text::new("days from diagnosis to drug", "确诊至用药的天数"),
+        Analysis::Trend => Text::new("trends of results", "检验结果的趋势"),
+    }
 }
 
 fn names<'a>(figures: impl Iterator<Item = &'a LinkedFigure>) -> (String, String) {

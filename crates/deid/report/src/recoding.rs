@@ -73,43 +73,53 @@ impl<'a> LocalRecoding<'a> {
 }
 
 fn method(column: &SearchedColumn) -> Text {
-    let (en, zh) = match column.hierarchy.as_str() {
-        "mean" => ("class mean", "取类内均值"),
-        "range" => ("bands merged where needed, so they can overlap", "按需合并区间，区间可能重叠"),
-        "first-age-mean" => (
+    match column.hierarchy.as_str() {
+        "mean" => Text::new("class mean", "取类内均值"),
+        "range" => Text::new(
+            "bands merged where needed, so they can overlap",
+            "按需合并区间，区间可能重叠",
+        ),
+        "first-age-mean" => Text::new(
             "age at the patient's first record in every row, as a class mean",
             "各行均为患者首条记录时的年龄，取类内均值",
         ),
-        "first-age-range" => (
+        "first-age-range" => Text::new(
             "age at the patient's first record in every row, bands merged where needed, so they \
              can overlap",
             "各行均为患者首条记录时的年龄，按需合并区间，区间可能重叠",
         ),
-        "stay" => ("admission plus the class's mean length of stay", "入院日期加类内平均住院天数"),
-        "dates-removed" => {
-            ("removed: too few patients to hide these dates", "已删除：患者太少，无法隐藏这些日期")
-        }
-        "left-out" => {
-            ("removed: it would let too many patients be found", "已删除：否则可被找出的患者过多")
-        }
-        "unlinked" => {
-            ("removed: a public release links no records", "已删除：公开发布的记录之间不作关联")
-        }
-        "moved-with-stays" => (
+        "stay" => Text::new(
+            "admission plus the class's mean length of stay",
+            "入院日期加类内平均住院天数",
+        ),
+        "dates-removed" => Text::new(
+            "removed: too few patients to hide these dates",
+            "已删除：患者太少，无法隐藏这些日期",
+        ),
+        "left-out" => Text::new(
+            "removed: it would let too many patients be found",
+            "已删除：否则可被找出的患者过多",
+        ),
+        "unlinked" => Text::new(
+            "removed: a public release links no records",
+            "已删除：公开发布的记录之间不作关联",
+        ),
+        "moved-with-stays" => Text::new(
             "moved with the recoded stays; the days between stays are exact",
             "随重编码后的住院天数移动，各次住院之间的间隔不变",
         ),
-        "renumbered" => (
+        "renumbered" => Text::new(
             "the first stays; the others are renumbered, common codes first",
             "首位不变，其余按编码的常见程度重新编号",
         ),
-        "detail" => ("empty where its code is omitted", "对应编码被省略时留空"),
-        "follows-stay" => ("follows the recoded length of stay", "随重编码后的住院天数调整"),
-        "follows" => ("shown only where its code is", "仅在对应编码保留时显示"),
-        _ => (
+        "detail" => Text::new("empty where its code is omitted", "对应编码被省略时留空"),
+        "follows-stay" => {
+            Text::new("follows the recoded length of stay", "随重编码后的住院天数调整")
+        }
+        "follows" => Text::new("shown only where its code is", "仅在对应编码保留时显示"),
+        _ => Text::new(
             "generalised or suppressed where needed, as * or empty",
             "按需泛化或抑制，抑制后为 * 或空值",
         ),
-    };
-    Text { en, zh }
+    }
 }

@@ -33,36 +33,35 @@ impl Sharing {
     }
 
     fn text(self) -> Text {
-        let (en, zh) = match self {
-            Sharing::Identified => (
+        match self {
+            Sharing::Identified => Text::new(
                 "Do not share this release as de-identified data: it has direct identifiers.",
                 "请勿作为去标识化数据共享：发布包含有直接标识符。",
             ),
-            Sharing::Withhold => (
+            Sharing::Withhold => Text::new(
                 "Do not share this release: it does not satisfy its plan.",
                 "请勿共享：发布包未满足方案要求。",
             ),
             Sharing::UnderContract => {
-                ("Share this release only under a contract.", "须签订协议后方可共享。")
+                Text::new("Share this release only under a contract.", "须签订协议后方可共享。")
             }
-            Sharing::InEnclave => (
+            Sharing::InEnclave => Text::new(
                 "Use this release only inside a protected environment, under a contract.",
                 "须签订协议，且只能在受保护的环境内使用。",
             ),
-            Sharing::JudgeFirst => (
+            Sharing::JudgeFirst => Text::new(
                 "Do not publish this release yet: it is not shown to be anonymous.",
                 "暂勿公开：尚未证明发布包是匿名的。",
             ),
-            Sharing::Unmeasured => (
+            Sharing::Unmeasured => Text::new(
                 "Do not share this release yet: its risk was not measured.",
                 "暂勿共享：发布包的风险未经度量。",
             ),
-            Sharing::LowRisk => (
+            Sharing::LowRisk => Text::new(
                 "The measured risk is low enough to share this release.",
                 "实测风险足够低，可以共享。",
             ),
-        };
-        Text { en, zh }
+        }
     }
 
     fn headline(self, open_questions: usize) -> Words {

@@ -89,15 +89,14 @@ impl Group {
     }
 
     fn title(self) -> Text {
-        let (en, zh) = match self {
-            Group::Removed => ("Removed", "已删除"),
-            Group::Pseudonymised => ("Replaced by pseudonyms", "已换成假名"),
-            Group::Masked => ("Masked or substituted", "已遮盖或替换"),
-            Group::Cleaned => ("Text cleaned", "已清理文本"),
-            Group::Shifted => ("Dates shifted", "已平移日期"),
-            Group::Generalised => ("Generalised", "已泛化"),
-            Group::Noised => ("Noise added", "已加噪"),
-        };
-        Text { en, zh }
+        match self {
+            Group::Removed => Text::new("Removed", "已删除"),
+            Group::Pseudonymised => Text::new("Replaced by pseudonyms", "已换成假名"),
+            Group::Masked => Text::new("Masked or substituted", "已遮盖或替换"),
+            Group::Cleaned => Text::new("Text cleaned", "已清理文本"),
+            Group::Shifted => Text::new("Dates shifted", "已平移日期"),
+            Group::Generalised => Text::new("Generalised", "已泛化"),
+            Group::Noised => Text::new("Noise added", "已加噪"),
+        }
     }
 }

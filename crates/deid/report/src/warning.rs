@@ -5,7 +5,7 @@ use std::borrow::Borrow;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
 use medveil_table::{BoundColumn, Fate, SUBJECT_KINDS, TableOutcome, is_watched};
-use medveil_words::Words;
+use medveil_words::{Words, words};
 use serde::Serialize;
 
 use crate::{FileReport, Item, LocalRecoding};
@@ -127,18 +127,18 @@ impl Warning {
 
     /// The same warning without counts of raw values.
     pub(super) fn without_numbers(&self) -> Warning {
-        let (en, zh) = match self.code {
-            "identities-merged" => (
+        let words = match self.code {
+            "identities-merged" => words!(
                 "some distinct identifiers share a pseudonym",
                 "部分标识与其他标识得到同一假名，无法区分",
             ),
-            "unreadable-removed" => (
+            "unreadable-removed" => words!(
                 "some values could not be read by their action and were removed",
                 "部分取值无法按规则解析，已删除",
             ),
             _ => return self.clone(),
         };
-        Warning::new(self.code, en.to_owned(), zh.to_owned())
+        Warning { code: self.code, words }
     }
 }
 

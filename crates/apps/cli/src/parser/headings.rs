@@ -1,25 +1,17 @@
 //! Groups the top-level commands, and the options of `deid`, under headings.
 
 use clap::Command;
-use medveil_commands::console::Lang;
+use medveil_words::{Language, Text};
 
 /// A heading with the command names or argument ids below it.
 struct Group {
-    english: &'static str,
-    chinese: &'static str,
+    heading: Text,
     members: &'static str,
 }
 
 impl Group {
     const fn new(english: &'static str, chinese: &'static str, members: &'static str) -> Self {
-        Self { english, chinese, members }
-    }
-
-    fn heading(&self, lang: Lang) -> &'static str {
-        match lang {
-            Lang::En => self.english,
-            Lang::Zh => self.chinese,
-        }
+        Self { heading: Text::new(english, chinese), members }
     }
 
     fn members(&self) -> impl Iterator<Item = &'static str> {
@@ -67,32 +59,29 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new("Record linkage", "跨机构记录关联", "node seen account account_id genesis"),
 ];
 
-/// Adds the headings. The command's help must already be in `lang`.
-pub(super) fn with_headings(command: Command, lang: Lang) -> Command {
-    let template = root_template(&command, lang);
+/// Adds the headings. The command's help must already be in `language`.
+pub(super) fn with_headings(command: Command, language: Language) -> Command {
+    let template = root_template(&command, language);
     command.help_template(template).mut_subcommands(|command| match command.get_name() {
-        "deid" => group_options(command, lang),
+        "deid" => group_options(command, language),
         _ => command,
     })
 }
 
-fn group_options(command: Command, lang: Lang) -> Command {
+fn group_options(command: Command, language: Language) -> Command {
     command.mut_args(|arg| {
         let id = arg.get_id().as_str();
         match DEID_OPTIONS.iter().find(|group| group.members().any(|member| member == id)) {
-            Some(group) => arg.help_heading(group.heading(lang)),
+            Some(group) => arg.help_heading(group.heading.in_language(language)),
             None => arg,
         }
     })
 }
 
 /// clap has only one heading for subcommands, so the template lists them itself.
-fn root_template(root: &Command, lang: Lang) -> String {
+fn root_template(root: &Command, language: Language) -> String {
     let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
-    let (usage, options) = match lang {
-        Lang::En => ("Usage: ", "Options"),
-        Lang::Zh => ("用法：", "选项"),
-    };
+    let (usage, options) = (language.say("Usage: ", "用法："), language.say("Options", "选项"));
     let width = root.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
     let mut lines = vec![format!("{{about-with-newline}}\n{header}{usage}{header:#}{{usage}}")];
     for group in COMMANDS {
@@ -100,7 +89,7 @@ fn root_template(root: &Command, lang: Lang) -> String {
         let commands: Vec<_> =
             group.members().filter_map(|name| root.find_subcommand(name)).collect();
         if !commands.is_empty() {
-            lines.push(format!("\n{header}{}:{header:#}", group.heading(lang)));
+            lines.push(format!("\n{header}{}:{header:#}", group.heading.in_language(language)));
         }
         for command in commands {
             let about = command.get_about().cloned().unwrap_or_default();
@@ -114,8 +103,8 @@ fn root_template(root: &Command, lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
+    use medveil_commands::console::Lang;
 
-    use super::*;
     use crate::command_line::Cli;
 
     #[test]

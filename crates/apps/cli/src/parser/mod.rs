@@ -78,7 +78,7 @@ pub fn command(lang: Lang) -> Command {
         Lang::En => Cli::command(),
         Lang::Zh => in_chinese(Cli::command()),
     };
-    headings::with_headings(command, lang)
+    headings::with_headings(command, Console::new(Some(lang)).language())
 }
 
 /// Replaces `--stdin` by `-`, which stands for standard input in place of a file.

@@ -41,17 +41,14 @@ const MAY_RECALL: &[(&str, &str)] = &[
     ("services/node/src/control.rs", "SnapshotError"),
 ];
 
-/// The code that may match on the language, or choose a pair of texts. The list only shrinks.
+/// The code that may match on the language. It defines the choice, or its two cases differ in
+/// structure.
 const MAY_BRANCH: &[&str] = &[
-    // These define the choice, or their sentences differ in structure.
+    "apps/cli/src/parser/mod.rs",
+    "apps/commands/src/console.rs",
     "apps/console/src/pages/wallet/phrases.rs",
     "base/i18n/src/lib.rs",
     "base/web/src/",
-    // These are not fully converted.
-    "apps/cli/",
-    "apps/commands/",
-    "chain/protocol/",
-    "deid/report/",
 ];
 
 #[test]

@@ -8,6 +8,7 @@ use medveil_deid_core::job::Job;
 use medveil_ledger::{Genesis, ReleaseId};
 use medveil_node::Folder;
 use medveil_table::Hints;
+use medveil_words::Text;
 
 use super::{output, trace_evidence};
 use crate::command::{cores, write_new};
@@ -132,10 +133,12 @@ fn print(finding: &Finding, console: &Console) -> Result<(), Failure> {
     let Finding { release, request, contract, recipient, pseudonyms, .. } = finding;
     let (deliveries, within) =
         (output::join(&finding.deliveries, ", "), finding.pseudonyms_in_delivery);
-    let (en, zh) = match finding.confidence {
-        Confidence::Certain => ("certain", "确定"),
-        Confidence::Likely => ("likely; more rows would settle it", "很可能；更多记录可进一步确认"),
-        Confidence::Shared => (
+    let Text { en, zh } = match finding.confidence {
+        Confidence::Certain => Text::new("certain", "确定"),
+        Confidence::Likely => {
+            Text::new("likely; more rows would settle it", "很可能；更多记录可进一步确认")
+        }
+        Confidence::Shared => Text::new(
             "possible: other releases of a linked study, also at other hospitals, may have the \
              same pseudonyms",
             "有可能：关联研究的其他发布（包括其他医院的）可能含有相同的假名",

@@ -14,6 +14,7 @@ use medveil_ledger::state::request::{Ask, Request};
 use medveil_ledger::{DatasetId, RequestId};
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_protocol::{Record, paths};
+use medveil_words::words;
 use serde::Serialize;
 
 use super::documents::upload;
@@ -152,27 +153,27 @@ pub(super) fn count(args: &CountArgs, console: &Console) -> Result<(), Failure> 
 
 fn entry(answer: Option<Feasibility>, console: &Console) -> Entry {
     let mut entry = Entry::default();
-    let (en, zh) = match answer {
+    let detail = match answer {
         Some(Feasibility::About(count)) => {
             entry.about = Some(count);
-            (format!("about {count} patients"), format!("约 {count} 名患者"))
+            words!("about {count} patients", "约 {count} 名患者")
         }
         Some(Feasibility::Below(least)) => {
             entry.below = Some(least);
-            (format!("probably fewer than {least} patients"), format!("可能不足 {least} 名患者"))
+            words!("probably fewer than {least} patients", "可能不足 {least} 名患者")
         }
         Some(Feasibility::Refused(obstacle, name)) => {
             let (code, text) = (obstacle.name, obstacle.text);
             entry.refused = Some(code);
             let name = name.map(|name| format!("`{name}`: ")).unwrap_or_default();
-            (format!("{name}{} ({code})", text.en), format!("{name}{}（{code}）", text.zh))
+            words(format!("{name}{} ({code})", text.en), format!("{name}{}（{code}）", text.zh))
         }
         _ => {
             entry.refused = Some("timeout");
-            ("no answer in time".to_owned(), "等待超时".to_owned())
+            words!("no answer in time", "等待超时")
         }
     };
-    Entry { detail: console.say(en, zh), ..entry }
+    Entry { detail: detail.into_language(console.language()), ..entry }
 }
 
 fn parse(path: &Path, text: &[u8]) -> Result<Selection, Failure> {

@@ -16,6 +16,7 @@ use medveil_ledger::state::job::{Job, JobEnd, JobFault, JobQuestion};
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{OrganisationId, RequestId};
 use medveil_protocol::{Record, paths};
+use medveil_words::words;
 use serde_json::{Value, json};
 
 use self::question::AnyQuestion;
@@ -114,31 +115,28 @@ fn fault(fault: JobFault, console: &Console) -> String {
 /// How far a job has come, and who has left it and why.
 pub fn in_words(job: &Job, console: &Console) -> String {
     let (attempt, round) = (&job.attempt, &job.round);
-    let (en, zh) = match job.end {
+    let state = match job.end {
         None if job.is_held() => {
             let awaited = output::join(job.awaited(), ", ");
-            (format!("held for review by {awaited}"), format!("结果待以下医院审核：{awaited}"))
+            words!("held for review by {awaited}", "结果待以下医院审核：{awaited}")
         }
-        Some(_) if let Some(hospital) = job.refused_by() => (
-            format!("no answer: disclosure; {hospital} refused it in review"),
-            format!("没有结果：{hospital} 审核后拒绝放行（disclosure）"),
+        Some(_) if let Some(hospital) = job.refused_by() => words!(
+            "no answer: disclosure; {hospital} refused it in review",
+            "没有结果：{hospital} 审核后拒绝放行（disclosure）",
         ),
         None if job.due_ms.is_none() => {
-            ("no hospital has joined yet".to_owned(), "尚无医院加入".to_owned())
+            words!("no hospital has joined yet", "尚无医院加入")
         }
-        None => (
-            format!("round {round} of attempt {attempt}"),
-            format!("第 {attempt} 次尝试的第 {round} 轮"),
-        ),
+        None => words!("round {round} of attempt {attempt}", "第 {attempt} 次尝试的第 {round} 轮"),
         Some(JobEnd::Answered(_)) => {
-            (format!("answered after {round} rounds"), format!("经 {round} 轮得出结果"))
+            words!("answered after {round} rounds", "经 {round} 轮得出结果")
         }
         Some(JobEnd::Failed(why)) => {
             let why = fault(why, console);
-            (format!("no answer: {why}"), format!("没有结果：{why}"))
+            words!("no answer: {why}", "没有结果：{why}")
         }
     };
-    let mut said = console.text(&en, &zh).to_owned();
+    let mut said = state.into_language(console.language());
     for (hospital, &why) in &job.dropped {
         let why = fault(why, console);
         said += console

@@ -5,6 +5,7 @@ use medveil_deid_core::detect::Language;
 use medveil_facts::{Comparison, Condition, Fact};
 use medveil_ledger::state::offer::Offer;
 use medveil_report::html::{document, name, say};
+use medveil_words::{Text, Words, words};
 
 use super::super::evidence::time;
 use super::files::OfferFile;
@@ -24,33 +25,38 @@ pub(super) fn asked(offer: &Offer, console: &Console) -> Option<String> {
         ),
     );
     for (condition, number) in offer.terms.read_question()?.conditions().iter().zip(1..) {
-        let (en, zh) = words(condition);
-        said += &format!("\n  {number}. {}", console.text(&en, &zh));
+        said += &format!("\n  {number}. {}", describe(condition).in_language(console.language()));
     }
     Some(said)
 }
 
 /// A condition in English and Chinese.
-fn words(condition: &Condition) -> (String, String) {
-    let (en, zh) = match condition.fact() {
-        Fact::Diagnosis(codes) => (
+fn describe(condition: &Condition) -> Words {
+    let fact = match condition.fact() {
+        Fact::Diagnosis(codes) => words(
             format!("a diagnosis under ICD-10 {}", codes.join(" or ")),
             format!("属于 ICD-10 {} 的诊断", codes.join(" 或 ")),
         ),
         Fact::Result { test, comparison, threshold, unit } => {
-            let (en, zh) = match comparison {
-                Comparison::AtLeast => ("of at least", "不低于"),
-                Comparison::Above => ("above", "高于"),
-                Comparison::AtMost => ("of at most", "不高于"),
-                Comparison::Below => ("below", "低于"),
+            let Text { en, zh } = match comparison {
+                Comparison::AtLeast => Text::new("of at least", "不低于"),
+                Comparison::Above => Text::new("above", "高于"),
+                Comparison::AtMost => Text::new("of at most", "不高于"),
+                Comparison::Below => Text::new("below", "低于"),
             };
             let amount = format!("{threshold} {unit}").trim_end().to_owned();
-            (format!("a result for {test} {en} {amount}"), format!("{test} {zh} {amount} 的结果"))
+            words(
+                format!("a result for {test} {en} {amount}"),
+                format!("{test} {zh} {amount} 的结果"),
+            )
         }
     };
     match condition.since() {
-        Some(day) => (format!("{en}, on {day} or later"), format!("{zh}，日期不早于 {day}")),
-        None => (en, zh),
+        Some(day) => words(
+            format!("{}, on {day} or later", fact.en),
+            format!("{}，日期不早于 {day}", fact.zh),
+        ),
+        None => fact,
     }
 }
 
@@ -59,7 +65,7 @@ pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language
     let Offer { asker, terms, proven } = offer;
     let (hospital, purpose) = (terms.hospital, terms.purpose);
     let question = terms.read_question();
-    let conditions = question.iter().flat_map(|it| it.conditions()).map(words);
+    let conditions = question.iter().flat_map(|it| it.conditions()).map(describe);
     let mut cited = vec![
         ("chain", "链", file.chain.to_string()),
         ("offer", "证明请求", file.id.to_string()),
@@ -86,7 +92,7 @@ pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language
                 ),
             )) }
         }
-        ol { @for (en, zh) in conditions { li { (say(&en, &zh)) } } }
+        ol { @for condition in conditions { li { (say(&condition.en, &condition.zh)) } } }
         h2 { (say("Limits", "局限")) }
         p { (say(
             "Each line is true of at least one record. That need not be the latest one, and others \

@@ -132,16 +132,15 @@ fn choose<'a>(args: &ResolveArgs, open: &'a [Hold]) -> Result<Vec<&'a Hold>, Fai
 }
 
 fn cause(hold: &Hold, console: &Console) -> String {
-    let (en, zh) = match hold.cause {
-        HoldCause::UnknownPatient => ("fits no single patient", "无法确定是哪位患者"),
-        HoldCause::UnknownStudy => ("unknown", "查无此"),
-        HoldCause::UnreadableRow => ("invalid", "字段无效："),
-        HoldCause::NotImported => ("its import failed", "所在的导入未成功"),
-        HoldCause::SkippedRow => ("skipped for its", "因该字段被跳过："),
-        HoldCause::MissingPages => ("pages are missing", "缺少其余各页"),
-        _ => ("unreadable file", "文件无法读取"),
+    let text = match hold.cause {
+        HoldCause::UnknownPatient => console.text("fits no single patient", "无法确定是哪位患者"),
+        HoldCause::UnknownStudy => console.text("unknown", "查无此"),
+        HoldCause::UnreadableRow => console.text("invalid", "字段无效："),
+        HoldCause::NotImported => console.text("its import failed", "所在的导入未成功"),
+        HoldCause::SkippedRow => console.text("skipped for its", "因该字段被跳过："),
+        HoldCause::MissingPages => console.text("pages are missing", "缺少其余各页"),
+        _ => console.text("unreadable file", "文件无法读取"),
     };
-    let text = console.text(en, zh);
     hold.field.as_ref().map_or_else(|| text.to_owned(), |field| format!("{text} `{field}`"))
 }
 

@@ -278,45 +278,47 @@ fn note_holds(count: usize, console: &Console) {
 
 impl Finding<'_> {
     fn print(&self, console: &Console) {
-        let (en, zh) = match self.issue {
-            Issue::Unreadable(_) => ("missing or invalid field", "字段缺失或无效"),
-            Issue::Skipped("date") => {
-                ("consent skipped: invalid or future", "同意记录已跳过：日期无效或在未来")
+        let text = match self.issue {
+            Issue::Unreadable(_) => console.text("missing or invalid field", "字段缺失或无效"),
+            Issue::Skipped("date") => console
+                .text("consent skipped: invalid or future", "同意记录已跳过：日期无效或在未来"),
+            Issue::Skipped("status") => {
+                console.text("skipped: not in force by its", "尚未生效，已跳过：")
             }
-            Issue::Skipped("status") => ("skipped: not in force by its", "尚未生效，已跳过："),
-            Issue::Skipped(_) => (
+            Issue::Skipped(_) => console.text(
                 "consent skipped: missing, invalid or unsupported",
                 "同意记录已跳过：字段缺失、无效或不受支持",
             ),
-            Issue::FutureDate => (
+            Issue::FutureDate => console.text(
                 "refusal dated in the future; it applies from now",
                 "拒绝或撤回的日期在未来，已即时生效",
             ),
-            Issue::UnknownPatient => {
-                ("recorded, but the patient is in no dataset", "已记录，但各数据集中均无此患者")
-            }
-            Issue::UnmatchedRefusal(_) => (
+            Issue::UnknownPatient => console.text(
+                "recorded, but the patient is in no dataset",
+                "已记录，但各数据集中均无此患者",
+            ),
+            Issue::UnmatchedRefusal(_) => console.text(
                 "refusal recorded, and releases wait until it is resolved: unknown",
                 "拒绝或撤回已记录，处理之前相关发布暂停：查无此",
             ),
-            Issue::OtherSpelling => (
+            Issue::OtherSpelling => console.text(
                 "refusal applied to the patient whose id is spelt differently in the datasets",
                 "数据集中该患者的编号写法不同，拒绝或撤回已对其生效",
             ),
-            Issue::SignedConsent => (
+            Issue::SignedConsent => console.text(
                 "refusal recorded; it overrules what the patient signed online before its date",
                 "拒绝或撤回已记录，其效力优先于患者此前的线上授权",
             ),
-            Issue::NarrowedConsent => (
+            Issue::NarrowedConsent => console.text(
                 "the patient's later, narrower consent replaces the broader one",
                 "该患者较晚签署、范围较窄的同意已取代范围较宽的同意",
             ),
-            Issue::MissingPages => (
+            Issue::MissingPages => console.text(
                 "this is one page of a search, and others are missing",
                 "这只是检索结果中的一页，缺少其余各页",
             ),
         };
-        let mut text = console.text(en, zh).to_owned();
+        let mut text = text.to_owned();
         if let Issue::Unreadable(field) | Issue::Skipped(field) | Issue::UnmatchedRefusal(field) =
             self.issue
         {
