@@ -134,8 +134,9 @@ def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp
 
 def test_a_small_random_table_is_refused_as_on_a_single_machine(spark, key, tmp_path):
     # Two unrelated dates single out too many of 111 patients. The share depends on the key.
+    # Version 3 of the plan refuses then. Later versions recode until they meet their limit.
     key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
-    (table, frame), plan = random_frame(3, spark, tmp_path), PLANS["gbt-37964-controlled"]
+    (table, frame), plan = random_frame(3, spark, tmp_path), medveil.Plan("gbt-37964-controlled@3")
     with pytest.raises(medveil.Refused, match="shifted dates") as single:
         plan.apply(table, key=key)
     with pytest.raises(medveil.Refused) as raised:
