@@ -1,6 +1,7 @@
 //! All that the records of one visit hold, before and after the release, as fingerprints.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::{SEED, both};
 
 /// The number of a column among those of all tables.
 pub(crate) type ColumnId = u16;
@@ -22,8 +23,7 @@ pub(crate) struct Event {
     pub(crate) end: Option<Moment>,
     /// The latest released day on which one of its records starts.
     pub(crate) last_day: Option<(i32, ColumnId)>,
-    /// The sum and the number of its shifted days.
-    pub(crate) days: (i64, u32),
+    pub(crate) days: ShiftedDays,
     /// Sums of fingerprints: of all else that is released, of charges, and of named columns.
     pub(crate) chart: u64,
     pub(crate) charges: u64,
@@ -65,6 +65,34 @@ pub(crate) struct Moment {
 impl Moment {
     pub(crate) fn shifted(self) -> Option<i32> {
         self.released.filter(|_| self.is_shifted)
+    }
+}
+
+/// All shifted days of an event, in sums that its records can join in any order.
+#[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct ShiftedDays {
+    earliest: Option<i32>,
+    /// Each column has its own weight, so that different intervals seldom give the same sum.
+    weighted_sum: u64,
+    weights: u64,
+}
+
+impl ShiftedDays {
+    pub(crate) fn add(&mut self, column: ColumnId, day: i32) {
+        let weight = both(SEED, column.into()) | 1;
+        let weighted_sum = weight.wrapping_mul(day as u64);
+        self.absorb(ShiftedDays { earliest: Some(day), weighted_sum, weights: weight });
+    }
+
+    fn absorb(&mut self, other: ShiftedDays) {
+        self.earliest = self.earliest.into_iter().chain(other.earliest).min();
+        self.weighted_sum = self.weighted_sum.wrapping_add(other.weighted_sum);
+        self.weights = self.weights.wrapping_add(other.weights);
+    }
+
+    /// The fingerprint of the intervals between the days, which no shift changes.
+    pub(crate) fn intervals(self) -> u64 {
+        self.weighted_sum.wrapping_sub(self.weights.wrapping_mul(self.earliest.unwrap_or(0) as u64))
     }
 }
 
@@ -142,7 +170,7 @@ impl Event {
         self.start = self.start.into_iter().chain(other.start).min();
         self.end = self.end.into_iter().chain(other.end).min();
         self.last_day = self.last_day.max(other.last_day);
-        self.days = (self.days.0 + other.days.0, self.days.1.wrapping_add(other.days.1));
+        self.days.absorb(other.days);
         self.chart = self.chart.wrapping_add(other.chart);
         self.charges = self.charges.wrapping_add(other.charges);
         self.named = self.named.wrapping_add(other.named);

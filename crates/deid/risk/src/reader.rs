@@ -307,8 +307,7 @@ impl<'a> Reader<'a> {
             let id = self.id(at);
             let text = match self.dates[at][1].filter(|_| column.is_shifted) {
                 Some((day, time)) => {
-                    let (sum, count) = self.event.days;
-                    self.event.days = (sum + i64::from(day), count.wrapping_add(1));
+                    self.event.days.add(id, day);
                     time
                 }
                 None => released,

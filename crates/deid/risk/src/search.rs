@@ -95,13 +95,9 @@ impl<'a> Search<'a> {
         }
         let only_named = knows == Knowledge::NamedColumns;
         let clues = self.clues.by_event(echoes, only_named);
-        let mut events = self.population.histories.iter().flat_map(|history| history.released());
-        let has_other_dates = knows == Knowledge::TwoDates
-            && events.any(|(_, event)| event.start.is_some() && !self.population.is_visit(event));
-        let other = has_other_dates.then_some(Pairing::WithOtherEvent);
         let scope = Scope { only_named, echoes };
         let mut grades = Vec::new();
-        for pairing in [Pairing::Visits].into_iter().chain(other) {
+        for &pairing in self.labels.pairings(knows) {
             let mut all = self.candidates((knows, pairing), &clues);
             grades.extend(self.summarise(knows, &self.run(&mut all, None)));
             // Where the whole chart is known, all candidates have the same terms.

@@ -127,6 +127,40 @@ fn the_days_between_two_shifted_dates_find_patients() {
 }
 
 #[test]
+fn two_dates_find_patients_whichever_column_is_empty() {
+    let other = || Column { is_shifted: true, ..column(Some(Kind::EventDate), Role::OtherDate) };
+    for empty in 0..3 {
+        let row = |patient: u64| {
+            let mut cells = vec![shifted(patient, 0), shifted(patient, 1 + patient)];
+            cells.insert(empty, kept(""));
+            (patient, cells)
+        };
+        let found = measure(&[admission(), other(), other()], (0..200).map(row));
+        for knows in [Knowledge::TwoDates, Knowledge::Chart] {
+            assert_eq!(guess(&found, knows), 1.0, "{knows:?}, column {empty}");
+        }
+    }
+}
+
+#[test]
+fn the_two_dates_of_a_single_stay_find_its_patient() {
+    let discharge = Column { is_shifted: true, ..column(Some(Kind::EventDate), Role::End) };
+    let row = |patient: u64| (patient, vec![shifted(patient, 0), shifted(patient, patient)]);
+    let found = measure(&[admission(), discharge], (0..200).map(row));
+    assert_eq!(guess(&found, Knowledge::TwoDates), 1.0);
+}
+
+#[test]
+fn charts_differ_by_their_intervals_even_if_these_have_one_sum() {
+    let other = || Column { is_shifted: true, ..column(Some(Kind::EventDate), Role::OtherDate) };
+    let row = |patient: u64| {
+        (patient, [0, 1 + patient, 300 - patient].map(|day| shifted(patient, day)).to_vec())
+    };
+    let found = measure(&[admission(), other(), other()], (0..100).map(row));
+    assert_eq!(guess(&found, Knowledge::Chart), 1.0);
+}
+
+#[test]
 fn a_visit_far_from_all_others_is_found_for_certain() {
     let day = |patient: u64| if patient == 0 { 3000 } else { patient };
     let found = measure(

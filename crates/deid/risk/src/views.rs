@@ -27,6 +27,9 @@ pub(crate) enum Pairing {
     Visits,
     /// A visit and another event, such as death, if the patient has one.
     WithOtherEvent,
+    /// Two other events, if the patient has them. In a table with several dates, the one that
+    /// stands for the visit may be mostly empty, or tell the least.
+    OtherEvents,
 }
 
 /// The released labels of the known facts, as one fingerprint for each event.
@@ -73,6 +76,19 @@ impl<'a> Labels<'a> {
                 population.events.iter().any(|event| event.chart != 0)
             }
         }
+    }
+
+    /// The ways to pair dates that give different views. The most successful one counts.
+    pub(crate) fn pairings(&self, knows: Knowledge) -> &'static [Pairing] {
+        const ALL: &[Pairing] = &[Pairing::Visits, Pairing::WithOtherEvent, Pairing::OtherEvents];
+        let population = self.population;
+        let is_other = |event: &Event| event.start.is_some() && !population.is_visit(event);
+        let others = |own: &History<'_>| own.released().filter(|(_, e)| is_other(e)).count();
+        let most = match knows {
+            Knowledge::TwoDates => population.histories.iter().map(others).max().unwrap_or(0),
+            _ => 0,
+        };
+        &ALL[..=most.min(2)]
     }
 
     /// The views of a patient, which are equally likely to be known. `clues` is by event.
@@ -129,24 +145,30 @@ impl<'a> Labels<'a> {
         let dates = |of_visits: bool| -> Vec<Moment> {
             let events = history.released().map(|(_, event)| event);
             let events = events.filter(|event| self.population.is_visit(event) == of_visits);
-            let dates = events.filter_map(|event| event.start).filter(|date| date.label != 0);
-            // The recipient knows the days, but not the times.
-            let day = |date: Moment| Moment {
-                label: if date.is_shifted { 1 } else { date.label },
-                ..date
-            };
-            dates.map(day).take(PAIRED).collect()
+            events.filter_map(|event| known_day(event.start)).take(PAIRED).collect()
         };
-        let (visits, mut views) = (dates(true), Vec::new());
+        let visits = dates(true);
+        let others = if pairing == Pairing::Visits { Vec::new() } else { dates(false) };
         let pair = |a: Moment, b: Moment| person.with_all(vec![(0, Some(a)), (0, Some(b))]);
-        let others = if pairing == Pairing::WithOtherEvent { dates(false) } else { Vec::new() };
-        for other in others.iter().take(PAIRED / 4) {
-            views.extend(visits.iter().map(|visit| pair(*visit, *other)));
+        let among = |dates: &[Moment]| -> Vec<View> {
+            let with_later = |at: usize| (at + 1..dates.len()).map(move |later| (at, later));
+            (0..dates.len()).flat_map(with_later).map(|(a, b)| pair(dates[a], dates[b])).collect()
+        };
+        let mut views = if pairing == Pairing::OtherEvents { among(&others) } else { Vec::new() };
+        if views.is_empty() {
+            for other in others.iter().take(PAIRED / 4) {
+                views.extend(visits.iter().map(|visit| pair(*visit, *other)));
+            }
         }
         if views.is_empty() {
-            for (at, first) in visits.iter().enumerate() {
-                views.extend(visits[at + 1..].iter().map(|second| pair(*first, *second)));
-            }
+            views = among(&visits);
+        }
+        // Of a patient with a single visit, the two dates are its beginning and its end.
+        if views.is_empty() {
+            let stays = self.population.visits(history).filter_map(|(_, visit)| {
+                Some(vec![(0, Some(known_day(visit.start)?)), (1, Some(known_day(visit.end)?))])
+            });
+            views.extend(stays.map(|ends| person.with_all(ends)));
         }
         if views.is_empty() {
             views.extend(visits.iter().chain(&others).map(|only| person.with(0, Some(*only))));
@@ -174,6 +196,12 @@ impl View {
         });
         events.into_iter().fold(self, |view, (labels, date)| view.with(labels, date))
     }
+}
+
+/// A released date without its time of day, which the recipient does not know.
+fn known_day(date: Option<Moment>) -> Option<Moment> {
+    let date = date.filter(|date| date.label != 0)?;
+    Some(Moment { label: if date.is_shifted { 1 } else { date.label }, ..date })
 }
 
 /// The fingerprint of a set; 0 if it is empty.
@@ -213,9 +241,7 @@ fn visit(population: &Population<'_>, event: &Event) -> u64 {
     set(members)
 }
 
-/// All that is released of an event, with its shifted dates counted from its start.
+/// All that is released of an event, with the intervals between its shifted dates.
 fn chart(event: &Event) -> u64 {
-    let (sum, count) = event.days;
-    let start = event.start.and_then(Moment::shifted);
-    both(event.chart, start.map_or(0, |start| (sum - i64::from(count) * i64::from(start)) as u64))
+    both(event.chart, event.days.intervals())
 }
