@@ -122,6 +122,14 @@ pub(super) fn column_effects(report: &Report) -> Markup {
                         "方案未涉及的内容原样发布。")),
                 }
             }
+            @if report.exact {
+                p .note { (say(
+                    "A value counts as replaced if it was written anew, even if the result reads \
+                     the same as before. Values that recoding suppresses count as replaced too.",
+                    "凡重新写入的值都计为已替换，即使结果与原值相同。\
+                     重编码时被抑制的值也计为已替换。",
+                )) }
+            }
             @for file in report.files.iter().filter(|file| !file.items.is_empty()) {
                 h3 { (name(&file.path)) }
                 p .note {
@@ -137,7 +145,7 @@ pub(super) fn column_effects(report: &Report) -> Markup {
                         th scope="col" { (say("Action", "操作")) }
                         @if report.exact {
                             th .n scope="col" { (say("Unchanged", "未改动")) }
-                            th .n scope="col" { (say("Changed", "已改动")) }
+                            th .n scope="col" { (say("Replaced", "已替换")) }
                             th .n scope="col" { (say("Removed", "已删除")) }
                         }
                         th scope="col" { (say("Source", "依据条款")) }
