@@ -57,10 +57,10 @@ manual:
     cargo build
     packaging/manual.py "${CARGO_TARGET_DIR:-target}/debug/medveil" "${CARGO_TARGET_DIR:-target}/manual"
 
-# The figures of docs/benchmarks.md.
-bench *NAMES:
+# The figures of docs/benchmarks.md, or some sections of .ci/benchmarks.sh.
+bench *SECTIONS:
     cargo build --release
-    for name in {{ if NAMES == "" { "csv fhir scan anonymize" } else { NAMES } }}; do "${CARGO_TARGET_DIR:-target}/release/medveil" bench "$name"; done
+    .ci/benchmarks.sh "${CARGO_TARGET_DIR:-target}/release/medveil" {{ SECTIONS }}
 
 # Simulates consortia under faults, one for each seed of the range.
 simulate SEEDS="0..300":
