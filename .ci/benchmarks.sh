@@ -49,8 +49,8 @@ section_quality() {
 section_adult() {
   local adult=$MEDVEIL_TEST_DATA/tabular/adult columns
   columns=$(head -1 "$adult/adult.csv" | tr -d '\r' | tr ';' ,)
-  local anonymize=(anonymize "$adult/adult.csv" --hierarchies "$adult" --quasi-identifiers "$columns"
-    --model k=5 --suppression 0.02 --threads 1 --out adult.csv --overwrite)
+  local anonymize=(anonymize "$adult/adult.csv" --hierarchies "$adult" --threads 1
+    --quasi-identifiers "$columns" --model k=5 --suppression 0.02 --out adult.csv --overwrite)
   for _ in {1..21}; do measure "${anonymize[@]}"; done
   measure "${anonymize[@]}" --local
   measure bench anonymize --size 200MB
@@ -188,7 +188,7 @@ cpu_ticks() {
   sed 's/.*) //' "/proc/$1/stat" | awk '{ print $12 + $13 }'
 }
 
-# Links the extract of so many patients into the current folder, under that number. Sections share it.
+# Links an extract of so many patients into the current folder, under that number.
 synthesise() {
   [[ -d $scratch/$1 ]] ||
     medveil synth --patients "$1" --seed 1 --formats csv --out "$scratch/$1" >/dev/null
@@ -210,7 +210,8 @@ start_consortium() {
     echo 'member = ['
     for number in $(seq "$1"); do
       port=$((7500 + 10 * number))
-      printf '{ organisation = "hospital-%d", name = "Hospital %d", role = "hospital", ' "$number"{,}
+      printf '{ organisation = "hospital-%d", name = "Hospital %d", role = "hospital", ' \
+        "$number" "$number"
       printf 'address = "127.0.0.1:%d", http = "127.0.0.1:%d" },\n' "$port" $((port + 1))
     done
     echo '{ organisation = "clinic", name = "Clinic", role = "hospital" },'
