@@ -242,14 +242,6 @@ deliver() {
   medveil release fetch hospital-1/research --out release "${institute[@]}"
 }
 
-eventually() {
-  local deadline=$((SECONDS + 120))
-  until "$@" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || { "$@"; return; }
-    sleep 0.5
-  done
-}
-
 program=$(realpath "${1:?usage: benchmarks.sh PROGRAM [SECTION...]}")
 shift
 (($# > 0)) || set -- "${by_cpu_time[@]}" "${by_wall_time[@]}"
@@ -269,8 +261,9 @@ for name; do
   printf '\n== %s\n' "$name"
   mkdir "$scratch/$name"
   (
-    set -e
-    trap 'jobs -p | xargs -r kill; wait' EXIT
+    # Stops at the first failure, and then stops the section's nodes.
+    # shellcheck source=.ci/tutorial.sh
+    source "${BASH_SOURCE[0]%/*}/tutorial.sh"
     cd "$scratch/$name"
     "section_$name"
   )
