@@ -48,8 +48,10 @@ while read -r _ plan; do
   "$program" plan show "$plan" >"$share/medveil/plans/$plan.toml"
 done <plans/SHA256SUMS
 install -D -m 644 -t "$share/medveil" packaging/prometheus-alerts.yml
-install -D -m 644 -t "$share/doc/medveil" README.md README.zh-CN.md NOTICE crates/deid/notes/src/words/SCOWL-COPYRIGHT
-install -m 644 LICENSE "$share/doc/medveil/copyright"
+# The manual keeps its paths, so that the links between its pages work without the sources.
+find ./*.md LICENSE NOTICE docs crates/deid/textspot/model/README.md -type f \
+  -exec install -D -m 644 {} "$share/doc/medveil/{}" \;
+install -m 644 crates/deid/notes/src/words/SCOWL-COPYRIGHT "$share/doc/medveil"
 python3 packaging/licences.py medveil | gzip -9n >"$share/doc/medveil/licences.gz"
 
 units=$root/usr/lib/systemd
