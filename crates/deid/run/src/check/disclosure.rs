@@ -329,7 +329,13 @@ impl<'a> Protected<'a> {
             if other() <= years + 1 {
                 return None;
             }
-            bands.is_some() && other() >= 3 * years && !kept.sample.is_sorted
+            // In a file that is sorted by date, any counter forms bands. It names no year, though.
+            let names_year = |pair: Pair| {
+                let year = (*self.days.get(usize::from(pair.0))?)?.year();
+                Some(self.texts(kept, pair).1.contains(&year.to_string()))
+            };
+            let is_counter = || kept.sample.is_sorted && mostly(pairs, 3, names_year).is_none();
+            bands.is_some() && other() >= 3 * years && !is_counter()
         };
         Some(Disclosure { relation: Relation::Groups, support, is_firm })
     }

@@ -13,10 +13,22 @@ pub(super) struct Candidate<'a> {
     pub(super) values: &'a Values,
     /// Whether other columns may reference it.
     pub(super) is_parent: bool,
+    exposure: Exposure,
     /// The sorted values, if all are whole numbers.
     integers: Option<Vec<u64>>,
     /// Whether it numbers all rows consecutively.
     is_counter: bool,
+}
+
+/// What the plan does with a column that may take part in a join.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Exposure {
+    Kept,
+    /// It was taken for text. Cleaning lets short codes through.
+    Cleaned,
+    /// It has identifiers, which the plan replaces or removes.
+    Secret,
+    Other,
 }
 
 /// How much an inclusion says, the strongest first.
@@ -38,6 +50,8 @@ pub(super) struct Inclusion {
     pub(super) strength: Strength,
     /// The number of sampled values that both columns have.
     pub(super) shared: usize,
+    /// Whether the parent lacks more than a tenth of the values.
+    pub(super) is_partial: bool,
 }
 
 /// The candidates, with an index from values to the parents that have them.
@@ -49,8 +63,17 @@ pub(super) struct Candidates<'a> {
 /// Bounds the work for each column where many tables number their rows from 1.
 const PARENTS_PER_VALUE: usize = 64;
 
+/// The number of values by which the parents of a column are looked up, and of one that is shown.
+const PROBES: usize = 4;
+const PROBES_OF_SHOWN: usize = 24;
+
 impl<'a> Candidate<'a> {
-    pub(super) fn new(place: Place, sample: &'a ColumnSample, is_key: bool) -> Self {
+    pub(super) fn new(
+        place: Place,
+        sample: &'a ColumnSample,
+        is_key: bool,
+        exposure: Exposure,
+    ) -> Self {
         let values = &sample.values;
         let mut integers: Option<Vec<u64>> = values.texts.iter().map(integer).collect();
         integers.iter_mut().for_each(|integers| integers.sort_unstable());
@@ -59,7 +82,8 @@ impl<'a> Candidate<'a> {
             && sample.rows.len() >= 3
             && sample.rows.iter().all(Option::is_some)
             && range.is_some_and(|range| range < values.distinct() * 5 / 4);
-        Candidate { place, values, is_parent: is_key || values.is_unique, integers, is_counter }
+        let is_parent = exposure != Exposure::Cleaned && (is_key || values.is_unique);
+        Candidate { place, values, is_parent, exposure, integers, is_counter }
     }
 }
 
@@ -76,27 +100,39 @@ impl<'a> Candidates<'a> {
     }
 
     /// The parents that have nine in ten of a column's values: the strongest, then the smallest.
+    ///
+    /// A third is enough where the release shows distinctive identifiers. A list of contacts names
+    /// many people who are not in the extract, and would still give away those who are.
     pub(super) fn including(&self, child: usize) -> Vec<Inclusion> {
         // The smallest hashes are in the sample of every column that has the value.
-        let probes = self.all[child].values.hashes.iter().take(4);
+        let own = &self.all[child];
+        let is_shown = matches!(own.exposure, Exposure::Kept | Exposure::Cleaned);
+        let probes = own.values.hashes.iter().take(if is_shown { PROBES_OF_SHOWN } else { PROBES });
         let holders = probes.filter_map(|hash| self.parents.get(hash)).flatten();
         let parents: BTreeSet<usize> = holders.copied().filter(|at| *at != child).collect();
         let inclusion = |parent: usize| {
-            let (own, other) = (&self.all[child], &self.all[parent]);
+            let other = &self.all[parent];
+            let may_be_partial = is_shown && other.exposure == Exposure::Secret;
+            let patience = if may_be_partial { 4 } else { 1 };
             let (mut shared, mut missing) = (Vec::new(), 0);
             for (at, found) in lookups(own.values, other.values) {
                 match found {
                     Some(_) => shared.push(own.values.texts.get(at)),
-                    None if missing > 4 + shared.len() => return None,
+                    None if missing > patience * (4 + shared.len()) => return None,
                     None => missing += 1,
                 }
             }
-            let strength =
-                (missing * 9 <= shared.len()).then(|| strength(own, other, &shared))??;
-            Some(Inclusion { parent, strength, shared: shared.len() })
+            let is_partial = missing * 9 > shared.len();
+            let is_enough = may_be_partial && shared.len() >= 10 && missing <= 2 * shared.len();
+            let strength = (!is_partial || is_enough).then(|| strength(own, other, &shared))??;
+            let found = Inclusion { parent, strength, shared: shared.len(), is_partial };
+            let needs_proof = is_partial || own.exposure == Exposure::Cleaned;
+            (!needs_proof || may_be_partial && strength == Strength::Distinctive).then_some(found)
         };
         let mut found: Vec<Inclusion> = parents.into_iter().filter_map(inclusion).collect();
-        found.sort_by_key(|found| (found.strength, self.all[found.parent].values.distinct()));
+        found.sort_by_key(|found| {
+            (found.strength, found.is_partial, self.all[found.parent].values.distinct())
+        });
         found
     }
 }

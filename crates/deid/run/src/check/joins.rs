@@ -10,7 +10,7 @@ use medveil_schema::{Column, Table, table_name};
 use medveil_words::{Words, words};
 
 use super::concern::Concern;
-use super::inclusion::{Candidate, Candidates, Inclusion, Strength, lookups};
+use super::inclusion::{Candidate, Candidates, Exposure, Inclusion, Strength, lookups};
 use super::outcome::{Join, JoinSide};
 use super::question::Answer;
 use super::treatment::{Basis, class};
@@ -52,11 +52,18 @@ impl<'a> Inspection<'a> {
     fn candidate(&self, place: Place) -> Option<Candidate<'a>> {
         let (column, treatment) = (self.column(place), self.treatment(place));
         let is_secret = class(column) == Some(Class::DirectIdentifier);
-        let may_join = treatment.is_kept() || is_secret || column.key.is_some();
+        let exposure = if treatment.is_kept() {
+            Exposure::Kept
+        } else if is_secret {
+            Exposure::Secret
+        } else if column.key.is_some() {
+            Exposure::Other
+        } else {
+            treatment.action.filter(|action| action.is_heuristic()).map(|_| Exposure::Cleaned)?
+        };
         let is_key = column.primary || self.is_link(place);
         let sample = self.sample(place);
-        (may_join && !sample.values.hashes.is_empty())
-            .then(|| Candidate::new(place, sample, is_key))
+        (!sample.values.hashes.is_empty()).then(|| Candidate::new(place, sample, is_key, exposure))
     }
 
     /// The parent of a column for which the schema has none. Others depend on the pseudonyms of an
@@ -176,7 +183,7 @@ impl<'a> Inspection<'a> {
             is_broken || self.resemblance(child, parent) > 0 || self.is_named_after(child, parent);
         answers.insert(usize::from(is_likely), separate.declaring(unchanged));
         let evidence = if is_broken || own.is_kept() {
-            words!("has only values that `{name}` has", "其取值均见于“{name}”")
+            words!("shares its values with `{name}`", "其取值见于“{name}”")
         } else {
             words!(
                 "gets pseudonyms, but references no table; `{name}` has its values",

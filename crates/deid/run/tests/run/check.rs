@@ -317,6 +317,30 @@ fn patients_numbers_join_under_any_header() {
 }
 
 #[test]
+fn patients_numbers_are_found_among_those_of_other_people() {
+    let code = |n: usize| format!("{:06x}", n * 0x9e37_79b1 % 0xff_ffff);
+    let people = (0..80).map(|n| format!("{},{}", code(n), ["F", "M"][n % 2]));
+    let contacts = (0..160).map(|n| format!("{},{}", code(n / 2), code(50 + n / 3)));
+    let extract = Extract::new().table("t", "patient_id,sex", people);
+    let extract = extract.table("met", "patient_id,zq", contacts);
+    extract.run(LIMITED).unwrap();
+    let (raw, released) = (extract.cells("in", "met.zq"), extract.cells("out", "met.zq"));
+    assert!(released.iter().all(|cell| !cell.is_empty() && !raw.contains(cell)));
+    let patients = extract.cells("out", "t.patient_id");
+    assert_eq!(released.iter().filter(|cell| patients.contains(cell)).count(), 90);
+}
+
+#[test]
+fn weeks_are_found_in_a_file_that_is_sorted_by_date() {
+    let mut people = patients(&mut Random(5), 200);
+    people.sort_by_key(|patient| patient.seen.day_number());
+    let period: Derive = |p| format!("{} p{}", p.seen.year(), p.seen.day_number() / 28);
+    let extract = Extract::of_patients(&people, &[("zq".to_owned(), period)]);
+    extract.run(SAFE_HARBOR).unwrap();
+    assert!(extract.cells("out", "t.zq").iter().all(String::is_empty));
+}
+
+#[test]
 fn running_numbers_join_the_only_table_that_they_fill() {
     let random = &mut Random(6);
     let orders = (1..=40).map(|id| format!("{id},{}", 1 + random.below(25)));
