@@ -105,8 +105,10 @@ fn method(column: &SearchedColumn) -> Text {
             "已删除：公开发布的记录之间不作关联",
         ),
         "moved-with-stays" => Text::new(
-            "moved with the recoded stays; the days between stays are exact",
-            "随重编码后的住院天数移动，各次住院之间的间隔不变",
+            "moved with the recoded stays, so that the days between stays are exact; within a \
+             stay, scaled to its new length or, if that is hidden, empty or set to its first day",
+            "随重编码后的住院天数移动，各次住院之间的间隔不变；住院期间的日期按新的天数缩放，\
+             天数被隐藏时则留空或记为入院当天",
         ),
         "renumbered" => Text::new(
             "the first stays; the others are renumbered, common codes first",

@@ -42,6 +42,7 @@ impl Warning {
         "time-zone",
         "implied-ages",
         "common-dates",
+        "stay-dates",
         "zeros-restored",
         "formulas",
     ];
@@ -85,6 +86,23 @@ impl Warning {
     /// Whether the warning says whom the figures count. They can't be understood without it.
     pub fn is_about_persons(&self) -> bool {
         [RECORDS_FOR_PERSONS, EMPTY_RECORDS].contains(&self.code)
+    }
+
+    /// The warning that the column `repeated` may identify the patients better than `subject`.
+    #[doc(hidden)]
+    pub fn several_numbers(subject: &str, repeated: &str) -> Warning {
+        Warning::new(
+            "several-numbers",
+            format!(
+                "patients are counted by `{subject}`, which is unique in each record, while \
+                 `{repeated}` repeats: if one person has several numbers, run again with \
+                 --subject \"{repeated}\""
+            ),
+            format!(
+                "按“{subject}”计算患者人数，该列每条记录都不同，而“{repeated}”有重复：\
+                 若一人有多个编号，请加上 --subject \"{repeated}\" 重新运行"
+            ),
+        )
     }
 
     fn new(code: &'static str, en: String, zh: String) -> Warning {
@@ -349,20 +367,7 @@ fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
             && other.statistics.empty < other.statistics.rows
             && other.statistics.uniqueness() < 0.95
     });
-    let repeated = repeats.filter(|_| is_new)?;
-    Some(Warning::new(
-        "several-numbers",
-        format!(
-            "patients are counted by `{subject}`, which is unique in each record, while `{0}` \
-             repeats: if one person has several numbers, run again with --subject \"{0}\"",
-            repeated.name
-        ),
-        format!(
-            "按“{subject}”计算患者人数，该列每条记录都不同，而“{0}”有重复：若一人有多个编号，\
-             请加上 --subject \"{0}\" 重新运行",
-            repeated.name
-        ),
-    ))
+    repeats.filter(|_| is_new).map(|repeated| Warning::several_numbers(subject, &repeated.name))
 }
 
 /// Warns that the order of the records reveals facts, unless the plan states an order.

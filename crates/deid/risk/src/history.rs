@@ -3,6 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::event::{ColumnId, Event, Moment, Standing};
+use crate::patient_set::PatientSet;
 use crate::sample::Sample;
 
 /// What the search must know of a column.
@@ -22,6 +23,8 @@ pub(crate) struct History<'a> {
     pub(crate) events: &'a [Event],
     /// The index of the first of `events` in the sample. The person stands before it.
     pub(crate) first: usize,
+    /// Whether the released record of another patient names this one.
+    pub(crate) is_relative: bool,
 }
 
 pub(crate) struct Population<'a> {
@@ -35,10 +38,15 @@ pub(crate) struct Population<'a> {
 }
 
 impl<'a> Population<'a> {
-    pub(crate) fn new(sample: &'a Sample, columns: &'a [ColumnInfo]) -> Self {
+    pub(crate) fn new(
+        sample: &'a Sample,
+        columns: &'a [ColumnInfo],
+        relatives: &PatientSet,
+    ) -> Self {
         let (events, mut histories, mut first) = (sample.events(), Vec::new(), 0);
         for own in events.chunk_by(|a, b| a.patient == b.patient) {
-            histories.push(History { person: &own[0], events: &own[1..], first: first + 1 });
+            let (person, is_relative) = (&own[0], relatives.contains(own[0].patient));
+            histories.push(History { person, events: &own[1..], first: first + 1, is_relative });
             first += own.len();
         }
         let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();

@@ -39,8 +39,12 @@ pub struct Column {
 /// The part that a column plays in a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// A removed identifier, or the pseudonym of the patient or the record.
+    /// A removed identifier, or the pseudonym of the patient or the visit.
     Unused,
+    /// Another pseudonym of the patient's own. It tells only whether the cell was filled.
+    Pseudonym,
+    /// The pseudonym of another patient, such as a mother or a contact.
+    Relative,
     /// A pseudonym that records of several patients share, such as that of a doctor.
     Reference,
     Demographic,
@@ -72,6 +76,13 @@ pub enum Topic {
     Result {
         test: Option<usize>,
     },
+}
+
+impl Role {
+    /// Whether the measure reads more of a released cell than whether it is empty.
+    pub fn needs_released_text(self) -> bool {
+        !matches!(self, Role::Unused | Role::Pseudonym | Role::Relative)
+    }
 }
 
 impl Column {

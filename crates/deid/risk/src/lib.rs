@@ -12,7 +12,7 @@
 //! | `layout` | what each column means to a recipient |
 //! | `reader`, `mentions` | turn records into events; find hidden values in text |
 //! | `event`, `sample` | all records of a visit; the events of a bounded number of patients |
-//! | `ranked` | tells new patients from those whom the sample has left out |
+//! | `patient_set` | remembers who was ranked, and whom the records of others name |
 //! | `linker` | joins the tables of a run |
 //! | `history`, `calendar` | one patient's events; the shifts that fit them |
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
@@ -30,7 +30,7 @@ mod history;
 mod layout;
 mod linker;
 mod mentions;
-mod ranked;
+mod patient_set;
 mod reader;
 mod sample;
 mod search;

@@ -16,7 +16,7 @@ use crate::event::{ColumnId, State};
 use crate::hints::Echoes;
 use crate::history::{ColumnInfo, Population};
 use crate::layout::{Column, Grain, Layout, Role};
-use crate::ranked::{Ranked, Slots};
+use crate::patient_set::{PatientSet, Slots};
 use crate::reader::Reader;
 use crate::sample::Sample;
 use crate::search::Search;
@@ -33,7 +33,9 @@ pub struct Guide {
     /// The lowest rank that the sample leaves out.
     limit: Option<u64>,
     patients: HashMap<u64, KnownPatient>,
-    ranked: Ranked,
+    /// The patients whom earlier tables have ranked. A later table may bring new ones, as the file
+    /// of a second site does. They belong in the sample, while those who were left out do not.
+    ranked: PatientSet,
 }
 
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -51,6 +53,7 @@ pub struct TableSample {
     /// The records that the release links to nothing, each as a patient of its own.
     alone: Sample,
     ranked: Slots,
+    relatives: Slots,
 }
 
 /// Collects the tables of a run, one after the other.
@@ -64,6 +67,8 @@ pub struct Linker {
     columns: Vec<ColumnInfo>,
     places: Vec<Place>,
     linked: Sample,
+    /// The patients whom the released records of others name.
+    relatives: PatientSet,
 }
 
 /// Where the risk under the plan's assumption comes from.
@@ -125,6 +130,7 @@ impl TableSample {
         self.linked.merge(part.linked);
         self.alone.merge(part.alone);
         self.ranked.merge(part.ranked);
+        self.relatives.merge(part.relatives);
     }
 
     /// Makes it as small as it can be, before it is sent.
@@ -168,6 +174,7 @@ impl Linker {
             columns: Vec::new(),
             places: Vec::new(),
             linked: Sample::default(),
+            relatives: PatientSet::default(),
         }
     }
 
@@ -194,10 +201,11 @@ impl Linker {
             let table = self.table();
             (table.linked.limit().or(self.guide.limit), table.alone.limit())
         };
-        let (linked, ranked) = events(false, linked_limit);
+        let (linked, ranked, relatives) = events(false, linked_limit);
         let alone = if layout.is_linked { Vec::new() } else { events(true, alone_limit).0 };
         let mut table = self.table();
         table.ranked.merge(ranked);
+        table.relatives.merge(relatives);
         table.linked.add(linked);
         table.alone.add(alone);
         if table.columns.is_empty() {
@@ -225,7 +233,7 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone, ranked } = self.take_table();
+        let TableSample { columns, linked, alone, ranked, relatives } = self.take_table();
         if columns.is_empty() {
             return;
         }
@@ -234,7 +242,7 @@ impl Linker {
         let mut events = linked.events().iter().chain(alone.events());
         self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
         let mut measurement = self.measurement.clone();
-        self.search(&Population::new(&alone, &self.columns), &mut measurement);
+        self.search(&Population::new(&alone, &self.columns, &self.relatives), &mut measurement);
         self.measurement = measurement;
         self.linked.merge(linked);
         self.linked.settle_ranks();
@@ -247,13 +255,14 @@ impl Linker {
         });
         self.guide.patients = patients.collect();
         self.guide.ranked.add(&ranked);
+        self.relatives.add(&relatives);
         self.guide.limit = self.linked.limit();
         self.guide.first_column = self.columns.len() as ColumnId;
     }
 
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
-        let population = Population::new(&self.linked, &self.columns);
+        let population = Population::new(&self.linked, &self.columns, &self.relatives);
         let usefulness = usefulness::figures(&population);
         let mut measurement = Measurement { usefulness, ..self.measurement.clone() };
         self.search(&population, &mut measurement);
@@ -262,7 +271,7 @@ impl Linker {
 
     /// Searches with the plan's own assumption; `None` unless that finds more than `limit`.
     pub fn breakdown(&self, limit: f64) -> Option<Breakdown> {
-        let population = Population::new(&self.linked, &self.columns);
+        let population = Population::new(&self.linked, &self.columns, &self.relatives);
         let clues = Clues::find(&population);
         let search = Search::new(&population, &clues, self.guide.seed, self.exposure);
         let assumed = self.measurement.assumed;

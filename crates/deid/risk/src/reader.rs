@@ -16,7 +16,7 @@ use crate::event::{
 };
 use crate::layout::{Column, Grain, Layout, Role, Topic};
 use crate::linker::Guide;
-use crate::ranked::Slots;
+use crate::patient_set::Slots;
 use crate::{mentions, sample};
 
 /// The kind of a fact that is the length of a stay.
@@ -40,6 +40,8 @@ pub struct Record<'a, 'r> {
     pub cell: &'r dyn Fn(usize) -> [&'a str; 2],
     /// The columns in which its result is a demographic, each with the kind.
     pub answers: &'r [(usize, Kind)],
+    /// The patients whom its [relatives](Role::Relative) are, each with the column.
+    pub relatives: &'r [(usize, u64)],
 }
 
 /// Collects the events of one block of records.
@@ -63,6 +65,7 @@ pub struct Reader<'a> {
     event: Event,
     events: Vec<Event>,
     ranked: Slots,
+    relatives: Slots,
 }
 
 impl<'a> Reader<'a> {
@@ -88,6 +91,7 @@ impl<'a> Reader<'a> {
             event: Event::default(),
             events: Vec::new(),
             ranked: Slots::default(),
+            relatives: Slots::default(),
         }
     }
 
@@ -97,6 +101,7 @@ impl<'a> Reader<'a> {
         }
         let own = both(self.guide.table_key(), record.number);
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
+        let links = self.add_relatives(&record);
         let Some(rank) = self.rank(patient, &record) else { return };
         // Analyses that follow patients cannot use a record that the release does not link.
         record.is_released &= self.is_alone || self.layout.is_linked;
@@ -125,15 +130,29 @@ impl<'a> Reader<'a> {
         self.add_dates(record.is_released);
         self.add_entries();
         if record.is_released {
-            self.add_chart(is_new_event);
+            self.add_chart(is_new_event, links);
             self.add_answers(record.answers);
         }
     }
 
-    pub(crate) fn finish(mut self) -> (Vec<Event>, Slots) {
+    /// The events, the patients who were ranked, and those whom others' records name.
+    pub(crate) fn finish(mut self) -> (Vec<Event>, Slots, Slots) {
         close(self.person, &mut self.events);
         close(self.event, &mut self.events);
-        (self.events, self.ranked)
+        (self.events, self.ranked, self.relatives)
+    }
+
+    /// Notes the other patients whom a released record names, and returns their fingerprint.
+    fn add_relatives(&mut self, record: &Record<'a, '_>) -> Option<u64> {
+        let mut links = None;
+        for &(at, other) in record.relatives {
+            let is_shown = record.is_released && !is_missing((record.cell)(at)[1]);
+            if is_shown && record.patient != Some(other) {
+                self.relatives.push(other);
+                links = Some(both(links.unwrap_or(SEED), both(self.id(at).into(), other)));
+            }
+        }
+        links
     }
 
     /// The patient's rank; `None` if the sample has no room for them.
@@ -297,8 +316,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn add_chart(&mut self, is_new_event: bool) {
-        let (mut chart, mut named) = (None, None);
+    fn add_chart(&mut self, is_new_event: bool, links: Option<u64>) {
+        let (mut chart, mut named) = (links, None);
         for (at, column) in self.layout.columns.iter().enumerate() {
             let ([_, released], repeats) = self.cells[at];
             if column.role == Role::Unused || released.is_empty() {
@@ -310,12 +329,12 @@ impl<'a> Reader<'a> {
                     self.event.days.add(id, day);
                     time
                 }
-                None => released,
+                None if column.role.needs_released_text() => released,
+                None if is_missing(released) => continue,
+                None => "",
             };
             let cell = push(SEED ^ u64::from(id), text);
-            if column.role != Role::Reference {
-                chart = Some(both(chart.unwrap_or(SEED), cell));
-            }
+            chart = Some(both(chart.unwrap_or(SEED), cell));
             if column.is_named {
                 named = Some(both(named.unwrap_or(SEED), cell));
             }

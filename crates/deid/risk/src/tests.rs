@@ -65,8 +65,17 @@ fn add_table<'a>(
             for (number, (patient, cells)) in (first as u64..).zip(rows) {
                 let cell = &|at: usize| cells[at].each_ref().map(String::as_str);
                 let patient = Some(spread(*patient + 1));
-                let (visit, answers) = (None, &[]);
-                reader.add(Record { patient, visit, number, is_released: true, cell, answers });
+                let (visit, answers, relatives) = (None, &[], &[]);
+                let is_released = true;
+                reader.add(Record {
+                    patient,
+                    visit,
+                    number,
+                    is_released,
+                    cell,
+                    answers,
+                    relatives,
+                });
             }
         });
     }

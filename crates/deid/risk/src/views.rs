@@ -123,7 +123,9 @@ impl<'a> Labels<'a> {
             }
             Knowledge::Everything => {
                 let events = history.released().map(|(at, e)| (both(known(at), chart(e)), e.start));
-                vec![person.with_all(events.collect())]
+                // Whoever finds a patient also finds those whom that patient's records name.
+                let own = history.is_relative.then_some((history.person.patient, None));
+                vec![person.with_all(events.chain(own).collect())]
             }
         };
         if views.is_empty() { vec![person] } else { views }

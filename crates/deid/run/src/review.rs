@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
@@ -79,6 +80,13 @@ impl<'a> Review<'a> {
         warnings.extend(self.merged_patients(table));
         // Patients are counted by the key that `through` leads to.
         warnings.retain(|warning| table.through.is_none() || warning.code != "several-numbers");
+        // The number of a mother or a contact repeats too, but is somebody else's.
+        for (own, at) in table.link().into_iter().cycle().zip(table.relatives()) {
+            let mistaken = Warning::several_numbers(&own.name, &table.columns[at].name);
+            warnings.retain(|warning| *warning != mistaken);
+        }
+        let knows_visit =
+            matches!(Knowledge::assumed_by(self.plan), Knowledge::OneVisit | Knowledge::EveryVisit);
         let mut is_unshifted = false;
         for (column, done) in table.columns.iter().zip(&file.rules) {
             let action = done.rule.map(|rule| &*self.plan.rules[rule - 1].action);
@@ -88,6 +96,7 @@ impl<'a> Review<'a> {
             if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
                 warnings.push(common_dates(column));
             }
+            warnings.extend(stay_dates(table, column, shifts).filter(|_| knows_visit));
             warnings.extend(column.pad.filter(|_| !column.trim).map(|_| zeros(column)));
             warnings.extend(self.torn_join(
                 table,
@@ -178,6 +187,27 @@ fn common_dates(column: &Column) -> Warning {
              请在结构文件中设置 `shift-all = true`"
         ),
     )
+}
+
+/// Names the dates that the schema takes for a stay, where that decides the plan's limit.
+fn stay_dates(table: &Table, column: &Column, is_shifted: bool) -> Option<Warning> {
+    let (start, end) = (column.since.as_ref()?.escape_debug(), column.name.escape_debug());
+    let words = match table.start_of(column) {
+        Some(_) if column.reviewed || !is_shifted => return None,
+        Some(_) => words!(
+            "{start} to {end} counts as a stay, whose length a recipient may know, so recoding may \
+             change or empty {end} and move other dates; if it is no stay, correct or remove \
+             `since` in the schema",
+            "{start} 至 {end} 被视为一次住院，接收方可能知道其天数，因此重编码可能改写或清空 \
+             {end}，并移动其他日期；若并非住院，请在结构文件中修改或删除 `since`"
+        ),
+        None => words!(
+            "{start} to {end} does not count as a stay, because `since` must join two dates of \
+             events; correct the schema",
+            "{start} 至 {end} 不算作住院，因为 `since` 两端必须是两个事件日期；请更正结构文件"
+        ),
+    };
+    Some(Warning { code: "stay-dates", words })
 }
 
 fn zeros(column: &Column) -> Warning {

@@ -22,6 +22,8 @@ pub(crate) struct Draft {
     pub(crate) link: Option<usize>,
     /// The entries that name an identifying item, if the table may be a code list.
     pub(crate) items: Vec<Item>,
+    /// The fields whose values look like the beginning and the end of a stay.
+    pub(crate) stay: Option<(usize, usize)>,
 }
 
 /// A column whose model is not final. Of its profile, little but hashes remains.
@@ -104,6 +106,7 @@ impl Draft {
                 inferred.unit = column.unit.clone().or(inferred.unit.take());
                 inferred.of = column.of.clone().or(inferred.of.take());
                 inferred.at = column.at.clone().or(inferred.at.take());
+                inferred.since.clone_from(&column.since);
                 inferred.items.extend(column.items.clone());
                 inferred.required |= column.required;
                 inferred.shift_all |= column.shift_all;

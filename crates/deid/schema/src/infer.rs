@@ -93,6 +93,7 @@ impl Inference {
             let values = KeyValues::new(values);
             fields.push(Field { values, verdict, header, origin, rows, glimpse });
         }
+        let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();
         self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));
         let table = Table {
             file: profile.file,
@@ -100,7 +101,8 @@ impl Inference {
             keep_types: standard.is_some_and(|standard| standard.keep_types),
             ..Table::default()
         };
-        self.tables.push(Draft { table, standard, fields, link: None, items: profile.items.found });
+        let items = profile.items.found;
+        self.tables.push(Draft { table, standard, fields, link: None, items, stay });
     }
 
     /// Adds the keys that a database declares for the table in a file.

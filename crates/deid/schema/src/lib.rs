@@ -36,6 +36,7 @@
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
 //! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
+//! | `stay` | the dates that begin and end a stay |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
@@ -69,6 +70,7 @@ mod sample;
 mod sampled;
 pub mod screen;
 mod standards;
+mod stay;
 mod text;
 
 pub use constraints::Constraints;
@@ -89,5 +91,7 @@ pub use profile::{Cells, Profile};
 pub use redcap::is_dictionary_header;
 #[doc(hidden)]
 pub use sampled::SampledColumn;
+#[doc(hidden)]
+pub use stay::StayEnds;
 #[doc(hidden)]
 pub use text::is_snomed;

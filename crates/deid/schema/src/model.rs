@@ -100,6 +100,10 @@ pub struct Column {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
+    /// For the date on which a stay ends: the column with the date on which it began.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
     /// For results: the identifying kind that each code in the column `of` stands for.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -322,7 +326,7 @@ impl Schema {
     pub(crate) fn check(&self) -> Result<(), SchemaError> {
         let mut keys = BTreeMap::new();
         for table in &self.tables {
-            let others = table.columns.iter().flat_map(|c| c.of.iter().chain(&c.at));
+            let others = table.columns.iter().flat_map(|c| [&c.of, &c.at, &c.since]).flatten();
             let mut named = table.patient.iter().chain(&table.through).chain(others);
             if let Some(name) = named.find(|name| table.position(name).is_none()) {
                 return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));
@@ -351,6 +355,16 @@ impl Table {
     /// The column that leads to the patient: `through`, or else `patient`.
     pub fn link(&self) -> Option<&Column> {
         Some(&self.columns[self.position(self.through.as_ref().or(self.patient.as_ref())?)?])
+    }
+
+    /// The other columns with numbers of patients, such as that of a mother or a contact.
+    #[doc(hidden)]
+    pub fn relatives(&self) -> impl Iterator<Item = usize> {
+        let own = self.link().filter(|own| self.through.is_none() && own.key.is_some());
+        (0..self.columns.len()).filter(move |at| {
+            let other = &self.columns[*at];
+            own.is_some_and(|own| own.key == other.key && own.name != other.name)
+        })
     }
 
     /// The model that an entry of a schema file declares, with the kind that it implies. `None` if

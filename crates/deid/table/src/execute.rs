@@ -435,7 +435,11 @@ fn tell(binding: &Binding, rows: &impl Rows, records: &[Record<'_>]) {
 /// The patient of each record, as a fingerprint. It is [`NOBODY`] if the record names no patient.
 /// The list is empty if no column names patients.
 pub(super) fn people(binding: &Binding, rows: &impl Rows) -> Vec<u64> {
-    let Some(column) = binding.patient else { return Vec::new() };
+    binding.patient.map(|column| people_in(binding, rows, column)).unwrap_or_default()
+}
+
+/// The same fingerprints for any column with numbers of patients.
+pub(super) fn people_in(binding: &Binding, rows: &impl Rows, column: usize) -> Vec<u64> {
     by_name(rows, column, |name| person(&identity(&binding.patient_of(name))))
 }
 

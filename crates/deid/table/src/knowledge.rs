@@ -7,7 +7,7 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
 use medveil_risk::{Column, Grain, Layout, Role, Topic};
-use medveil_schema::ValueType;
+use medveil_schema::{StayEnds, ValueType};
 
 use crate::alike::{self, Terms};
 use crate::bind::{Binding, BoundColumn};
@@ -58,15 +58,16 @@ pub(crate) fn layout(
     };
     let table = Table { plan: terms.plan, binding, grain };
     let mut columns: Vec<Column> = (0..binding.columns.len()).map(|at| table.column(at)).collect();
+    let named = StayEnds::of(model.map(|model| &model.table));
     let dates = || (0..columns.len()).filter(|at| columns[*at].role == Role::OtherDate);
-    let start = dates().find(|at| stay::is_start(table.name(*at))).or_else(|| dates().next());
-    let is_stay = start.is_some_and(|start| stay::is_start(table.name(start)));
+    let start = dates().find(|at| named.is_start(table.name(*at))).or_else(|| dates().next());
+    let is_stay = start.is_some_and(|start| named.is_start(table.name(start)));
     let is_end =
-        |at: &usize| Some(*at) != start && stay::is_end(table.name(*at), grain == Grain::Visit);
+        |at: &usize| Some(*at) != start && named.is_end(table.name(*at), grain == Grain::Visit);
     let end = dates().filter(|_| is_stay).find(is_end);
     // The same day in another form, such as with its time, is no event of its own.
     let repeats =
-        |at: &usize| grain != Grain::Detail && (stay::is_start(table.name(*at)) || is_end(at));
+        |at: &usize| grain != Grain::Detail && (named.is_start(table.name(*at)) || is_end(at));
     let repeated: Vec<usize> = dates().filter(|_| is_stay).filter(repeats).collect();
     repeated.into_iter().for_each(|at| columns[at].role = Role::RepeatedDate);
     start.into_iter().for_each(|at| columns[at].role = Role::Start);
@@ -132,15 +133,7 @@ impl Table<'_> {
         let value_type = model.map(|column| column.value_type);
         let lists_visits = self.binding.lists_visits;
         match (kind, kind.map(Kind::class)) {
-            _ if change.is_token() => {
-                let is_shared = model.is_some_and(|column| column.key.is_some() && !column.primary);
-                let is_link = [self.binding.patient, self.binding.visit].contains(&Some(at));
-                if is_shared && !is_link && kind == Some(Kind::UniqueId) {
-                    Role::Reference
-                } else {
-                    Role::Unused
-                }
-            }
+            _ if change.is_token() => self.role_of_pseudonyms(at),
             // What a mask leaves of a name or a number is as well known as the birth date.
             (_, Some(Class::DirectIdentifier)) => match change {
                 Change::Kept | Change::Masked | Change::Coarser => Role::Demographic,
@@ -159,6 +152,23 @@ impl Table<'_> {
             (_, Some(Class::FreeText)) => Role::FreeText,
             _ if value_type == Some(ValueType::Narrative) => Role::FreeText,
             _ => Role::Content,
+        }
+    }
+
+    fn role_of_pseudonyms(&self, at: usize) -> Role {
+        let model = self.binding.model.as_ref();
+        let is_shared = match self.kind(at) {
+            Some(Kind::UniqueId) => model.is_some_and(|model| model.is_shared_key(at)),
+            kind => kind.map(Kind::class) != Some(Class::DirectIdentifier),
+        };
+        if [self.binding.patient, self.binding.visit].contains(&Some(at)) {
+            Role::Unused
+        } else if model.is_some_and(|model| model.table.relatives().any(|other| other == at)) {
+            Role::Relative
+        } else if is_shared {
+            Role::Reference
+        } else {
+            Role::Pseudonym
         }
     }
 

@@ -8,7 +8,7 @@ use medveil_risk::{Layout, Linker, Role};
 
 use crate::alike::{Terms, Visitor, ids};
 use crate::bind::Binding;
-use crate::execute::{Rows, Transformed, people, transform_some};
+use crate::execute::{Rows, Transformed, people, people_in, transform_some};
 use crate::generalise::Chosen;
 use crate::knowledge;
 use crate::reader::Reader;
@@ -50,11 +50,18 @@ impl<'a> Linking<'a> {
     ) {
         let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
         let answers = binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default();
+        let columns = self.layout.columns.iter().enumerate();
+        let relatives: Vec<(usize, Vec<u64>)> = columns
+            .filter(|(_, column)| column.role == Role::Relative)
+            .map(|(at, _)| (at, people_in(binding, rows, at)))
+            .collect();
         self.linker.add_block(&self.layout, &mut |reader| {
             for row in (0..rows.rows()).filter(|row| !done.empty[*row]) {
                 let own = &answers[answers.partition_point(|(other, ..)| *other < row)..];
                 let own = own.iter().take_while(|(other, ..)| *other == row);
+                let named = relatives.iter().map(|(at, people)| (*at, people[row]));
                 reader.add(medveil_risk::Record {
+                    relatives: &Vec::from_iter(named.filter(|(_, other)| *other != NOBODY)),
                     answers: &Vec::from_iter(own.map(|(_, at, kind)| (*at, *kind))),
                     patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
                     visit: visits.get(row).copied().filter(|visit| *visit != 0),
@@ -124,7 +131,7 @@ impl Visitor for Rehearsal<'_> {
         let labels = self.chosen.and_then(Chosen::labels);
         let is_wanted = |at: usize| {
             let is_left_out = labels.is_some_and(|labels| labels.leaves_out(at));
-            linking.layout.columns[at].role != Role::Unused && !is_left_out
+            linking.layout.columns[at].role.needs_released_text() && !is_left_out
                 || binding.columns[at].action() == "drop-row"
         };
         let invalid = terms.plan.head.invalid;

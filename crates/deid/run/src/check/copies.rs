@@ -148,6 +148,7 @@ impl<'a> Inspection<'a> {
             Relation::Copies => {
                 Some(super::edited(super::joins::referencing(own, other), |column| {
                     column.at.take_if(|_| source.0 != place.0);
+                    column.since.take_if(|_| source.0 != place.0);
                 }))
             }
             Relation::Converts(unit) => Some(super::edited(bare, |column| {

@@ -348,7 +348,7 @@ fn separate(tables: &mut [Table], is_chosen: &dyn Fn(&String) -> bool) {
 fn fitted(old: &Column, name: &str, table: &Table) -> Column {
     let mut column = old.clone();
     name.clone_into(&mut column.name);
-    for other in [&mut column.of, &mut column.at] {
+    for other in [&mut column.of, &mut column.at, &mut column.since] {
         other.take_if(|other| table.position(other).is_none());
     }
     column

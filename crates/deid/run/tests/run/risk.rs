@@ -219,6 +219,84 @@ fn a_public_release_links_no_records_and_says_what_that_costs() {
 }
 
 #[test]
+fn a_stay_is_protected_whatever_its_dates_are_called() {
+    let renamed = || {
+        extract().map(|(name, text)| (name, text.replace("admit_date,discharge_date", "von,bis")))
+    };
+    for plan in ["research-cohort", "gbt-37964-controlled"] {
+        let (named, release) = (Release::new(plan), Release::of_tables(plan, renamed()));
+        assert_eq!(release.guess(Knowledge::OneVisit), named.guess(Knowledge::OneVisit));
+        let visits = |release: &Release| BTreeSet::from_iter(release.rows("out/visits.csv"));
+        assert_eq!(visits(&release), visits(&named));
+        let is_told = release.text("out/report.json").contains("von to bis counts as a stay");
+        assert_eq!(is_told, plan == "gbt-37964-controlled");
+    }
+}
+
+#[test]
+fn no_date_within_a_hidden_stay_is_made_up() {
+    let mut visits = "patient_id,sex,admit_date,surgery_date,discharge_date\n".to_owned();
+    let date = |day: i32| Date::from_day_number(19_400 + day).unwrap().to_iso();
+    for n in 0..PATIENTS {
+        // Three overnight stays are too few for a class of their own.
+        let (sex, days) = (["F", "M"][(n % 2) as usize], if n < 3 { 20 + 2 * n } else { 0 });
+        let dates = [0, days / 2, days].map(|day| date(n + day)).join(",");
+        writeln!(visits, "P{},{sex},{dates}", 70_001 + n).unwrap();
+    }
+    let rows = Release::of_tables("gbt-37964-controlled", [("v.csv", visits)]).rows("out/v.csv");
+    assert!(rows.iter().any(|row| row[4].is_empty()));
+    assert!(rows.iter().all(|row| !row[2].is_empty() && row[3].is_empty() == row[4].is_empty()));
+}
+
+/// Patients who differ only in a last column, which has a value for each number of a patient.
+fn look_alikes(header: &str, value: impl Fn(i32) -> String) -> [(&'static str, String); 1] {
+    let mut patients = format!("patient_id,sex,{header}\n");
+    for n in 0..PATIENTS {
+        writeln!(patients, "P{},{},{}", 70_001 + n, ["F", "M"][(n % 2) as usize], value(n))
+            .unwrap();
+    }
+    [("patients.csv", patients)]
+}
+
+/// Each of the first 30 patients is the contact of two of the last 60, a woman and a man.
+fn contacts() -> [(&'static str, String); 1] {
+    let contact = |n: i32| (n >= 60).then(|| format!("P{}", 70_001 + (n - 60) / 2));
+    look_alikes("contact_id", |n| contact(n).unwrap_or_default())
+}
+
+#[test]
+fn links_between_patients_count_at_both_ends() {
+    let release = Release::of_tables("research-cohort", contacts());
+    assert!(release.guess(Knowledge::Demographics) < 0.02);
+    // Of the others, one woman and one man are found by chance.
+    let found = |knows| (release.guess(knows) * f64::from(PATIENTS)).round();
+    assert_eq!((found(Knowledge::Chart), found(Knowledge::Everything)), (62.0, 92.0));
+}
+
+#[test]
+fn the_pseudonym_of_a_doctor_counts_as_part_of_the_chart() {
+    let doctors = look_alikes("doctor_id", |n| format!("D{}", 4001 + n / 12));
+    let release = Release::of_tables("research-cohort", doctors);
+    assert_eq!((release.guess(Knowledge::Chart) * f64::from(PATIENTS)).round(), 20.0);
+}
+
+#[test]
+fn a_public_release_links_no_patients_to_each_other() {
+    for table in [contacts(), look_alikes("doctor_id", |n| format!("D{}", 4001 + n / 12))] {
+        let release = Release::of_tables("gbt-37964-public", table);
+        assert!(release.verdict == Verdict::Met);
+        let rows = release.rows("out/patients.csv");
+        assert!(rows.iter().all(|row| !row[0].is_empty() && row[1] != "*" && row[2].is_empty()));
+    }
+}
+
+#[test]
+fn the_number_of_a_contact_is_not_proposed_as_the_patients_own() {
+    let report = Release::of_tables("research-cohort", contacts()).text("out/report.json");
+    assert!(!report.contains("several-numbers"));
+}
+
+#[test]
 fn an_earlier_plan_still_releases_and_is_measured_again() {
     let release = Release::new("gbt-37964-controlled@3");
     // Its results keep the true day of discharge.

@@ -26,6 +26,7 @@ mod readers;
 mod references;
 mod relatives;
 mod sites;
+mod stays;
 #[cfg(test)]
 mod tests;
 mod unsupported;
@@ -40,6 +41,7 @@ use medveil_identifiers::kind::Kind;
 pub(crate) use self::dictionaries::apply_dictionaries;
 use self::neighbours::Neighbours;
 pub(crate) use self::sites::names_site;
+pub(crate) use self::stays::propose as propose_stay;
 use crate::draft::{Draft, Verdict};
 use crate::evidence::Assessment;
 use crate::header::Header;
@@ -105,5 +107,6 @@ pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     keys.apply(tables, Some(&former));
     tables.iter_mut().for_each(Draft::settle);
     code_lists::keep_terms_of_things(tables);
+    stays::settle(tables);
     assess::all(tables, &ambiguous)
 }

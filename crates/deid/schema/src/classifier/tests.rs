@@ -431,3 +431,87 @@ fn whoever_is_in_charge_of_something_is_a_person() {
     let causes = |n: usize| ["感染", "外伤", "药物"][n % 3].to_owned();
     assert_ne!(judge("caused_by", causes).kind, Some(Kind::PersonName));
 }
+
+/// A table of patients whose dates are so many days after a first one; empty for `None`.
+fn dated(name: &str, header: &str, gaps: impl Fn(i32) -> Vec<Option<i32>>) -> Profile {
+    profile(name, &format!("patient_id,{header}"), 60, |n| {
+        let date = |gap: Option<i32>| gap.map(|gap| day(n).shifted(gap).unwrap().to_iso());
+        let dates = gaps(n as i32).into_iter().map(|gap| date(gap).unwrap_or_default());
+        format!("{},{}", 7001 + n, Vec::from_iter(dates).join(","))
+    })
+}
+
+fn stays(schema: &Schema) -> Vec<(&str, &str)> {
+    let columns = schema.tables().iter().flat_map(|table| &table.columns);
+    columns.filter_map(|end| Some((end.since.as_deref()?, &*end.name))).collect()
+}
+
+#[test]
+fn a_stay_is_found_under_any_headers() {
+    let schema = infer([dated("t", "alta,sintomas,ingreso", |n| {
+        vec![Some(n % 17), (n % 3 == 0).then_some(-2 - n % 5), Some(0)]
+    })]);
+    assert_eq!(stays(&schema), [("ingreso", "alta")]);
+}
+
+#[test]
+fn a_stay_is_found_in_dates_whose_day_comes_first() {
+    let local = |date: Date| format!("{:02}/{:02}/{}", date.day(), date.month(), date.year());
+    let row = |n: usize| {
+        let end = day(n).shifted(n as i32 % 9).unwrap();
+        format!("{},{},{}", 7001 + n, local(day(n)), local(end))
+    };
+    assert_eq!(stays(&infer([profile("t", "patient_id,von,bis", 60, row)])), [("von", "bis")]);
+}
+
+#[test]
+fn follow_up_death_and_fixed_terms_are_no_stays() {
+    let is_stay = |header: &str, gap: fn(i32) -> i32| {
+        let table = dated("t", &format!("seen,{header}"), |n| vec![Some(0), Some(gap(n))]);
+        !stays(&infer([table])).is_empty()
+    };
+    assert!(is_stay("left", |n| n % 20));
+    assert!(!is_stay("left", |n| 100 + 11 * n) && !is_stay("left", |n| n % 20 - 10));
+    assert!(!is_stay("left", |_| 30));
+    assert!(!is_stay("death_date", |n| n % 20) && !is_stay("updated", |n| n % 20));
+}
+
+#[test]
+fn a_stay_begins_in_hospital_and_not_with_the_illness() {
+    let schema = infer([dated("t", "onset,reported,hospitalisation,outcome_date", |n| {
+        vec![Some(-4 - n % 5), Some(-n % 3), Some(0), (n % 2 == 0).then_some(n % 17)]
+    })]);
+    assert_eq!(stays(&schema), [("hospitalisation", "outcome_date")]);
+}
+
+#[test]
+fn a_week_with_its_year_is_part_of_a_date() {
+    for spell in [|n| format!("2015_{n}"), |n| format!("{n}/2015"), |n| format!("2015{n}")] {
+        let spell: fn(usize) -> String = spell;
+        assert_eq!(judge("week_report", |n| spell(21 + n % 7)).kind, Some(Kind::EventDate));
+    }
+    assert_ne!(judge("week_of_trial", |n| (n % 7).to_string()).kind, Some(Kind::EventDate));
+}
+
+#[test]
+fn no_other_stay_is_sought_where_headers_name_one() {
+    let visits = dated("visits", "admit_date,discharge_date,billed", |n| {
+        vec![Some(0), Some(n % 9), Some(20 + n % 13)]
+    });
+    let scans = dated("scans", "ordered,done", |n| vec![Some(0), Some(n % 4)]);
+    assert_eq!(stays(&infer([visits, scans])), []);
+}
+
+#[test]
+fn the_steward_can_state_or_deny_a_stay() {
+    let declaring = |entry: &str| {
+        let text = format!("version = 1\n[[table]]\nfile = 't.csv'\ncolumns = [{{ {entry} }}]");
+        let mut inference = Inference::new(Classifier::Evidence);
+        inference.add(dated("t", "a,b,c", |n| vec![Some(0), Some(n % 9), Some(200 + n)]));
+        inference.finish(&Schema::from_toml(&text).unwrap(), None)
+    };
+    assert_eq!(stays(&declaring("name = 'c', type = 'date'").unwrap()), [("a", "b")]);
+    assert_eq!(stays(&declaring("name = 'c', since = 'a'").unwrap()), [("a", "c")]);
+    assert_eq!(stays(&declaring("name = 'b', type = 'date'").unwrap()), []);
+    assert!(matches!(declaring("name = 'c', since = 'z'"), Err(SchemaError::UnknownColumn(..))));
+}

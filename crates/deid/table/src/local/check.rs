@@ -8,7 +8,7 @@ use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::rules::Rules;
-use medveil_schema::Table;
+use medveil_schema::{StayEnds, Table};
 
 use super::observe::Role as Observed;
 use super::scale::{DATES, Form, band};
@@ -94,9 +94,10 @@ impl<'a> LabelCheck<'a> {
         let dates = (0..columns.len()).filter(|at| {
             columns[*at].1 == Some(Kind::EventDate) && change(*at) == Some(Change::Shifted)
         });
+        let named = StayEnds::of(model);
         let (ends, others): (Vec<usize>, Vec<usize>) =
-            dates.partition(|at| stay::is_end(columns[*at].0, true));
-        let start = others.iter().copied().find(|at| stay::is_start(columns[*at].0));
+            dates.partition(|at| named.is_end(columns[*at].0, true));
+        let start = others.iter().copied().find(|at| named.is_start(columns[*at].0));
         let stay = start.zip(ends.iter().copied().find(|at| knows_stay && is_listed(*at)));
         let coded = columns.iter().filter(|(_, kind)| family(*kind).is_some());
         let coded: Vec<&str> = coded.map(|(name, _)| *name).collect();

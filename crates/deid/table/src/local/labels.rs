@@ -1,6 +1,7 @@
 //! The second pass: writes the labels into the records.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
@@ -144,6 +145,10 @@ impl Labels {
                 done.overwrite(rows, column.at, labels.map(|(row, text)| (row, Cow::from(text))));
                 continue;
             };
+            if self.timelines.is_some() {
+                let hidden = labels.clone().filter(|(_, days)| days.parse::<i32>().is_err());
+                self.empty_within(&stay, hidden.map(|(row, _)| row), binding, rows, done);
+            }
             for &at in &self.echoes {
                 let cell = |(row, days): (usize, &str)| {
                     let released = |at| done.released(binding, rows, row, at);
@@ -176,6 +181,27 @@ impl Labels {
             done.overwrite(rows, at, cells.into_iter());
         }
         Ok(())
+    }
+
+    /// Empties the dates that these records have within their stays.
+    fn empty_within(
+        &self,
+        stay: &Stay,
+        records: impl Iterator<Item = usize>,
+        binding: &Binding,
+        rows: &impl Rows,
+        done: &mut Transformed,
+    ) {
+        let mut by_column: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        for row in records {
+            for at in stay.dates_within(binding, |at| done.released(binding, rows, row, at)) {
+                by_column.entry(at).or_default().push(row);
+            }
+        }
+        for (at, own) in by_column.into_iter().filter(|(at, _)| !self.echoes.contains(at)) {
+            let text = filler(binding, at);
+            done.overwrite(rows, at, own.into_iter().map(|row| (row, Cow::from(text))));
+        }
     }
 }
 

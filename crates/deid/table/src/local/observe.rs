@@ -68,6 +68,8 @@ pub(super) struct Header {
     pub(super) is_date: bool,
     /// Whether it has pseudonyms, by which records can be linked.
     pub(super) is_key: bool,
+    /// Whether it names the patient of each record.
+    pub(super) is_patient: bool,
 }
 
 /// A column, with a dictionary of its values.
@@ -149,6 +151,7 @@ impl Observations {
             is_removed: false,
             is_date: false,
             is_key: false,
+            is_patient: false,
         };
         let headers = columns.iter().map(header).collect();
         Observations { file: file.to_owned(), headers, columns, is_dated: true, ..Self::default() }
@@ -536,7 +539,7 @@ impl Visitor for Observer<'_> {
 }
 
 fn headers(binding: &Binding) -> Vec<Header> {
-    let header = |column: &crate::BoundColumn| {
+    let header = |(at, column): (usize, &crate::BoundColumn)| {
         let (kind, change) = (column.finding.kind, Change::of(column.action()));
         let is_masked = kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier)
             && change != Change::Kept
@@ -547,7 +550,8 @@ fn headers(binding: &Binding) -> Vec<Header> {
             is_removed: !column.released() || change == Change::Removed || is_masked,
             is_date: kind == Some(Kind::EventDate) && change == Change::Shifted,
             is_key: change.is_token(),
+            is_patient: binding.patient == Some(at),
         }
     };
-    binding.columns.iter().map(header).collect()
+    binding.columns.iter().enumerate().map(header).collect()
 }

@@ -1,8 +1,9 @@
 //! Recodes a release of which a recipient may know every column.
 //!
 //! No history is common enough for that: the number of a patient's records alone can be unique. So
-//! only the first table keeps its pseudonyms, and only if it has one record for each patient. Each
-//! other table is recoded by itself, so that every record looks like those of k patients.
+//! only the first table keeps the patients' pseudonyms, and only if it has one record for each.
+//! Each other table is recoded by itself, so that every record looks like those of k patients.
+//! All other pseudonyms go, because those of a mother, a contact or a doctor link patients.
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
@@ -25,7 +26,15 @@ pub(super) fn solve(
         let is_linked = !table.patients.is_empty() && table.patient_count() == table.rows().count();
         if is_linked && (is_first || !has_keys) { linked.push(table) } else { apart.push(table) }
     }
+    let headers: Vec<_> =
+        linked.iter().map(|own| (own.file.clone(), own.headers.clone())).collect();
     let mut all = group::solve(linked, settings, job)?;
+    for (file, headers) in headers {
+        for (at, header) in headers.iter().enumerate().filter(|(_, h)| h.is_key && !h.is_patient) {
+            let finished = all.tables.entry(file.clone()).or_insert_with(Finished::unchanged);
+            finished.leave_out(at, &header.name, "unlinked");
+        }
+    }
     let largest = apart.iter().map(Observations::patient_count).max().unwrap_or(0);
     all.patients = all.patients.max(largest);
     for table in apart {

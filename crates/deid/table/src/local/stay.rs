@@ -1,9 +1,10 @@
 //! The length of a stay. Shifting both of its dates keeps it, and a visitor knows it.
 
 use medveil_deid_core::code::calendar::{Date, Order, Parsed};
+use medveil_schema::StayEnds;
 
 use super::dates;
-use super::names::{folded, has};
+use super::names::folded;
 use crate::alike::visit;
 use crate::bind::Binding;
 
@@ -19,10 +20,6 @@ pub(super) struct Stay {
     is_required: bool,
 }
 
-const ADMISSION: &[&str] = &["adm", "入院", "b12", "start", "beg"];
-const DISCHARGE: &[&str] = &["disch", "dsch", "出院", "b15"];
-/// These mean a discharge only in the table of visits.
-const END: &[&str] = &["end", "stop"];
 const LENGTH: &[&str] = &[
     "los",
     "lengthofstay",
@@ -43,12 +40,13 @@ impl Stay {
         let dates = dates::columns(binding);
         let table = binding.model.as_ref().map(|model| &model.table);
         let lists_visits = table.zip(visit(binding)).is_some_and(|(t, at)| t.columns[at].primary);
-        let is_end = |at: &usize| is_end(name(*at), lists_visits);
+        let stay = StayEnds::of(table);
+        let is_end = |at: &usize| stay.is_end(name(*at), lists_visits);
         let (ends, others): (Vec<usize>, Vec<usize>) = dates.partition(is_end);
         let end = *ends.first()?;
         let is_length = |at: &usize| binding.columns[*at].released() && is_length(name(*at));
         Some(Stay {
-            start: others.into_iter().find(|at| is_start(name(*at)))?,
+            start: others.into_iter().find(|at| stay.is_start(name(*at)))?,
             ends,
             lengths: (0..binding.columns.len()).filter(is_length).collect(),
             order: table.and_then(|table| table.date_order),
@@ -82,6 +80,24 @@ impl Stay {
     /// The length of a record's stay.
     pub(super) fn days<'a>(&self, cell: impl Fn(usize) -> &'a str) -> Option<i32> {
         read(self.order, cell(self.start), cell(self.end())).map(|(days, _)| days)
+    }
+
+    /// The columns with other dates that fall within a record's stay. If the length is hidden, they
+    /// can neither stay nor be scaled. There are none where the stay must keep a discharge date.
+    pub(super) fn dates_within<'a>(
+        &self,
+        binding: &Binding,
+        cell: impl Fn(usize) -> &'a str,
+    ) -> Vec<usize> {
+        let Some(days) = self.days(&cell).filter(|_| !self.is_required) else { return Vec::new() };
+        let named = StayEnds::of(binding.model.as_ref().map(|model| &model.table));
+        let is_within = |at: &usize| {
+            let day = read(self.order, cell(self.start), cell(*at));
+            day.is_some_and(|(day, _)| (0..=days).contains(&day))
+                && !self.ends.contains(at)
+                && !named.is_start(&binding.columns[*at].finding.name)
+        };
+        dates::columns(binding).filter(is_within).collect()
     }
 
     /// The new text of another column; `None` unless this cell repeats the stay.
@@ -151,14 +167,6 @@ pub(super) fn read<'a>(
         let readings = [Order::DayFirst, Order::MonthFirst].into_iter().filter_map(read);
         readings.min_by_key(|(days, _)| (*days < 0, days.abs()))
     })
-}
-
-pub(crate) fn is_start(name: &str) -> bool {
-    has(name, ADMISSION)
-}
-
-pub(crate) fn is_end(name: &str, lists_visits: bool) -> bool {
-    has(name, DISCHARGE) || lists_visits && has(name, END)
 }
 
 pub(crate) fn is_length(name: &str) -> bool {

@@ -145,6 +145,15 @@ impl Modelled {
         own.any(|own| all.clone().any(|column| !column.primary && column.key == own.key))
     }
 
+    /// Whether several patients may have the same value of a key, as they have the same doctor. A
+    /// key that numbers the records of patients, such as their orders, is not shared.
+    pub(super) fn is_shared_key(&self, at: usize) -> bool {
+        let column = &self.table.columns[at];
+        let linked = self.extract.schema().tables().iter().filter(|table| table.link().is_some());
+        let numbers_records = |other: &Column| other.primary && other.key == column.key;
+        column.key.is_some() && !linked.flat_map(|table| &table.columns).any(numbers_records)
+    }
+
     /// The rule for a column, given the first that matches it.
     pub(super) fn rule(&self, plan: &Plan, at: usize, matched: Option<usize>) -> Option<usize> {
         let column = &self.table.columns[at];

@@ -27,6 +27,9 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
             return Some(column.reading(ValueType::Period, kind, NAMED));
         }
     }
+    if header.has(&words.week) && profile.rough_percent(is_week_of_year) >= 90 {
+        return Some(column.reading(ValueType::Period, kind, &[Clue::Header, Clue::Form]));
+    }
     if column.distinct() >= 3 && profile.rough_percent(dates::is_month_name) >= 90 {
         return Some(column.reading(ValueType::DatePart, kind, &[Clue::Form]));
     }
@@ -66,4 +69,14 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
         return None;
     };
     Some(column.reading(ValueType::DatePart, kind, clues))
+}
+
+/// Whether a value is a year and a week, without the `W` that would say so: `2015_24`, `24/2015`.
+fn is_week_of_year(value: &str) -> bool {
+    let is_pair = |year: &str, week: &str| {
+        year.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
+            && week.parse().is_ok_and(|week: u8| week <= 53)
+    };
+    let parts = value.split_once(['_', '-', '/', '.', ' ']).or_else(|| value.split_at_checked(4));
+    parts.is_some_and(|(first, second)| is_pair(first, second) || is_pair(second, first))
 }

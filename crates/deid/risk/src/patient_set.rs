@@ -1,8 +1,7 @@
-//! Remembers the patients whom earlier tables have ranked, in a fixed amount of memory.
+//! A set of patients in a fixed amount of memory.
 //!
-//! A later table may bring new patients, as the file of a second site or year does. They belong in
-//! the sample, while those who were ranked and left out do not. A few new patients are mistaken for
-//! ranked ones. The others then lack these look-alikes, so the risk errs on the high side.
+//! A few other patients are mistaken for members. The measure uses such sets only where this makes
+//! the risk err on the high side.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::spread;
@@ -11,9 +10,9 @@ const BITS: u32 = 22;
 
 /// One bit for each patient's [`slot`]; empty until one is set.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Ranked(Vec<u64>);
+pub(crate) struct PatientSet(Vec<u64>);
 
-/// The slots of the patients whom the current table has ranked.
+/// The slots of the patients whom the current table adds.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Slots {
     all: Vec<u32>,
@@ -25,14 +24,14 @@ fn slot(patient: u64) -> u32 {
     (spread(patient) >> (u64::BITS - BITS)) as u32
 }
 
-impl Ranked {
+impl PatientSet {
     pub(crate) fn contains(&self, patient: u64) -> bool {
         let slot = slot(patient) as usize;
         self.0.get(slot / 64).is_some_and(|word| word >> (slot % 64) & 1 == 1)
     }
 
     pub(crate) fn add(&mut self, slots: &Slots) {
-        if self.0.is_empty() {
+        if self.0.is_empty() && !slots.all.is_empty() {
             self.0 = vec![0; (1 << BITS) / 64];
         }
         slots.all.iter().for_each(|slot| self.0[*slot as usize / 64] |= 1 << (slot % 64));
