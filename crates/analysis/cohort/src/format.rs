@@ -204,7 +204,7 @@ impl ColumnFormat {
     fn date(&self, text: &str, context: Context<'_>) -> Value {
         let order = context.date_order.or(self.date_order).unwrap_or_default();
         let date = match context.stored_as {
-            ValueType::UnixTime | ValueType::ShortDate => {
+            ValueType::UnixTime | ValueType::ShortDate | ValueType::DecimalYear => {
                 dates::day_of(context.stored_as, text).ok_or(Problem::Type)
             }
             // Its epoch is unknown, so it must not pass for a spreadsheet's serial number.

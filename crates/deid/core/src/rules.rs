@@ -77,6 +77,11 @@ pub struct Rules {
     pub removes_implied_ages: bool,
     /// Whether demographics among results, such as the answers of a questionnaire, are protected.
     pub protects_answers: bool,
+    /// Whether a recoded column of a CSV file gets its quotes anew. Those of the input would show
+    /// which cells kept their value.
+    pub requotes_recoded_columns: bool,
+    /// Whether a removed mark for a missing value, such as `NA`, counts as an empty cell.
+    pub counts_null_marks_as_empty: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
     pub uses_first_text_model: bool,
     /// Whether a patient's numbers are linked across issuers and formats.
@@ -143,6 +148,8 @@ impl Rules {
             corrects_documents: version >= 4,
             removes_implied_ages: version >= 4,
             protects_answers: version >= 4,
+            requotes_recoded_columns: version >= 4,
+            counts_null_marks_as_empty: version >= 4,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.
             resolves_identity: !(is_before_0_3

@@ -44,7 +44,8 @@ impl FileReport {
     }
 
     /// Whether the privacy models have emptied a column after its rule.
-    pub(crate) fn is_emptied(&self, name: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_emptied(&self, name: &str) -> bool {
         self.recoding(name).is_some_and(|column| {
             matches!(column.hierarchy.as_str(), "dates-removed" | "left-out" | "unlinked")
         })

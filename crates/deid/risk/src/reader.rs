@@ -287,7 +287,8 @@ impl<'a> Reader<'a> {
             if is_own_event {
                 let (rank, patient, _) = self.event.id();
                 let key = both(self.id(at).into(), moment.day as u64) | 1;
-                let (records, start) = (is_released.into(), Some(moment));
+                // An emptied date looks like one that was never entered.
+                let (records, start) = ((is_released && moment.label != 0).into(), Some(moment));
                 self.events.push(Event { rank, patient, key, records, start, ..Event::default() });
             } else {
                 self.event.end = self.event.end.into_iter().chain([moment]).min();
@@ -423,9 +424,10 @@ fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]
 fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
     let (date, time) = match column.value_type {
         _ if text.is_empty() => return None,
-        ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate => {
-            (day_of(column.value_type, text)?, "")
-        }
+        ValueType::UnixTime
+        | ValueType::DayNumber
+        | ValueType::ShortDate
+        | ValueType::DecimalYear => (day_of(column.value_type, text)?, ""),
         _ => match Date::parse_as(text, column.date_order.unwrap_or_default()) {
             Some(parsed) if parsed.precision == Precision::Day => (parsed.date, parsed.time),
             Some(_) => return None,

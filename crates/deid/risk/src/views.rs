@@ -1,5 +1,7 @@
 //! What a recipient with some knowledge compares, when looking for a patient in the release.
 
+use std::collections::BTreeSet;
+
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
@@ -213,13 +215,12 @@ fn set(mut members: Vec<u64>) -> u64 {
     members.into_iter().fold(0, u64::wrapping_add)
 }
 
-/// Only the first of a patient's ages counts here, because the others tell of later visits.
+/// Of each column of ages only the lowest counts here, because the others tell of later visits.
 fn demographics(person: &Event) -> u64 {
+    let mut columns = BTreeSet::new();
     let facts =
         person.facts.iter().filter(|fact| fact.label != 0 && fact.state != State::Mentioned);
-    let is_age = |kind: u8| kind == Kind::Age as u8;
-    let first_age = facts.clone().find(|fact| is_age(fact.kind)).map(|fact| fact.value);
-    let facts = facts.filter(|fact| !is_age(fact.kind) || Some(fact.value) == first_age);
+    let facts = facts.filter(|fact| fact.kind != Kind::Age as u8 || columns.insert(fact.column));
     set(facts.map(|fact| both(fact.kind.into(), fact.label.into())).collect())
 }
 

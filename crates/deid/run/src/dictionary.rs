@@ -154,6 +154,7 @@ fn type_label(value_type: ValueType, language: Language) -> &'static str {
         ValueType::ShortDate => language.say("six-digit date", "六位日期"),
         ValueType::Month => language.say("month", "年月"),
         ValueType::Year => language.say("year", "年份"),
+        ValueType::DecimalYear => language.say("year with a fraction", "带小数的年份"),
         ValueType::DatePart => language.say("month or day", "月或日"),
         ValueType::Period => language.say("week, month or quarter", "周、月或季度"),
         ValueType::Area => language.say("area code", "区域代码"),

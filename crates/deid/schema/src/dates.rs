@@ -154,6 +154,7 @@ pub fn day_of(value_type: ValueType, text: &str) -> Option<Date> {
     let days = match value_type {
         ValueType::UnixTime => whole().map(|ticks| ticks.div_euclid(ticks_per_day(ticks)))?,
         ValueType::DayNumber => whole()?,
+        ValueType::DecimalYear => ((number(text)? - 1970.0) * DAYS_PER_YEAR).round() as i64,
         ValueType::ShortDate => {
             let century = if text < "50" { "20" } else { "19" };
             return day(&format!("{century}{}", integer(text).filter(|digits| digits.len() == 6)?));
@@ -165,6 +166,15 @@ pub fn day_of(value_type: ValueType, text: &str) -> Option<Date> {
     };
     Date::from_day_number(days.try_into().ok()?)
 }
+
+/// A day as a year with a fraction. Four decimals tell the day.
+#[doc(hidden)]
+pub fn decimal_year(day: Date) -> String {
+    format!("{:.4}", 1970.0 + f64::from(day.day_number()) / DAYS_PER_YEAR)
+}
+
+/// The mean length of a year, by which R's package Epi and most analysts convert dates.
+pub(crate) const DAYS_PER_YEAR: f64 = 365.25;
 
 /// The length of a day in the unit of a Unix time: seconds or milliseconds.
 pub fn ticks_per_day(time: i64) -> i64 {

@@ -260,6 +260,7 @@ fn has_days(column: &Column) -> bool {
             column.value_type,
             ValueType::Date
                 | ValueType::ShortDate
+                | ValueType::DecimalYear
                 | ValueType::Month
                 | ValueType::DayNumber
                 | ValueType::UnixTime

@@ -117,8 +117,8 @@ impl Lifespans {
 
 /// Whether dates of this type have a known year.
 pub(crate) fn has_year(value_type: ValueType) -> bool {
-    use ValueType::{Date, Month, Period, ShortDate, UnixTime, Year};
-    matches!(value_type, Date | ShortDate | Month | Year | UnixTime | Period)
+    use ValueType::{Date, DecimalYear, Month, Period, ShortDate, UnixTime, Year};
+    matches!(value_type, Date | ShortDate | Month | Year | UnixTime | Period | DecimalYear)
 }
 
 fn year(value_type: ValueType, cell: &str) -> Option<i16> {

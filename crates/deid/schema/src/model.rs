@@ -165,6 +165,8 @@ pub enum ValueType {
     Area,
     /// Typed clinical text. A cell in which the text cleaner finds anything counts as free text.
     Narrative,
+    /// Dates as years with a fraction: `2008.672`.
+    DecimalYear,
 }
 
 /// Why a schema cannot be used.

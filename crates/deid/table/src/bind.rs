@@ -60,6 +60,8 @@ pub struct Binding {
     pub(super) model: Option<Modelled>,
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<Screen>,
+    /// The rules of the plan.
+    pub(super) rules: Rules,
     /// The run's patient index, with the kind of the numbers that this table has for its patients.
     index: Option<(Arc<PatientIndex>, Option<Kind>)>,
 }
@@ -294,7 +296,8 @@ impl Binding {
             _ => of_kind(&|_, kind| kind.class() == Class::Sensitive),
         };
         let sensitive = sensitive.into_iter().filter(|i| !quasi_identifiers.contains(i)).collect();
-        let has_estimate = !is_reference && !Rules::of_plan(plan).limits_measured_risk;
+        let rules = Rules::of_plan(plan);
+        let has_estimate = !is_reference && !rules.limits_measured_risk;
         let known =
             privacy.and_then(|privacy| privacy.knows).filter(|_| has_estimate).map(|knows| {
                 let named = privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty());
@@ -333,9 +336,10 @@ impl Binding {
             noisy,
             typed: Vec::new(),
             date_orders: Vec::new(),
+            rules,
         };
         binding.find_visits();
-        if is_local && !is_reference && Rules::of_plan(plan).limits_measured_risk {
+        if is_local && !is_reference && rules.limits_measured_risk {
             binding.add_known_columns(Knowledge::assumed_by(plan));
         }
         Ok(binding)

@@ -6,7 +6,7 @@ use medveil_deid_core::action::{Cell, Change, Effect, Reads, Refusal, Secret, Ta
 use medveil_deid_core::assess::{
     Assessment, Followed, NOBODY, Part, Spec, Whose, class_of, classes, person,
 };
-use medveil_deid_core::cell::{identity, is_same};
+use medveil_deid_core::cell::{identity, is_missing, is_same};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
@@ -115,17 +115,24 @@ impl Transformed {
     ) {
         let cells: Vec<_> = cells.collect();
         let (old, counts) = (self.columns[column].as_ref(), &mut self.counts[column]);
+        let mut were_removed = 0;
         for (row, _) in &cells {
             match old.map_or(Value::Kept, |old| old.get(*row)) {
                 Value::Kept if counts.empty > 0 && rows.text(*row, column).is_empty() => {
                     (counts.empty, counts.kept) = (counts.empty - 1, counts.kept + 1);
                 }
-                Value::Removed if counts.invalid > 0 => {
-                    (counts.invalid, counts.removed) = (counts.invalid - 1, counts.removed + 1);
+                Value::Removed => {
+                    were_removed += 1;
+                    if counts.invalid > 0 {
+                        (counts.invalid, counts.removed) = (counts.invalid - 1, counts.removed + 1);
+                    }
                 }
                 _ => {}
             }
         }
+        // A cell that an earlier call has emptied counts as changed.
+        counts.changed -= u64::saturating_sub(were_removed, counts.removed);
+        counts.removed = counts.removed.max(were_removed);
         let cells =
             cells.iter().map(|(row, text)| (*row, Some(&**text).filter(|text| !text.is_empty())));
         let emptied = cells.clone().filter(|(_, text)| text.is_none()).count() as u64;
@@ -139,6 +146,30 @@ impl Transformed {
             (0..rows.rows()).for_each(|_| kept.push(Effect::Kept, ""));
             kept
         });
+    }
+
+    /// Whether a cell has a mark for a missing value, such as `NA`, and leaves empty. Nothing is
+    /// lost by that.
+    fn is_null_mark(&self, binding: &Binding, rows: &impl Rows, row: usize, column: usize) -> bool {
+        binding.rules.counts_null_marks_as_empty
+            && self.columns[column]
+                .as_ref()
+                .is_some_and(|new| matches!(new.get(row), Value::Removed))
+            && is_missing(rows.text(row, column))
+    }
+
+    /// Counts such marks as empty cells, unless the action removes every value. No cell may be
+    /// changed afterwards.
+    pub(super) fn count_null_marks(&mut self, binding: &Binding, rows: &impl Rows) {
+        for (at, column) in binding.columns.iter().enumerate() {
+            if self.counts[at].removed > 0 && Change::of(column.action()) != Change::Removed {
+                let marks =
+                    (0..rows.rows()).filter(|row| self.is_null_mark(binding, rows, *row, at));
+                let marks = self.counts[at].removed.min(marks.count() as u64);
+                self.counts[at].removed -= marks;
+                self.counts[at].empty += marks;
+            }
+        }
     }
 
     /// The released text of a cell. It is empty if nothing is released.
@@ -480,7 +511,7 @@ pub(super) fn assess(
             part.empty_row();
             continue;
         }
-        let raw = |c: usize| rows.text(r, c);
+        let raw = |c| if done.is_null_mark(binding, rows, r, c) { "" } else { rows.text(r, c) };
         let released = |c: usize| done.released(binding, rows, r, c);
         let released = (!done.dropped[r]).then_some(released);
         let person = people.get(r).copied().unwrap_or(NOBODY);

@@ -148,6 +148,7 @@ impl<'a> Executor<'a> {
             chosen.apply(binding, rows, &mut done, first, first_row)?;
         }
         amend(&mut done);
+        done.count_null_marks(binding, rows);
         let figures = self.measure(input, &records, &done);
         Ok((done, figures))
     }

@@ -1,6 +1,7 @@
 //! Gives a kept column that discloses a protected one that column's treatment.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
@@ -9,6 +10,7 @@ use medveil_words::{Text, Words, words};
 
 use super::concern::Concern;
 use super::disclosure::{Disclosure, Kept, Protected, Relation};
+use super::durations::Starts;
 use super::question::Answer;
 use super::sample::ColumnSample;
 use super::treatment::{Basis, class, is_impersonal};
@@ -18,6 +20,20 @@ use super::{Inspection, Place};
 const MAX_PROTECTED: usize = 256;
 
 impl<'a> Inspection<'a> {
+    /// The key of the table that has one row for each patient or visit of this one. Two such tables
+    /// join in either direction, so a child serves if there is no parent.
+    pub(super) fn partner(&self, table: usize, parents: &BTreeMap<Place, Place>) -> Option<Place> {
+        let across = |(own, other): (&Place, &Place)| {
+            let is_usable = other.0 != table && self.sample(*other).values.is_unique;
+            (own.0 == table && self.is_link(*own) && is_usable).then_some(*other)
+        };
+        parents.iter().find_map(across).or_else(|| {
+            let children = parents.iter().filter_map(|(child, parent)| across((parent, child)));
+            let children = children.filter(|child| self.is_link(*child));
+            children.max_by_key(|child| self.protected_columns(child.0).len())
+        })
+    }
+
     /// Compares each kept column with the protected ones of its row, and of the row that `parent`
     /// finds for it in the table of patients or visits.
     pub(super) fn check_copies(&mut self, table: usize, parent: Option<Place>) {
@@ -35,15 +51,21 @@ impl<'a> Inspection<'a> {
                 (*at, Protected::new((sample, column), self.treatment(*at), owners, self.study))
             })
             .collect();
+        let starts = Starts::new(&sources, owners.map(|(owners, _)| owners));
         for place in self.varied_columns(table).collect::<Vec<_>>() {
-            let treatment = self.treatment(place);
-            if protected.is_empty() || !treatment.is_kept() || self.is_reviewed(place) {
+            let (treatment, own) = (self.treatment(place), self.sample(place));
+            let is_shown_age =
+                || protected.iter().any(|(at, it)| *at == place && it.is_shown_age());
+            let is_shown = treatment.is_kept() || is_shown_age();
+            if protected.is_empty() || !is_shown || self.is_reviewed(place) {
                 continue;
             }
-            let kept = Kept::new(self.sample(place), treatment.basis);
-            let found = protected.iter().filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
+            let kept = Kept::new(own, treatment.basis);
+            let others = protected.iter().filter(|_| treatment.is_kept());
+            let found = others.filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
+            let by_duration = starts.disclosed_by(own).map(|(at, found)| (&protected[at], found));
             if let Some(((source, of), found)) =
-                found.min_by_key(|(_, it)| (!it.is_firm, it.relation))
+                found.chain(by_duration).min_by_key(|(_, it)| (!it.is_firm, it.relation))
             {
                 self.protect(place, (*source, of.sample), &found);
             }
@@ -175,6 +197,10 @@ fn describe(found: &Disclosure, source: &str) -> Words {
         Relation::IsLinear => Text::new("can be converted into", "可换算出"),
         Relation::Relabels => Text::new("is another coding of", "以另一种编码重复了"),
         Relation::Determines => Text::new("determines", "可推出"),
+        Relation::EndsOnCommonDay => Text::new(
+            "ends on one day for many patients, which gives away",
+            "结束于同一天，知道这一天即可推算出",
+        ),
         Relation::Groups => Text::new("groups the values of", "分组表示了"),
     };
     let percent = found.support.agreeing * 100 / found.support.compared.max(1);

@@ -27,6 +27,8 @@ pub(super) enum Relation {
     /// Other labels for the same groups.
     Relabels,
     Determines,
+    /// A [duration](super::durations) from the date to a day that many patients share.
+    EndsOnCommonDay,
     /// Coarser groups, which the released values do not show.
     Groups,
 }
@@ -112,6 +114,14 @@ impl<'a> Protected<'a> {
     /// Whether many patients have several values.
     pub(super) fn varies_within_patients(&self) -> bool {
         self.has_patients && self.rows.len() >= self.patients + (self.patients / 5).max(3)
+    }
+
+    /// Whether these are ages that mostly leave as they are, as when only the oldest are pooled.
+    pub(super) fn is_shown_age(&self) -> bool {
+        self.is_age()
+            && self.treatment.change == Change::Coarser
+            && !self.treatment.is_modelled
+            && 2 * count_distinct(self.classes.clone()) > self.classes.len()
     }
 
     pub(super) fn disclosed_by(&self, kept: &Kept<'_>) -> Option<Disclosure> {

@@ -10,9 +10,11 @@ use medveil_schema::{Column, Table, table_name};
 use medveil_words::{Words, words};
 
 use super::concern::Concern;
+use super::dependence::count_distinct;
 use super::inclusion::{Candidate, Candidates, Exposure, Inclusion, Strength, lookups};
 use super::outcome::{Join, JoinSide};
 use super::question::Answer;
+use super::sample::ColumnSample;
 use super::treatment::{Basis, class};
 use super::{Inspection, Place, edited};
 
@@ -20,6 +22,32 @@ use super::{Inspection, Place, edited};
 const COMPARED_VALUES: usize = 16;
 
 impl<'a> Inspection<'a> {
+    /// Joins the keys of a table that often have the same value in a row, such as a stay's first
+    /// and last ward. With different pseudonyms, every stay would look like a transfer.
+    pub(super) fn join_twins(&mut self) {
+        let is_anchor = |place: &Place| self.is_link(*place) || self.column(*place).primary;
+        let anchored: BTreeSet<&String> =
+            self.places().filter(is_anchor).flat_map(|place| &self.column(place).key).collect();
+        let is_loose = |place: &Place| {
+            self.column(*place).key.as_ref().is_some_and(|key| !anchored.contains(key))
+                && self.treatment(*place).change.is_token()
+                && !self.sample(*place).values.is_unique
+        };
+        let loose: Vec<Place> = self.places().filter(is_loose).collect();
+        for table in loose.chunk_by(|a, b| a.0 == b.0) {
+            for (at, &child) in table.iter().enumerate() {
+                let is_twin = |parent: &Place| {
+                    self.column(*parent).key != self.column(child).key
+                        && often_agree(self.sample(child), self.sample(*parent))
+                };
+                let twin = table[..at].iter().copied().find(is_twin);
+                if let Some(parent) = twin.filter(|_| !self.is_reviewed(child)) {
+                    self.ask_about_join(child, &[parent], true, true);
+                }
+            }
+        }
+    }
+
     /// Returns each referencing column with its parent.
     pub(super) fn check_joins(&mut self) -> BTreeMap<Place, Place> {
         let candidates =
@@ -304,6 +332,15 @@ impl<'a> Inspection<'a> {
             is_sampled: own.level > 0 || other.level > 0,
         }
     }
+}
+
+/// Whether two columns are equal in half of the rows that have both, with several such values.
+fn often_agree(one: &ColumnSample, other: &ColumnSample) -> bool {
+    const DISTINCT: usize = 5;
+    let pairs = (0..one.rows.len()).map(|row| (one.text(row), other.text(row)));
+    let filled = pairs.filter(|(a, b)| !a.is_empty() && !b.is_empty());
+    let equal: Vec<&str> = filled.clone().filter(|(a, b)| a == b).map(|(a, _)| a).collect();
+    2 * equal.len() >= filled.count() && count_distinct(equal) >= DISTINCT
 }
 
 /// The model under which a column's values are released like those of `target`.

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `sample`, `treatment` | the input's values; the plan's action on each column |
 //! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
+//! | `durations` | durations that end on one day for many patients |
 //! | `inclusion`, `joins` | joins that the release must preserve |
 //! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
 //! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
@@ -19,6 +20,7 @@ mod copies;
 mod dependence;
 mod disclosure;
 mod doubts;
+mod durations;
 mod guesses;
 mod inclusion;
 mod joins;
@@ -72,16 +74,12 @@ pub(crate) fn inspect(
     for table in 0..inspection.tables.len() {
         inspection.name_guesses(table);
     }
+    inspection.join_twins();
     let parents = inspection.check_joins();
     let joins: Vec<_> =
         parents.iter().map(|(child, parent)| inspection.join(*child, *parent)).collect();
     for table in 0..inspection.tables.len() {
-        let mut links = parents.range((table, 0)..(table + 1, 0));
-        let parent =
-            links.find(|(child, _)| inspection.is_link(**child)).map(|(_, parent)| *parent);
-        let is_usable =
-            |parent: &Place| parent.0 != table && inspection.sample(*parent).values.is_unique;
-        inspection.check_copies(table, parent.filter(is_usable));
+        inspection.check_copies(table, inspection.partner(table, &parents));
     }
     let doubts = inferred.doubts();
     let refusals = inspection.merged_patients(&doubts);

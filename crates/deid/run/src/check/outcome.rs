@@ -42,6 +42,8 @@ pub(super) struct Join {
 pub(super) struct JoinSide {
     pub(super) file: String,
     pub(super) column: usize,
+    header: String,
+    /// The header, safe for a terminal.
     name: String,
     qualified: String,
     /// Values that both sides have, as this side spells them.
@@ -68,6 +70,7 @@ impl JoinSide {
         JoinSide {
             file: table.file.clone(),
             column,
+            header: name.clone(),
             name: name.escape_debug().to_string(),
             qualified: table.qualify(name).escape_debug().to_string(),
             values,
@@ -145,10 +148,16 @@ impl Findings {
         // In a run of very many files, similar ones share a report.
         let position = |file: &str| index.get(file).copied().unwrap_or(0);
         for (at, join) in self.joins.iter().enumerate() {
+            // Local recoding empties keys on purpose, and the report names them.
+            let is_emptied = [&join.child, &join.parent]
+                .iter()
+                .any(|side| reports[position(&side.file)].is_emptied(&side.header));
             let warnings = &mut reports[position(&join.child.file)].warnings;
             let arrow = format!("{} -> {}", join.child.name, join.parent.qualified);
             let is_own = |warning: &Warning| warning.words.en.starts_with(&format!("{arrow}:"));
-            if !outputs.holds(at, join) {
+            if is_emptied {
+                warnings.retain(|warning| !is_own(warning));
+            } else if !outputs.holds(at, join) {
                 warnings.retain(|warning| !is_own(warning));
                 warnings.push(lost_join(join));
             } else if !warnings.iter().any(is_own) {

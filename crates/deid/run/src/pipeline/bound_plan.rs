@@ -62,9 +62,9 @@ impl BoundTables {
         let others = |at: usize| looks.iter().enumerate().filter(move |(other, _)| *other != at);
         let tables = sources.iter().filter(|source| source.format.table().is_some()).count();
         for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
+            let has_one_record = tables == 1 && look.grain == Grain::Person;
             let mut wanted = Wanted {
-                // A person with a single record has only one age.
-                ages: look.ages && (tables > 1 || look.grain != Grain::Person),
+                ages: look.ages && (!has_one_record || has_several_ages(request, source)),
                 noise: look.noise && contributions.is_some(),
                 changed: !look.changed.is_empty()
                     && others(at).any(|(_, other)| !other.kept.is_empty()),
@@ -166,4 +166,12 @@ pub(super) fn read<T>(
 pub(super) fn fault_of_all(sources: &[Source], error: TableError) -> DatasetError {
     let files: Vec<&str> = sources.iter().map(|source| source.name.as_str()).collect();
     DatasetError::Table { file: files.join(", "), error }
+}
+
+/// Whether one record may state several ages, such as those at diagnosis and at death.
+fn has_several_ages(request: &Request<'_>, source: &Source) -> bool {
+    let table = request.study.extract().and_then(|extract| extract.schema().table(&source.name));
+    let columns = table.iter().flat_map(|table| &table.columns);
+    request.rules().removes_implied_ages
+        && columns.filter(|column| column.kind == Some(Kind::Age)).count() > 1
 }

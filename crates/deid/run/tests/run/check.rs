@@ -18,6 +18,7 @@ use crate::common::runs::job;
 const LIMITED: &str = "hipaa-limited-data-set";
 const SAFE_HARBOR: &str = "hipaa-safe-harbor";
 const CONTROLLED: &str = "gbt-37964-controlled";
+const COHORT: &str = "research-cohort";
 const KEY: [u8; 32] = [9; 32];
 
 struct Random(u64);
@@ -430,4 +431,104 @@ fn columns_taken_for_identifiers_are_named_and_questions_are_few() {
     assert!(asked.lines().count() <= 5, "{asked}");
     let cells = extra.iter().flat_map(|(name, _)| extract.cells("out", &format!("t.{name}")));
     assert_eq!(cells.collect::<BTreeSet<_>>(), [String::new()].into());
+}
+
+/// The day on which the follow-up of every fourth patient ends.
+const CLOSING_DAY: i32 = 20_000;
+
+/// A trial with the follow-up in days and in months. `entry` may stand in a table of its own.
+fn trial(is_split: bool) -> Extract {
+    let people = patients(&mut Random(3), 200);
+    let follow_up = |p: &Patient| {
+        let days = match p.phone % 4 {
+            0 => CLOSING_DAY - p.seen.day_number(),
+            _ => p.score as i32 - 40 + p.age as i32 % 9,
+        };
+        let last = p.seen.shifted(days).expect("a day of this century").to_iso();
+        format!("{last},{days},{:.1},{}", f64::from(days) / 30.44, p.phone % 500)
+    };
+    let entry = |p: &Patient| format!("{},{}", p.id, p.seen.to_iso());
+    let (first, second) = ("patient_id,entry_date", "last_date,zq,zr,score");
+    if is_split {
+        let rows = people.iter().map(|p| format!("{},{}", p.id, follow_up(p)));
+        let entries = Extract::new().table("patients", first, people.iter().map(entry));
+        return entries.table("t", &format!("patient_id,{second}"), rows);
+    }
+    let rows = people.iter().map(|p| format!("{},{}", entry(p), follow_up(p)));
+    Extract::new().table("t", &format!("{first},{second}"), rows)
+}
+
+#[test]
+fn durations_that_end_on_one_day_are_emptied_and_questioned() {
+    for (plan, is_split) in [(SAFE_HARBOR, false), (COHORT, false), (COHORT, true)] {
+        let extract = trial(is_split);
+        let asked = warnings(&extract.run(plan).unwrap(), Warning::QUESTION);
+        for place in ["t.zq", "t.zr"] {
+            assert!(extract.cells("out", place).iter().all(String::is_empty), "{plan}");
+            assert!(asked.contains(place) && asked.contains("ends on one day"), "{asked}");
+        }
+        assert!(extract.is_kept("t.score"));
+    }
+}
+
+#[test]
+fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
+    let mut extract = trial(false);
+    extract.run(LIMITED).unwrap();
+    assert_eq!(extract.is_kept("t.zq"), extract.is_kept("t.last_date"));
+    let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
+                    columns = [{ name = 'last_date', shift-all = true }]";
+    extract.schema = Schema::from_toml(declared).unwrap();
+    extract.run(COHORT).unwrap();
+    assert!(extract.is_kept("t.zq"));
+}
+
+#[test]
+fn years_with_fractions_are_shifted_or_cut_like_other_dates() {
+    let year = |day: Date| format!("{:.9}", 1970.0 + f64::from(day.day_number()) / 365.25);
+    let people = patients(&mut Random(1), 200);
+    let row =
+        |p: &Patient| format!("{},{},{}", p.id, year(p.seen), year(p.seen.shifted(731).unwrap()));
+    let extract = Extract::new().table("t", "patient_id,zq,zr", people.iter().map(row));
+    extract.run(SAFE_HARBOR).unwrap();
+    assert!(extract.cells("out", "t.zq").iter().all(|cell| ["2022", "2023"].contains(&&**cell)));
+    extract.run(COHORT).unwrap();
+    let sum = |side, place| -> f64 {
+        extract.cells(side, place).iter().map(|cell| cell.parse::<f64>().unwrap()).sum()
+    };
+    assert!((sum("out", "t.zr") - sum("out", "t.zq") - 200.0 * 731.0 / 365.25).abs() < 0.01);
+    assert!((sum("out", "t.zq") - sum("in", "t.zq")).abs() > 0.1);
+}
+
+#[test]
+fn a_lower_age_goes_if_the_same_record_has_one_of_the_oldest() {
+    let people = patients(&mut Random(1), 200);
+    let row = |p: &Patient| format!("{},{},{}", p.id, p.age - p.score % 15, p.age);
+    let extract =
+        Extract::new().table("t", "patient_id,age_at_entry,age_at_exit", people.iter().map(row));
+    extract.run(SAFE_HARBOR).unwrap();
+    let oldest = |place| extract.cells("out", place).iter().filter(|age| *age == "90+").count();
+    assert!(oldest("t.age_at_exit") > 10 && oldest("t.age_at_entry") == oldest("t.age_at_exit"));
+}
+
+#[test]
+fn one_ward_has_one_pseudonym_in_both_columns() {
+    let last = |n: usize| 10 + (n + usize::from(n.is_multiple_of(10))) % 12;
+    let row = |n: usize| format!("P{},{},{}", 70_001 + n, 10 + n % 12, last(n));
+    let extract =
+        Extract::new().table("t", "patient_id,first_wardid,last_wardid", (0..120).map(row));
+    extract.run(SAFE_HARBOR).unwrap();
+    assert!(!extract.is_kept("t.last_wardid") && extract.joins("t.last_wardid", "t.first_wardid"));
+}
+
+#[test]
+fn a_mark_for_a_missing_date_is_no_lost_value() {
+    let died = |p: &Patient| match p.score % 10 {
+        0 => p.seen.shifted(p.phone as i32 % 900).unwrap().to_iso(),
+        _ => "NA".to_owned(),
+    };
+    let people = patients(&mut Random(1), 200);
+    let extract = Extract::of_patients(&people, &[("death_date".to_owned(), died)]);
+    let released = extract.run(COHORT).unwrap();
+    assert!(!released.report.files[0].lost_columns().contains(&"death_date"));
 }

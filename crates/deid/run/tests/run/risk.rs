@@ -310,3 +310,66 @@ fn an_earlier_plan_still_releases_and_is_measured_again() {
     assert!(verification.holds());
     assert_eq!(again, Some(release.conclusion));
 }
+
+/// Events with a term and one of its wordings, in quotes as R writes them. One wording is rare.
+fn quoted_events() -> [(&'static str, String); 1] {
+    let mut events = "\"patient_id\",\"sex\",\"diagnosis\",\"discharge_diagnosis\"\n".to_owned();
+    for n in 0..PATIENTS {
+        let sex = if n < 3 { "U" } else { ["F", "M"][(n % 2) as usize] };
+        let (term, wording) = match n % 3 {
+            0 if n == 60 => ("pruritus", "itchy skin"),
+            0 => ("pruritus", "itching"),
+            1 => ("erythema", "redness"),
+            _ => ("nausea", "queasiness"),
+        };
+        writeln!(events, "\"P{}\",\"{sex}\",\"{term}\",\"{wording}\"", 70_001 + n).unwrap();
+    }
+    [("events.csv", events)]
+}
+
+#[test]
+fn neither_quotes_nor_a_rare_wording_split_a_public_class() {
+    let text = Release::of_tables("gbt-37964-public", quoted_events()).text("out/events.csv");
+    let mut classes: BTreeMap<&str, usize> = BTreeMap::new();
+    for line in text.lines().skip(1) {
+        *classes.entry(line.split_once(',').unwrap().1).or_default() += 1;
+    }
+    assert!(classes.len() > 1 && classes.values().all(|size| *size >= 20), "{classes:?}");
+}
+
+#[test]
+fn a_public_release_claims_no_join_for_an_emptied_key() {
+    let claims_join = |plan| Release::new(plan).text("out/report.json").contains("all rows match");
+    assert!(claims_join("research-cohort") && !claims_join("gbt-37964-public"));
+}
+
+#[test]
+fn an_emptied_date_tells_nobody_apart() {
+    let mut trial = "patient_id,sex,entry_date,death_date\n".to_owned();
+    for n in 0..30 {
+        let death = if n == 7 { "2021-05-09" } else { "" };
+        writeln!(trial, "P{},F,2019-03-{:02},{death}", 70_001 + n, 1 + n).unwrap();
+    }
+    let release = Release::of_tables("gbt-37964-public", [("trial.csv", trial)]);
+    assert!(release.rows("out/trial.csv").iter().all(|row| row[3].is_empty()));
+    assert_eq!((release.guess(Knowledge::Everything) * 30.0).round(), 1.0);
+}
+
+#[test]
+fn hidden_stays_of_several_years_are_released() {
+    let mut drugs = "patient_id,start_date,end_date\n".to_owned();
+    for (n, start) in ["2011-08", "2013-07-25", "2013-01", "2004", "2013-01-27"].iter().enumerate()
+    {
+        writeln!(drugs, "P{},{start},2014-03-0{}", 70_001 + n, 1 + n).unwrap();
+    }
+    drugs.push_str("P70005,2002-08,2012-12-17\n");
+    let release = Release::of_tables("gbt-37964-controlled", [("drugs.csv", drugs)]);
+    assert_eq!(release.rows("out/drugs.csv").len(), 6);
+}
+
+#[test]
+fn both_ages_of_a_record_count_as_demographics() {
+    let ages = look_alikes("age_at_entry,age_at_exit", |n| format!("50,{}", 50 + n / 2 % 10));
+    let release = Release::of_tables("hipaa-safe-harbor", ages);
+    assert_eq!((release.guess(Knowledge::Demographics) * f64::from(PATIENTS)).round(), 20.0);
+}

@@ -16,6 +16,7 @@
 //! A close result becomes a [`Doubt`](crate::Doubt), and so does one that little supports.
 
 mod assess;
+mod births;
 mod code_lists;
 mod derived;
 mod dictionaries;

@@ -59,7 +59,9 @@ impl Neighbours<'_> {
                 _ => {}
             }
         }
+        self.births();
         self.derived_columns();
+        self.occasions_of_ages();
         for at in (0..self.verdicts.len()).filter(|at| self.headers[*at].is_result()) {
             self.result(at);
         }

@@ -104,14 +104,19 @@ fn names_stay(fields: &[Field], lists_visits: bool) -> bool {
 }
 
 /// The number of the day in each sampled row.
-fn days(profile: &ColumnProfile, value_type: ValueType, order: Order) -> Vec<Option<i32>> {
+pub(super) fn days(
+    profile: &ColumnProfile,
+    value_type: ValueType,
+    order: Order,
+) -> Vec<Option<i32>> {
     let read = |cell: &String| match value_type {
         ValueType::Date => {
             dates::day(cell).map(|day| Date::parse_as(cell, order).map_or(day, |read| read.date))
         }
-        ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate => {
-            dates::day_of(value_type, cell)
-        }
+        ValueType::UnixTime
+        | ValueType::DayNumber
+        | ValueType::ShortDate
+        | ValueType::DecimalYear => dates::day_of(value_type, cell),
         _ => None,
     };
     let real = |cell| read(cell).filter(|day| !dates::is_placeholder(*day));

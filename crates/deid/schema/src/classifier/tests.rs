@@ -515,3 +515,47 @@ fn the_steward_can_state_or_deny_a_stay() {
     assert_eq!(stays(&declaring("name = 'b', type = 'date'").unwrap()), []);
     assert!(matches!(declaring("name = 'c', since = 'z'"), Err(SchemaError::UnknownColumn(..))));
 }
+
+/// Patients with a birth, an entry 30 to 70 years later, and an exit; `more` gets the three days.
+fn registry(header: &str, more: impl Fn([Date; 3]) -> String) -> Schema {
+    infer([profile("t", &format!("patient_id,{header}"), 60, |n| {
+        let born = Date::new(1901, 2, 3).unwrap().shifted(n as i32 * 131).unwrap();
+        let entry = born.shifted(11_000 + n as i32 * 977 % 14_000).unwrap();
+        let exit = entry.shifted(400 + n as i32 * 311 % 3_000).unwrap();
+        format!("{},{}", 7001 + n, more([born, entry, exit]))
+    })])
+}
+
+#[test]
+fn the_birth_is_the_date_that_precedes_the_others_by_decades() {
+    let spellings: [fn(Date) -> String; 2] = [Date::to_iso, crate::dates::decimal_year];
+    for spell in spellings {
+        let schema = registry("zq,zr,zs", |days| days.map(spell).join(","));
+        let kinds = ["t.zq", "t.zr", "t.zs"].map(|name| column(&schema, name).kind.unwrap());
+        assert_eq!(kinds, [Kind::BirthDate, Kind::EventDate, Kind::EventDate]);
+    }
+}
+
+#[test]
+fn each_age_belongs_to_the_date_that_explains_it() {
+    let schema = registry("bi_date,dg_date,ex_date,age_b,age_a", |days| {
+        let age = |at: usize| (days[at].day_number() - days[0].day_number()) * 4 / 1461;
+        format!("{},{},{}", days.map(Date::to_iso).join(","), age(2), age(1))
+    });
+    assert_eq!(column(&schema, "t.bi_date").kind, Some(Kind::BirthDate));
+    let occasions = ["t.age_a", "t.age_b"].map(|name| column(&schema, name).at.as_deref());
+    assert_eq!(occasions, [Some("dg_date"), Some("ex_date")]);
+}
+
+#[test]
+fn years_with_fractions_are_dates_under_any_header() {
+    assert_eq!(
+        judge("zq", |n| crate::dates::decimal_year(day(n))).value_type,
+        ValueType::DecimalYear
+    );
+    assert_eq!(
+        judge("zq", |n| format!("{}.{}", 1990 + n % 9, n % 10)).value_type,
+        ValueType::DatePart
+    );
+    assert_eq!(judge("zq", |n| format!("{}.{}", 1700 + n * 17, n % 10)).kind, None);
+}

@@ -23,6 +23,9 @@ enum Piece<'a> {
     Verbatim(usize, &'a NewColumn),
     /// Another column with new values.
     Escaped(usize, &'a NewColumn),
+    /// A recoded column. Its unchanged cells are written like the others, because their quotes
+    /// would tell them apart within a class.
+    Recoded(usize, &'a NewColumn),
 }
 
 impl<'a> RecordWriter<'a> {
@@ -40,6 +43,11 @@ impl<'a> RecordWriter<'a> {
             match (&done.columns[c], pieces.last_mut()) {
                 (None, Some(Piece::Kept(_, last))) if *last + 1 == c => *last = c,
                 (None, _) => pieces.push(Piece::Kept(c, c)),
+                (Some(new), _)
+                    if binding.columns[c].level > 0 && binding.rules.requotes_recoded_columns =>
+                {
+                    pieces.push(Piece::Recoded(c, new));
+                }
                 (Some(new), _) if !alone && is_verbatim(new.text(), dialect) => {
                     pieces.push(Piece::Verbatim(c, new));
                 }
@@ -68,6 +76,11 @@ impl<'a> RecordWriter<'a> {
                     }
                     None => copy(row.bytes, row.fields(c, c), out),
                 },
+                Piece::Recoded(c, new) => {
+                    let text = new.place(record).map(|place| &new.text()[place]);
+                    let text = text.unwrap_or_else(|| self.block.text(record, c));
+                    write_field(text, self.dialect, self.pieces.len() == 1, out);
+                }
             }
         }
         copy(row.bytes, row.line_end(), out);

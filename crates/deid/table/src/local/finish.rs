@@ -138,6 +138,9 @@ pub(super) fn table(
                 _ => table.companion(column, leader, solution),
             };
             follower.clear(&leader.omitted);
+            if problem.settings.knows_everything {
+                table.equalise(&mut follower, leader, &classes);
+            }
             columns.push(follower);
         }
     }
@@ -370,6 +373,25 @@ impl<'a> Table<'a> {
             classes[number].push(at);
         }
         classes
+    }
+
+    /// For a recipient who knows every column, a name must not split a class. Where the members
+    /// differ in it, all get the label of its code, or nothing if one of them has no name.
+    fn equalise(&self, name: &mut Column<'a>, code: &Column<'a>, classes: &[Vec<u32>]) {
+        for class in classes {
+            let rows = || class.iter().map(|at| self.rows[*at as usize] as usize);
+            let texts: HashSet<&str> =
+                rows().map(|row| name.texts[name.cells[row].0 as usize]).collect();
+            let has_gap = texts.contains("");
+            for row in rows().filter(|_| texts.len() > 1) {
+                let (label, loss) = code.cells[row];
+                name.cells[row] = match name.observed.filler {
+                    _ if has_gap => (name.code(""), 1.0),
+                    Some(_) => (name.code(SUPPRESSED), loss),
+                    None => (name.code(code.texts[label as usize]), loss),
+                };
+            }
+        }
     }
 
     /// A name is shown only where its code is. If the code has several names, k persons of the

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::code::calendar::{Date, Local, Order};
 use medveil_schema::ValueType;
-use medveil_schema::dates::{day_of, is_placeholder, ticks_per_day};
+use medveil_schema::dates::{day_of, decimal_year, is_placeholder, ticks_per_day};
 
 use super::stay::Stay;
 use super::{cohort, dates, labels};
@@ -114,6 +114,7 @@ const NEWEST: i32 = 2049;
 fn read(binding: &Binding, at: usize, text: &str) -> Option<i32> {
     let date = match form(binding, at) {
         (ValueType::Month | ValueType::Year, _) => None,
+        (ValueType::DecimalYear, _) => day_of(ValueType::DecimalYear, text),
         (form @ (ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate), _) => {
             day_of(form, text)
         }
@@ -129,6 +130,7 @@ fn moved(binding: &Binding, at: usize, text: &str, days: i32) -> Option<String> 
     let day = read(binding, at, text)?;
     let mut new = String::new();
     match form(binding, at) {
+        (ValueType::DecimalYear, _) => return Date::from_day_number(day + days).map(decimal_year),
         (ValueType::ShortDate, _) => {
             return Some(Date::from_day_number(day + days)?.to_iso()[2..].replace('-', ""));
         }

@@ -5,7 +5,7 @@ use medveil_deid_core::action::{
 };
 use medveil_deid_core::code::calendar::{Date, Precision};
 use medveil_deid_core::kind::Kind;
-use medveil_schema::dates::{is_month_edge, is_placeholder};
+use medveil_schema::dates::{decimal_year, is_month_edge, is_placeholder};
 use medveil_schema::{Column, ValueType};
 use serde_json::json;
 
@@ -52,11 +52,16 @@ pub(super) fn coarser(
         return Fate::new(&*parsed("redact", json!({}))?, site);
     }
     let keeps_type = model.table.keep_types
-        && !matches!(form, ValueType::UnixTime | ValueType::ShortDate)
+        && !is_encoded(form)
         && matches!(action.parameters()["to"].as_str(), Some("year" | "month" | "day"));
     let transform = Box::new(Coarsen { inner: action.prepare(site)?, form, keeps_type });
     let output = if keeps_type { Output::Same } else { method.output };
     Ok(Fate::Apply { action: method.name, output, transform })
+}
+
+/// Whether dates of this type are numbers, from which their calendar day can be computed.
+fn is_encoded(form: ValueType) -> bool {
+    matches!(form, ValueType::UnixTime | ValueType::ShortDate | ValueType::DecimalYear)
 }
 
 /// Keeps the cells that have the expected form.
@@ -118,9 +123,13 @@ impl Shift {
         if self.common.contains(&day) || is_placeholder(day) {
             return Ok(Effect::Removed);
         }
-        if self.form == ValueType::ShortDate {
+        if matches!(self.form, ValueType::ShortDate | ValueType::DecimalYear) {
             let moved = day.shifted(self.offset(cell)?).ok_or(Refusal::DateOverflow)?;
-            out.push_str(&moved.to_iso()[2..].replace('-', ""));
+            // Adding to a fraction would keep its last digits, which can tell the true day.
+            out.push_str(&match self.form {
+                ValueType::DecimalYear => decimal_year(moved),
+                _ => moved.to_iso()[2..].replace('-', ""),
+            });
             return Ok(Effect::Replaced);
         }
         let moved = if self.form == ValueType::UnixTime {
@@ -140,7 +149,7 @@ impl Shift {
 
 impl Transform for Shift {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        if matches!(self.form, ValueType::DayNumber | ValueType::UnixTime | ValueType::ShortDate) {
+        if self.form == ValueType::DayNumber || is_encoded(self.form) {
             return self.number(cell, out);
         }
         let text = cell.value.text();
@@ -191,7 +200,7 @@ struct Coarsen {
 impl Transform for Coarsen {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
         let date = match self.form {
-            ValueType::UnixTime | ValueType::ShortDate => {
+            form if is_encoded(form) => {
                 let day = medveil_schema::dates::day_of(self.form, &cell.value.text());
                 Some(day.ok_or(Refusal::NotADate)?.to_iso())
             }
@@ -222,7 +231,7 @@ impl Transform for Coarsen {
 
     fn takes(&self) -> Takes {
         match self.form {
-            ValueType::UnixTime | ValueType::ShortDate | ValueType::Period => Takes::Dates,
+            form if form == ValueType::Period || is_encoded(form) => Takes::Dates,
             ValueType::DatePart => Takes::Any,
             _ => self.inner.takes(),
         }

@@ -42,7 +42,7 @@ pub(super) fn detail(label: &str, value: String) -> CareDetail {
 /// The day in a cell, if it has a single reading. A guess could swap day and month.
 pub(super) fn day(column: &Column, cell: &str, dates: DateFormat) -> Option<Date> {
     match column.value_type {
-        ValueType::UnixTime => day_of(ValueType::UnixTime, cell),
+        form @ (ValueType::UnixTime | ValueType::DecimalYear) => day_of(form, cell),
         ValueType::DayNumber => None,
         _ => dates.day(cell).ok(),
     }

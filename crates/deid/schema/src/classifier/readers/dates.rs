@@ -1,5 +1,7 @@
 //! Reads dates, years and times, in words or as plain numbers.
 
+use std::collections::BTreeSet;
+
 use medveil_identifiers::kind::{Class, Kind};
 
 use super::{Candidate, NAMED, Reading};
@@ -70,6 +72,12 @@ fn is_other_number(column: &Candidate<'_>) -> bool {
     }
 }
 
+/// Whether the fractions of years stand for days. A shift would show in those of months or tenths.
+fn has_many_fractions(column: &Candidate<'_>) -> bool {
+    let fractions = column.profile.texts().filter_map(|value| Some(value.split_once('.')?.1));
+    fractions.collect::<BTreeSet<&str>>().len() > 24
+}
+
 /// How plain numbers are dates, unless they are durations or something else.
 fn as_numbers(column: &Candidate<'_>) -> Option<ValueType> {
     let (Candidate { profile, header, .. }, words) = (*column, words());
@@ -82,8 +90,14 @@ fn as_numbers(column: &Candidate<'_>) -> Option<ValueType> {
     let is_month = |value: &str| value.len() == 6 && dates::is_day(&format!("{value}01"));
     // A spreadsheet's days from 2000 to 2035.
     let is_recent_serial = column.within(36_526.0, 49_675.0) == 100 && !header.is_number();
-    if column.within(1880.0, 2100.0) >= 90 && (is_timed || is_yearly || header.is_birth()) {
-        Some(if column.has_fractions() { ValueType::DatePart } else { ValueType::Year })
+    let is_named_year = is_timed || is_yearly || header.is_birth();
+    let years = column.within(1880.0, 2100.0);
+    let are_years = years >= 90 && is_named_year;
+    // Hardly any measurement stays within so narrow a range.
+    if column.has_fractions() && (are_years || years >= 98 && column.distinct() >= 5) {
+        Some(if has_many_fractions(column) { ValueType::DecimalYear } else { ValueType::DatePart })
+    } else if are_years {
+        Some(ValueType::Year)
     } else if is_timed && unix >= 90 || is_unknown && recent == 100 && !header.is_number() {
         Some(ValueType::UnixTime)
     } else if (is_timed || is_unknown) && profile.all(is_month)
