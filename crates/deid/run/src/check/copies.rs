@@ -63,7 +63,10 @@ impl<'a> Inspection<'a> {
             let kept = Kept::new(own, treatment.basis);
             let others = protected.iter().filter(|_| treatment.is_kept());
             let found = others.filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
-            let by_duration = starts.disclosed_by(own).map(|(at, found)| (&protected[at], found));
+            let is_age = self.column(place).kind == Some(Kind::Age);
+            let may_begin = |at: usize| !is_age || sources[at].2.kind == Some(Kind::BirthDate);
+            let by_duration =
+                starts.disclosed_by(own, may_begin).map(|(at, found)| (&protected[at], found));
             if let Some(((source, of), found)) =
                 found.chain(by_duration).min_by_key(|(_, it)| (!it.is_firm, it.relation))
             {

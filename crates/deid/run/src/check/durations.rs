@@ -55,7 +55,12 @@ impl<'a> Starts<'a> {
     }
 
     /// The index of the protected column that these numbers disclose as a duration, in any unit.
-    pub(super) fn disclosed_by(&self, kept: &ColumnSample) -> Option<(usize, Disclosure)> {
+    /// `may_begin` tells by that index where they can begin.
+    pub(super) fn disclosed_by(
+        &self,
+        kept: &ColumnSample,
+        may_begin: impl Fn(usize) -> bool,
+    ) -> Option<(usize, Disclosure)> {
         if self.columns.is_empty() || kept.labels.len() < DISTINCT {
             return None;
         }
@@ -63,7 +68,7 @@ impl<'a> Starts<'a> {
         let decimals = kept.labels.iter().filter_map(|text| Some(text.split_once('.')?.1.len()));
         let step = 0.1_f64.powi(decimals.max().unwrap_or(0).min(9) as i32);
         let units = UNITS.into_iter().filter(|unit| unit * step <= COARSEST_STEP);
-        self.columns.iter().find_map(|(at, starts)| {
+        self.columns.iter().filter(|(at, _)| may_begin(*at)).find_map(|(at, starts)| {
             let support = units.clone().find_map(|unit| {
                 // Rounding and times of day spread the ends over several days.
                 let width = (unit * step).ceil() as i64 + 1;

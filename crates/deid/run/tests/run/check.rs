@@ -484,6 +484,14 @@ fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
 }
 
 #[test]
+fn an_age_is_a_duration_only_from_the_birth() {
+    let row = |n: usize| format!("P{},2010-03-{},{}", 70_001 + n, 10 + n, 70 - n);
+    let extract = Extract::new().table("t", "patient_id,enrol_date,age", (0..20).map(row));
+    extract.run(SAFE_HARBOR).unwrap();
+    assert!(extract.is_kept("t.age"));
+}
+
+#[test]
 fn years_with_fractions_are_shifted_or_cut_like_other_dates() {
     let year = |day: Date| format!("{:.9}", 1970.0 + f64::from(day.day_number()) / 365.25);
     let people = patients(&mut Random(1), 200);
