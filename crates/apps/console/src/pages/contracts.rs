@@ -1,6 +1,6 @@
 //! Contracts, and their terms in plain words.
 
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
@@ -155,8 +155,6 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
 
 /// The name of a de-identification plan, or of the disclosure rules for queries.
 pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
-    static BUILT_IN: LazyLock<Vec<([u8; 32], &builtin::Builtin)>> =
-        LazyLock::new(|| builtin::all().map(|one| (one.plan().digest(), one)).collect());
     match AnswerPlan::parse(plan) {
         Some(AnswerPlan::Exact(rules)) => match rules.preset {
             Preset::Cms => look.say("Hide counts up to 10 (CMS)", "隐藏 10 人及以下的计数（CMS）"),
@@ -173,8 +171,8 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
         Some(_) => {
             look.say("Add noise to each figure (cell key)", "对每个数值加入扰动（单元格密钥法）")
         }
-        None => match BUILT_IN.iter().find(|(digest, _)| *digest == plan.0) {
-            Some((_, found)) => found.title.in_language(look.language),
+        None => match builtin::all().find(|builtin| builtin.digest() == plan.0) {
+            Some(found) => found.title.in_language(look.language),
             None => look.say("Custom plan", "自定义方案"),
         },
     }

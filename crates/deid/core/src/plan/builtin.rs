@@ -6,6 +6,8 @@
 //! The others are for images alone. Each rule names the clause that requires it. A test pins the
 //! digest of each plan, so that nobody changes one by accident.
 
+use std::sync::{LazyLock, OnceLock};
+
 use super::Plan;
 use crate::kind::Text;
 
@@ -24,7 +26,36 @@ impl Builtin {
     pub fn plan(&self) -> Plan {
         Plan::from_toml(self.text).expect("a test reads every built-in plan")
     }
+
+    /// The digest of the plan. Only the first call reads it.
+    #[doc(hidden)]
+    pub fn digest(&self) -> [u8; 32] {
+        let version = VERSIONS.iter().find(|version| version.text == self.text);
+        version.map_or_else(|| self.plan().digest(), Version::digest)
+    }
 }
+
+/// A current or earlier version of a built-in plan.
+struct Version {
+    text: &'static str,
+    /// Kept, because pages and custodians look for a plan by its digest at each request.
+    digest: OnceLock<[u8; 32]>,
+}
+
+impl Version {
+    fn plan(&self) -> Plan {
+        Plan::from_toml(self.text).expect("a test reads every version of the built-in plans")
+    }
+
+    fn digest(&self) -> [u8; 32] {
+        *self.digest.get_or_init(|| self.plan().digest())
+    }
+}
+
+static VERSIONS: LazyLock<Vec<Version>> = LazyLock::new(|| {
+    let texts = all().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
+    texts.map(|text| Version { text, digest: OnceLock::new() }).collect()
+});
 
 /// The built-in plans that work on every format.
 pub fn list() -> &'static [Builtin] {
@@ -47,15 +78,13 @@ pub fn text(name: &str) -> Option<&'static str> {
         return find(name).map(|builtin| builtin.text);
     };
     let head = format!("\nname = \"{name}\"\nversion = {version}\n");
-    let mut texts = all().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
-    texts.find(|text| text.contains(&head))
+    VERSIONS.iter().map(|version| version.text).find(|text| text.contains(&head))
 }
 
 /// The built-in plan with this digest, from this version or an earlier one. A contract names the
 /// digest of its plan, and must find the plan for as long as it is valid.
 pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
-    let texts = all().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
-    texts.filter_map(|text| Plan::from_toml(text).ok()).find(|plan| plan.digest() == *digest)
+    VERSIONS.iter().find(|version| version.digest() == *digest).map(Version::plan)
 }
 
 /// The earlier versions of the built-in plans. A released version never changes.

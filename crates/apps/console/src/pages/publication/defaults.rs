@@ -101,7 +101,7 @@ pub(super) fn plans(draft: &Draft) -> Vec<Digest> {
     if !draft.is_for_queries {
         let mut plans: Vec<_> = builtin::all().collect();
         plans.sort_by_key(|plan| plan.name != draft.template.plan(draft.rules));
-        return plans.iter().map(|builtin| Digest(builtin.plan().digest())).collect();
+        return plans.iter().map(|builtin| Digest(builtin.digest())).collect();
     }
     let is_joint = draft.owners().len() >= usize::from(FEWEST_TOGETHER);
     let hospitals = if is_joint { FEWEST_TOGETHER } else { 1 };

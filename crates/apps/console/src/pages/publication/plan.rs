@@ -46,8 +46,7 @@ fn chosen(form: &Form) -> Option<Result<Plan, Failed>> {
     let plan = match form.get(OWN) {
         "" => {
             let digest: Digest = form.get("plan").parse().ok()?;
-            let of_digest = |it: &&builtin::Builtin| it.plan().digest() == digest.0;
-            match builtin::all().find(of_digest) {
+            match builtin::all().find(|builtin| builtin.digest() == digest.0) {
                 Some(found) => Ok(Plan::built_in(found)),
                 // One of an earlier version.
                 None => Plan::read(&builtin::of_digest(&digest.0)?.to_json().to_string()),
@@ -99,7 +98,7 @@ pub(super) async fn settled(
     let found = visit.allowed::<ContractPlan>(format!("datasets/{}/plan", dataset.id)).await?;
     Ok(found.and_then(|found| {
         let digest = Digest(Rules::read(found.text.as_bytes()).ok()?.digest());
-        Some(match builtin::all().any(|builtin| builtin.plan().digest() == digest.0) {
+        Some(match builtin::all().any(|builtin| builtin.digest() == digest.0) {
             true => form.with("plan", &digest.to_string()),
             false => form.with(OWN, &Plan::read(&found.text).ok()?.text()),
         })
