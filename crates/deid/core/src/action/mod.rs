@@ -572,9 +572,9 @@ pub enum Refusal {
     )]
     #[coded("value.rounded", "电子表格已将该数字舍入，末位丢失；请将该列设为文本后重新导出")]
     Rounded,
-    /// Shifting would leave the years 1 to 9999.
-    #[error("the shifted date is outside the years 1 to 9999")]
-    #[coded("value.overflow", "平移后的日期超出公元 1 至 9999 年")]
+    /// Shifting would leave the years 1 to 9999, or the fewer years of the date's format.
+    #[error("the shifted date is outside the years that its format can express")]
+    #[coded("value.overflow", "平移后的日期超出其格式所能表示的年份")]
     DateOverflow,
     /// The value is not a plain decimal number. NaN, infinity and exponents are not accepted.
     #[error("not a plain decimal number")]
