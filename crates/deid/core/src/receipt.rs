@@ -13,6 +13,8 @@
 //!   (`medveil verify --raw --key`). The whole receipt has a MAC. So it is also noticed if a
 //!   receipt was changed consistently.
 
+use std::collections::BTreeSet;
+
 use medveil_errors::{Coded, parser_error};
 use medveil_schema::{Schema, Table};
 use serde::{Deserialize, Serialize};
@@ -54,6 +56,10 @@ const ROSTER: &str = "patients_commitment";
 
 /// The key for the number of open questions about columns, in the same place.
 const OPEN_QUESTIONS: &str = "open_questions";
+
+/// The key for [`Receipt::common_days`], in the same place.
+#[doc(hidden)]
+pub const COMMON_DAYS: &str = "common_days";
 
 /// The highest number of files for which receipt and report describe each file in full.
 pub const MAX_DETAILED_FILES: usize = 1_000;
@@ -341,10 +347,17 @@ impl Receipt {
         usize::try_from(open).ok()
     }
 
+    /// The tags of the days that were removed because many patients of the study share them.
+    #[doc(hidden)]
+    pub fn common_days(&self) -> BTreeSet<String> {
+        BTreeSet::deserialize(&self.run_entries()[COMMON_DAYS]).unwrap_or_default()
+    }
+
     /// The study for repeating the run, with its schema and the day for which ages were computed.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
         let study = Study::new(key, &self.study, self.suite, seed)
             .repeating(Recorded::read(&self.engine, self.run_entries()))
+            .with_common_days(self.common_days())
             .with_committed_list(self.known_commitment.as_deref());
         let study = match self.schema() {
             Some(schema) => study

@@ -22,6 +22,7 @@
 //! So the key file is as sensitive as the raw data.
 
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -185,6 +186,7 @@ pub struct Study {
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
     recorded: Recorded,
+    common_days: Arc<BTreeSet<String>>,
     record_place: Option<RecordPlace>,
     publishes_plan: bool,
     recipient: Recipient,
@@ -236,6 +238,7 @@ impl Study {
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
             recorded: Recorded::default(),
+            common_days: Arc::default(),
             record_place: None,
             publishes_plan: false,
             recipient: Recipient::default(),
@@ -479,6 +482,16 @@ impl Study {
 
     pub fn precedent(&self) -> Precedent {
         self.recorded.precedent
+    }
+
+    #[must_use]
+    pub(crate) fn with_common_days(self, tags: BTreeSet<String>) -> Self {
+        Study { common_days: Arc::new(tags), ..self }
+    }
+
+    /// The [tags](crate::receipt::Receipt::common_days) of the release that a run repeats.
+    pub fn common_days(&self) -> &BTreeSet<String> {
+        &self.common_days
     }
 
     /// Lets a run follow and extend the study's record.

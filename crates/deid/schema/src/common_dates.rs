@@ -50,6 +50,10 @@ impl DayCounts {
         self.days.len()
     }
 
+    pub(crate) fn all(&self) -> impl Iterator<Item = Date> {
+        self.days.keys().filter_map(|day| Date::from_day_number(*day))
+    }
+
     /// The days with at least five patients, and ten times as many as a typical other day.
     pub(crate) fn common(&self) -> Vec<Date> {
         let count = |patients: &Patients| match u64::from(patients.classes.count_ones()) {

@@ -1,7 +1,7 @@
 //! The index over all rows that a run builds before it transforms any.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use medveil_identifiers::cell::is_same;
@@ -25,6 +25,8 @@ pub struct Index {
     pub(crate) owners: BTreeMap<String, Map<u64, Option<Arc<str>>>>,
     /// By column name, since a table may come in many files.
     pub(crate) common_dates: BTreeMap<String, Vec<Date>>,
+    /// The columns with a date that is common only by an earlier release.
+    recalled: BTreeSet<String>,
     pub(crate) identifiers: Identifiers,
     /// Those of a whole dataset, for a run on some of its records. They replace `identifiers`.
     of_dataset: Option<Arc<Identifiers>>,
@@ -96,6 +98,19 @@ impl Index {
     /// The dates in a column that so many patients share that a recipient can know them.
     pub fn common_dates(&self, column: &Column) -> &[Date] {
         self.common_dates.get(&column.name).filter(|_| !column.shift_all).map_or(&[], Vec::as_slice)
+    }
+
+    /// All common dates, each with the name of its column.
+    #[doc(hidden)]
+    pub fn all_common_dates(&self) -> impl Iterator<Item = (&str, Date)> {
+        let columns = self.common_dates.iter();
+        columns.flat_map(|(name, days)| days.iter().map(move |day| (name.as_str(), *day)))
+    }
+
+    /// The names of the columns to which [`Indexer::finish_with`] has added common dates.
+    #[doc(hidden)]
+    pub fn recalled_columns(&self) -> &BTreeSet<String> {
+        &self.recalled
     }
 
     /// Whether all stated ages of a patient are below `top`, but one of them and a later date show
@@ -183,14 +198,31 @@ impl Indexer {
 
     /// Completes the index.
     pub fn finish(self) -> Index {
+        self.finish_with(|_, _| false)
+    }
+
+    /// Completes the index. `was_common` tells for a column's name and a day whether an earlier
+    /// release has found it common. It then stays so, however few patients have it now.
+    #[doc(hidden)]
+    pub fn finish_with(self, was_common: impl Fn(&str, Date) -> bool) -> Index {
         let mut common_dates: BTreeMap<_, _> =
             self.days.iter().map(|(name, days)| (name.clone(), days.common())).collect();
         // If the extract has a single day, its offset protects no other event.
         if self.days.values().map(DayCounts::days).sum::<usize>() <= 1 {
             common_dates.clear();
         }
+        let mut recalled = BTreeSet::new();
+        for (name, days) in &self.days {
+            for day in days.all().filter(|day| was_common(name, *day)) {
+                let common = common_dates.entry(name.clone()).or_default();
+                if !common.contains(&day) {
+                    common.push(day);
+                    recalled.insert(name.clone());
+                }
+            }
+        }
         let implied_ages = self.lifespans.map(Lifespans::finish).unwrap_or_default();
-        Index { common_dates, joins: self.joins.finish(), implied_ages, ..self.index }
+        Index { common_dates, recalled, joins: self.joins.finish(), implied_ages, ..self.index }
     }
 
     fn patients(&self, table: &Table, block: &dyn Cells) -> Vec<Arc<str>> {

@@ -20,7 +20,7 @@ use crate::packing::Packing;
 use crate::request::Request;
 use crate::schema::{AgesByFile, Tables};
 use crate::source::{Source, Sources};
-use crate::{cluster, identity, residual};
+use crate::{cluster, identity, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
 pub(super) struct Schema<'a> {
@@ -132,7 +132,11 @@ fn index(
         Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
         None => indexer.identifiers().pack(),
     }
-    Ok((indexer.finish(), high_ages))
+    let index = match inputs.record {
+        Some(record) => record.finish_index(indexer, inputs.request.study, model),
+        None => study_record::finish_repeated(indexer, inputs.request.study),
+    };
+    Ok((index, high_ages))
 }
 
 /// Completes the part of the index that stays on the cluster.

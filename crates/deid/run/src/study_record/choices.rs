@@ -38,6 +38,8 @@ pub(super) struct Choices {
     pub(super) declared: Vec<Table>,
     /// By key.
     pub(super) digits: BTreeMap<String, Digits>,
+    #[serde(default)]
+    pub(super) common_days: BTreeSet<String>,
     /// Whether the steward has chosen its patient key, which then replaces that of the record.
     pub(super) names_patient: bool,
 }
@@ -98,6 +100,7 @@ impl Choices {
             declared: tables.iter().filter_map(reviewed).collect(),
             tables,
             digits: BTreeMap::deserialize(&entries[DIGITS_KEY]).unwrap_or_default(),
+            common_days: receipt.common_days(),
             names_patient: false,
         }
     }

@@ -10,9 +10,11 @@
 //! | `record`, `file` | the choices of all releases, and their file beside the key |
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
+//! | `common_days` | the days that must not be shifted, however few patients have them |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
+mod common_days;
 mod differences;
 mod digits;
 mod file;
@@ -25,15 +27,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_deid_core::job::Job;
-use medveil_deid_core::receipt::{Contradiction, Receipt};
+use medveil_deid_core::receipt::{COMMON_DAYS, Contradiction, Receipt};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::Warning;
-use medveil_schema::{Inference, Schema};
+use medveil_schema::{Index, Indexer, Inference, Schema};
 use serde_json::{Value, json};
 
 use self::choices::{Choices, DIGITS_KEY};
+pub(crate) use self::common_days::finish_repeated;
 pub(crate) use self::file::is_folder_of_records;
 use self::file::{Found, RecordFile};
 use self::record::Record;
@@ -147,11 +150,25 @@ impl StudyRecord {
         Ok((schema, findings))
     }
 
-    /// Adds what `--earlier` needs beyond the schema. Receipts of earlier rules stay as they were.
+    /// Completes the index, with the days that were common in earlier releases.
+    pub(crate) fn finish_index(&self, indexer: Indexer, study: &Study, schema: &Schema) -> Index {
+        let index = common_days::finish(indexer, study, &self.record, schema);
+        let columns: Vec<String> =
+            index.recalled_columns().iter().map(|column| differences::name(column)).collect();
+        let mut followed = self.followed();
+        followed.notes.extend(schema::note(&columns, phrase!("shared days", "多名患者相同的日期")));
+        followed.common_days = common_days::tags(&index, study);
+        index
+    }
+
+    /// Adds what `--earlier` and a repeated run need beyond the schema.
     pub(crate) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
-        let digits = &self.followed().digits;
-        if request.rules().checks_release && !digits.is_empty() {
-            utility[first][DIGITS_KEY] = json!(digits);
+        let followed = self.followed();
+        if request.rules().checks_release && !followed.digits.is_empty() {
+            utility[first][DIGITS_KEY] = json!(followed.digits);
+        }
+        if !followed.common_days.is_empty() {
+            utility[first][COMMON_DAYS] = json!(followed.common_days);
         }
     }
 
@@ -216,6 +233,7 @@ impl StudyRecord {
         Choices {
             declared: followed.declared.clone(),
             digits: followed.digits.clone(),
+            common_days: followed.common_days.clone(),
             names_patient: followed.names_patient || request.plan.head.subject.is_some(),
             ..Choices::new(receipt, request.plan, rules, study.precedent())
         }

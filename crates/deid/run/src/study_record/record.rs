@@ -30,6 +30,8 @@ pub(super) struct Record {
     pub(super) patient_keys: Vec<Vec<String>>,
     pub(super) keys: BTreeMap<String, Key>,
     pub(super) tables: Vec<Layout>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) common_days: BTreeSet<String>,
 }
 
 /// Columns that join, within a release and between releases.
@@ -117,6 +119,7 @@ impl Record {
         self.leading_formats.extend(choices.formats.first());
         self.links_record_numbers = self.links_record_numbers.or(choices.links_record_numbers);
         self.has_patient_list |= choices.has_patient_list;
+        self.common_days.extend(choices.common_days.iter().cloned());
     }
 
     /// How a run must link its patients' numbers to keep their pseudonyms.

@@ -31,6 +31,8 @@ pub(super) struct Followed {
     pub(super) names_patient: bool,
     /// By key.
     pub(super) digits: BTreeMap<String, Digits>,
+    /// The tags of the release's common days. They are known only once all rows are indexed.
+    pub(super) common_days: BTreeSet<String>,
     /// What was taken from the record.
     pub(super) notes: Vec<Message>,
     /// The columns whose leading zeros differ from the record's, and could not be restored.
@@ -103,6 +105,7 @@ impl<'a> Follower<'a> {
         let followed = Followed {
             notes: notes(&patients.collect::<Vec<_>>(), &answered, &restored),
             digits: self.digits(&schema),
+            common_days: BTreeSet::new(),
             declared: declared.tables().to_vec(),
             names_patient,
             misspelt: restored.misspelt,
@@ -254,8 +257,13 @@ impl<'a> Follower<'a> {
                     // A key whose code list has arrived must join that list.
                     let is_code =
                         has_code_lists && old.key.is_some() && column.value_type == ValueType::Code;
-                    (column.kind.is_none() && !column.remove && !is_code)
-                        && (old.kind.is_some() || old.remove)
+                    // A few durations look like any other measurement.
+                    let is_number = |column: &Column| column.value_type == ValueType::Number;
+                    let was_safer = match column.kind {
+                        None => old.kind.is_some() || old.remove,
+                        Some(_) => old.remove && is_number(old) && is_number(column),
+                    };
+                    (was_safer && !is_protected(column) && !is_code)
                         && entry.is_none_or(|entry| entry.position(&column.name).is_none())
                 };
                 if let Some(old) = old.filter(is_lost) {
@@ -362,12 +370,14 @@ fn notes(patients: &[String], answered: &[String], restored: &Restored) -> Vec<M
         (&restored.spaced[..], phrase!("pseudonym spaces", "假名空间")),
         (&restored.respelt[..], phrase!("leading zeros", "前导零")),
     ];
-    let note = |(columns, what): (&[String], Message)| {
-        let columns = list(columns)?;
-        Some(phrase!(
-            "{what} as in the study's earlier releases: {columns}",
-            "{what}沿用本研究此前的发布：{columns}"
-        ))
-    };
-    all.into_iter().filter_map(note).collect()
+    all.into_iter().filter_map(|(columns, what)| note(columns, what)).collect()
+}
+
+/// Says what was taken from the record for these columns, if there are any.
+pub(super) fn note(columns: &[String], what: Message) -> Option<Message> {
+    let columns = list(columns)?;
+    Some(phrase!(
+        "{what} as in the study's earlier releases: {columns}",
+        "{what}沿用本研究此前的发布：{columns}"
+    ))
 }

@@ -167,6 +167,66 @@ fn an_added_table_keeps_every_date_shift() {
     assert!(!record.contains("P730") && !record.contains("M810"));
 }
 
+/// A follow-up in which the first `alive` patients reach the closing day.
+fn exits(header: &str, alive: u32) -> [Input; 1] {
+    let exit = |at| if at <= alive { "2024-12-31".into() } else { format!("2024-07-{at:02}") };
+    let row = |at| format!("P73{at:03},{},2023-02-{at:02},{}", at % 2, exit(at));
+    [table("exits.csv", &format!("patient_id,status,entry_date,{header}"), row)]
+}
+
+#[test]
+fn a_closing_day_stays_removed_in_a_release_with_few_patients_on_it() {
+    for name in ["hipaa-limited-data-set@3", "hipaa-limited-data-set@4"] {
+        let hospital = Hospital::new();
+        let removed = |release: &str, files: &[Input], options: RunOptions| {
+            hospital.try_release(release, files, plan(name), options).unwrap();
+            hospital.prove(release);
+            let rows = hospital.rows(&format!("{release}/exits.csv"), &[0, 3]);
+            rows.iter().filter(|row| row[1].is_empty()).count()
+        };
+        let later = exits("EXIT_DATE", 2);
+        assert_eq!(removed("first", &exits("exit_date", 8), hospital.options()), 8, "{name}");
+        assert_eq!(removed("second", &later, hospital.options()), 2, "{name}");
+        assert_eq!(removed("renamed", &exits("last_date", 1), hospital.options()), 1, "{name}");
+        for file in [hospital.record(), hospital.path("second/receipt.json")] {
+            assert!(!fs::read_to_string(file).unwrap().contains("2024-12-31"), "{name}");
+        }
+        hospital.forget();
+        assert_eq!(removed("alone", &later, hospital.options()), 0, "{name}");
+        assert_eq!(removed("rebuilt", &later, hospital.after("first")), 2, "{name}");
+    }
+}
+
+#[test]
+fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
+    let hospital = Hospital::new();
+    hospital.release("first", &exits("exit_date", 8));
+    // Day 23,741 of SAS is 31 December 2024.
+    let row = |at| format!("P73{at:03},{},{},{}", at % 2, 23_040 + at, 23_752 - 11 * at);
+    let later = [table("exits.csv", "patient_id,status,entry_date,exit_date", row)];
+    let released = hospital.try_release("second", &later, plan(PLAN), hospital.options()).unwrap();
+    hospital.prove("second");
+    let rows = hospital.rows("second/exits.csv", &[0, 3]);
+    assert_eq!(rows.iter().filter(|row| row[1].is_empty()).count(), 1);
+    assert!(warnings(&released, Warning::STUDY_FOLLOWED).contains("shared days"));
+}
+
+#[test]
+fn a_follow_up_stays_removed_in_a_release_with_few_patients_on_its_closing_day() {
+    let follow_up = |alive: u32| {
+        let days = |at| if at <= alive { 700 - 2 * at } else { 31 * at };
+        let row = |at| format!("P73{at:03},2023-03-{:02},{}", 2 * at, days(at));
+        [table("exits.csv", "patient_id,entry_date,fu_days", row)]
+    };
+    let hospital = Hospital::new();
+    for (release, alive) in [("first", 14), ("second", 2)] {
+        hospital.release(release, &follow_up(alive));
+        hospital.prove(release);
+        let values = hospital.rows(&format!("{release}/exits.csv"), &[2]);
+        assert_eq!(values, BTreeSet::from([vec![String::new()]]), "{release}");
+    }
+}
+
 #[test]
 fn a_release_without_the_patient_key_says_so_and_changes_no_later_one() {
     let hospital = Hospital::new();
