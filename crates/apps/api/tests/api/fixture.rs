@@ -123,9 +123,10 @@ pub fn genesis() -> Genesis {
     Genesis::from_toml(&text).unwrap()
 }
 
-/// An empty folder for a test.
+/// An empty folder for a test, in `MEDVEIL_TEST_FOLDER` or else in the target folder.
 pub fn folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    let parent = std::env::var_os("MEDVEIL_TEST_FOLDER");
+    let folder = PathBuf::from(parent.unwrap_or(env!("CARGO_TARGET_TMPDIR").into())).join(name);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).unwrap();
     folder
