@@ -83,6 +83,39 @@ impl Amendments {
         }
     }
 
+    /// Gives a column a new model, and further common dates.
+    pub(crate) fn add(&mut self, file: &str, model: Column, mut common_dates: Vec<String>) {
+        let columns = &mut self.0.entry(file.to_owned()).or_default().columns;
+        if let Some(at) = columns.iter().position(|(old, _)| old.name == model.name) {
+            common_dates.extend(columns.remove(at).1);
+        }
+        common_dates.sort_unstable();
+        common_dates.dedup();
+        columns.push((model, common_dates));
+    }
+
+    /// Adds the common dates of the columns that were registered without any.
+    fn add_common_dates(&mut self, plan: &Plan, file: &SchemaFile, index: &Index) {
+        let registered: BTreeSet<_> = file.common_dates().map(|(name, _)| name).collect();
+        for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
+            let dates: Vec<_> = index.common_dates(column).iter().map(|day| day.to_iso()).collect();
+            if column.is_date() && !dates.is_empty() && !registered.contains(&column.name) {
+                self.add(&file.path, column.clone(), dates);
+            }
+        }
+    }
+
+    /// The names of a file's changed columns of which the plan releases nothing.
+    pub(crate) fn removed<'a>(
+        &'a self,
+        plan: &'a Plan,
+        file: &'a str,
+    ) -> impl Iterator<Item = &'a str> {
+        let columns = self.0.get(file).into_iter().flat_map(|table| &table.columns);
+        let removed = columns.filter(|(model, _)| change(plan, file, model) == Change::Removed);
+        removed.map(|(model, _)| model.name.as_str())
+    }
+
     /// Whether any patient's ages are removed.
     pub(crate) fn names_patients(&self) -> bool {
         self.0.values().any(|table| !table.outliving.is_empty())
@@ -102,7 +135,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         dataset: &mut Dataset,
         plan: &Plan,
     ) -> Result<Checked, Reason> {
-        if !Rules::of_plan(plan).checks_release || !plan.infers_schema() {
+        if !is_amended(plan) {
             return Ok(Checked::default());
         }
         let settings = self.dataset(id)?.0;
@@ -148,8 +181,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let models = Models::new(&dataset.schema, plan, patient);
         let index = index_dataset(&request, &models.schema(), &job).map_err(unreadable)?;
         for (at, file) in dataset.schema.iter().enumerate() {
+            amendments.add_common_dates(plan, file, &index);
             let table = amendments.0.entry(file.path.clone()).or_default();
-            table.add_common_dates(plan, file, &index);
             table.outliving = outliving(plan, (dataset, at), patient, &models, &index)?;
         }
         amendments.0.retain(|_, table| *table != TableAmendments::default());
@@ -177,20 +210,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
-impl TableAmendments {
-    /// Adds the common dates of the columns that were registered without any.
-    fn add_common_dates(&mut self, plan: &Plan, file: &SchemaFile, index: &Index) {
-        let registered: BTreeSet<_> = file.common_dates().map(|(name, _)| name).collect();
-        for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
-            let mut dates: Vec<_> =
-                index.common_dates(column).iter().map(|day| day.to_iso()).collect();
-            dates.sort_unstable();
-            if column.is_date() && !dates.is_empty() && !registered.contains(&column.name) {
-                self.columns.retain(|(other, _)| other.name != column.name);
-                self.columns.push((column.clone(), dates));
-            }
-        }
-    }
+/// Whether releases under a plan have amendments. Auditors of earlier versions know none.
+pub(crate) fn is_amended(plan: &Plan) -> bool {
+    Rules::of_plan(plan).checks_release && plan.infers_schema()
 }
 
 /// The patients of a table with ages or births who are among the oldest by a later date.

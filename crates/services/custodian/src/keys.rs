@@ -80,6 +80,11 @@ impl ReleaseKeys {
         self.knowing.clone().unwrap_or_else(|| MasterKey::from_bytes(self.key))
     }
 
+    /// The first of the releases that share these keys.
+    pub(crate) fn first_release(&self, release: ReleaseId) -> ReleaseId {
+        self.first.unwrap_or(release)
+    }
+
     /// The study under which a plan of a suite is run.
     pub(crate) fn study(&self, release: ReleaseId, suite: Suite) -> Study {
         self.study_under(&self.master(), release, suite)
@@ -87,7 +92,7 @@ impl ReleaseKeys {
 
     /// The same study, if `key` is [`ReleaseKeys::master`] with codes.
     pub(crate) fn study_under(&self, key: &MasterKey, release: ReleaseId, suite: Suite) -> Study {
-        Study::new(key, &self.first.unwrap_or(release).to_string(), suite, Some(self.seed))
+        Study::new(key, &self.first_release(release).to_string(), suite, Some(self.seed))
     }
 
     /// The ledger's commitment to both secrets, and to the list. So an owner cannot explain a

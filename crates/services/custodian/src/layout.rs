@@ -79,16 +79,16 @@ impl SchemaFile {
         newer.or(self.model.as_ref()).filter(|_| plan.infers_schema())
     }
 
-    /// Replaces the model of a column for plans with rules 4. A column that was not registered with
-    /// common dates gets these.
+    /// Replaces the model of a column for plans with rules 4. The common dates are added to the
+    /// registered ones.
     pub(crate) fn amend(&mut self, model: &Column, common_dates: &[String]) {
         self.amended = self.amended.take().or_else(|| self.latest_model().cloned());
         let columns = self.amended.iter_mut().flat_map(|table| &mut table.columns);
         columns.filter(|old| old.name == model.name).for_each(|old| old.clone_from(model));
-        for column in &mut self.columns {
-            if column.name == model.name && column.common_dates.is_empty() {
-                column.common_dates = common_dates.to_vec();
-            }
+        for column in self.columns.iter_mut().filter(|column| column.name == model.name) {
+            column.common_dates.extend_from_slice(common_dates);
+            column.common_dates.sort_unstable();
+            column.common_dates.dedup();
         }
     }
 

@@ -54,7 +54,7 @@
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
-//! | `project` | when a delivery is due, what it has changed, and repeated requests |
+//! | `project` | when a delivery is due, what it changes and keeps removed; repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
 //! | [`front_desk`] | one patient's forms, invitation and releases |

@@ -17,6 +17,7 @@ pub(crate) mod continuation;
 mod copy;
 mod note;
 mod pseudonyms;
+pub(crate) mod removals;
 
 use std::collections::BTreeSet;
 use std::path::Path;

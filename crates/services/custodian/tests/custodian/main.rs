@@ -40,6 +40,7 @@ mod recoding;
 mod refusals;
 mod register;
 mod releases;
+mod removals;
 mod restores;
 mod selections;
 mod sources;

@@ -1,0 +1,109 @@
+//! What a delivery has removed to protect date shifts stays removed in the project's later ones.
+
+use std::fs;
+
+use medveil_custodian::bundle;
+use medveil_deid_core::plan::builtin;
+use medveil_ledger::RequestId;
+use medveil_ledger::terms::ConsentMode;
+use medveil_ledger::vocabulary::DataClass;
+
+use crate::images::passes;
+use crate::projects::order;
+use crate::restores::lose_folder;
+use crate::world::*;
+
+const PATIENTS: u8 = 28;
+
+/// A table in which each patient enters on that day of March 2023.
+fn table(header: &str, cell: impl Fn(u32) -> String) -> String {
+    let row = |day: u8| format!("{},2023-03-{day:02},{}\n", patient(day), cell(day.into()));
+    format!("patient_id,entry_date,{header}\n{}", (1..=PATIENTS).map(row).collect::<String>())
+}
+
+/// The first `open` patients are followed until the closing day.
+fn exits(open: u32) -> String {
+    table(
+        "exit_date",
+        |day| if day <= open { "2024-12-31".into() } else { format!("2025-07-{day:02}") },
+    )
+}
+
+/// The same, as the days from entry.
+fn durations(open: u32) -> String {
+    table("fu_days", |day| {
+        if day <= open { 672 - day } else { 700 + day * day % 97 * 9 }.to_string()
+    })
+}
+
+fn project(table: String) -> (World, RequestId) {
+    let plan = builtin::text("hipaa-limited-data-set").unwrap();
+    let files = [("visits.csv".to_owned(), table)];
+    let world = World::new(1).holding(files, plan).consenting(1..=PATIENTS);
+    world.chain().adopt_newest_rules();
+    world.keeper().turn().unwrap();
+    let project = crate::classes::request(&world, DataClass::ALL, ConsentMode::Required);
+    world.keeper().turn().unwrap();
+    (world, project)
+}
+
+fn deliver(world: &World, project: RequestId, table: &str) {
+    fs::write(world.home.path().join("data/visits.csv"), table).unwrap();
+    world.keeper().turn().unwrap();
+    order(world, project);
+    world.keeper().turn().unwrap();
+}
+
+/// The number of empty cells in the last column of a delivery.
+fn removed(world: &World, project: RequestId, delivery: u64) -> usize {
+    let figures = world.posted(project).unwrap().value.figures;
+    assert_eq!((figures.dataset_version, figures.records), (delivery, PATIENTS.into()));
+    world.released(project, delivery).iter().filter(|row| row[2].is_empty()).count()
+}
+
+#[test]
+fn a_day_of_few_patients_is_not_removed_from_a_first_delivery() {
+    for table in [exits(3), durations(3)] {
+        let (world, project) = project(table);
+        assert_eq!(removed(&world, project, 1), 0);
+    }
+}
+
+#[test]
+fn a_closing_day_stays_removed_when_few_patients_are_left_on_it() {
+    let (world, project) = project(exits(20));
+    assert_eq!(removed(&world, project, 1), 20);
+    deliver(&world, project, &exits(3));
+    assert_eq!(removed(&world, project, 2), 3);
+    passes(&world, project, PATIENTS.into());
+}
+
+#[test]
+fn a_restored_custodian_repeats_a_delivery_with_an_earlier_closing_day() {
+    let (world, project) = project(exits(20));
+    let backup = world.home.path().join("backup.tar");
+    bundle::pack(&world.settings().folder, &backup).unwrap();
+    deliver(&world, project, &exits(3));
+    lose_folder(&world);
+    bundle::unpack(&backup, &world.settings().folder).unwrap();
+    world.keeper().turn().unwrap();
+    assert_eq!(removed(&world, project, 2), 3);
+    passes(&world, project, PATIENTS.into());
+}
+
+#[test]
+fn a_follow_up_stays_removed_until_the_steward_keeps_it() {
+    let (world, project) = project(durations(20));
+    assert_eq!(removed(&world, project, 1), usize::from(PATIENTS));
+    deliver(&world, project, &durations(3));
+    assert_eq!(removed(&world, project, 2), usize::from(PATIENTS));
+    passes(&world, project, PATIENTS.into());
+
+    let folder = world.settings().plans.join("schemas");
+    fs::create_dir_all(&folder).unwrap();
+    let answer = "version = 1\n[[table]]\nfile = 'visits.csv'
+        columns = [{ name = 'fu_days', type = 'number', reviewed = true }]";
+    fs::write(folder.join(format!("{LABEL}.toml")), answer).unwrap();
+    deliver(&world, project, &durations(3));
+    assert_eq!(removed(&world, project, 3), 0);
+}
