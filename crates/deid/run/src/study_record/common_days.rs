@@ -58,10 +58,12 @@ fn readings<'a>(record: &Record, schema: &'a Schema) -> BTreeMap<&'a str, Readin
         let recorded = found.iter().flat_map(|found| &found.layout.model.columns);
         let recorded: Vec<&Column> = recorded.filter(|old| old.is_date()).collect();
         for column in table.columns.iter().filter(|column| column.is_date()) {
-            // A column that is gone may have been renamed to this one.
-            let may_be_same = |old: &&Column| {
-                plain(&old.name) == plain(&column.name) || !headers.contains(&plain(&old.name))
-            };
+            // A column that is gone may have been renamed to a new one. In any other, its days were
+            // shifted before, and removing them now would show which days those were.
+            let is_namesake = |old: &Column| plain(&old.name) == plain(&column.name);
+            let is_new = !recorded.iter().copied().any(is_namesake);
+            let may_be_same =
+                |old: &&Column| is_namesake(old) || is_new && !headers.contains(&plain(&old.name));
             for old in recorded.iter().copied().filter(may_be_same).chain([column]) {
                 let epochs = match (is_number(column), is_number(old)) {
                     (true, _) => EPOCHS.map(|days| -days),

@@ -198,6 +198,18 @@ fn a_closing_day_stays_removed_in_a_release_with_few_patients_on_it() {
 }
 
 #[test]
+fn a_day_that_was_shifted_stays_shifted_when_another_column_is_dropped() {
+    let seen = |at| if at == 1 { "2024-12-31".into() } else { format!("2024-05-{at:02}") };
+    let visit = |at| format!("P73{at:03},{}", seen(at));
+    let with_exit = |at| format!("{},2024-12-31", visit(at));
+    let hospital = Hospital::new();
+    hospital.release("first", &[table("exits.csv", "patient_id,visit_date,exit_date", with_exit)]);
+    hospital.release("second", &[table("exits.csv", "patient_id,visit_date", visit)]);
+    let visits = |release: &str| hospital.rows(&format!("{release}/exits.csv"), &[0, 1]);
+    assert_eq!(visits("first"), visits("second"));
+}
+
+#[test]
 fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
     let hospital = Hospital::new();
     hospital.release("first", &exits("exit_date", 8));
