@@ -15,19 +15,22 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_ledger::DatasetId;
+use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_run::{Request, check_dataset, index_dataset};
 use medveil_schema::{Column, Identifiers, Index, Schema, ValueType};
 use serde::{Deserialize, Serialize};
 
 use crate::credential_records::this_year;
 use crate::custodian::Custodian;
+use crate::error::JobError;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::Ledger;
 use crate::models::Models;
 use crate::plans;
+use crate::project::continuation::first_request;
+use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::selection::Selection;
@@ -128,14 +131,16 @@ impl Amendments {
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// Checks a version of a dataset under a plan, and amends its schema.
+    /// Checks a version of a dataset under a plan, and amends its schema. What the request's
+    /// earlier deliveries have [removed](crate::project::removals) stays removed.
     pub(crate) fn amend(
         &self,
+        asked_in: RequestId,
         (id, version): (DatasetId, u64),
         dataset: &mut Dataset,
         plan: &Plan,
-    ) -> Result<Checked, Reason> {
-        if !is_amended(plan) {
+    ) -> Result<Checked, JobError> {
+        if !Rules::of_plan(plan).checks_release || !plan.infers_schema() {
             return Ok(Checked::default());
         }
         let settings = self.dataset(id)?.0;
@@ -187,6 +192,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         amendments.0.retain(|_, table| *table != TableAmendments::default());
         amendments.apply(&mut dataset.schema);
+        let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
+        let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
+        Removals::repeat(&earlier, &mut dataset.schema, &mut amendments, plan);
         Ok(Checked {
             amendments,
             open_questions: found.map(|found| found.questions.len()),
@@ -198,21 +206,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// release would show.
     pub(crate) fn amend_for_selection(
         &self,
+        request: RequestId,
         version: (DatasetId, u64),
         dataset: &mut Dataset,
         grant: &Grant,
         selection: Option<&Selection>,
-    ) -> Result<(), Reason> {
+    ) -> Result<(), JobError> {
         if selection.is_some() {
-            self.amend(version, dataset, &self.agreed_plan(grant)?)?;
+            self.amend(request, version, dataset, &self.agreed_plan(grant)?)?;
         }
         Ok(())
     }
-}
-
-/// Whether releases under a plan have amendments. Auditors of earlier versions know none.
-pub(crate) fn is_amended(plan: &Plan) -> bool {
-    Rules::of_plan(plan).checks_release && plan.infers_schema()
 }
 
 /// The patients of a table with ages or births who are among the oldest by a later date.

@@ -129,7 +129,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A restore may have lost the copy.
             _ => self.current(dataset)?,
         };
-        self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
+        self.amend_for_selection(
+            request,
+            (dataset, dataset_version),
+            &mut source,
+            grant,
+            selection,
+        )?;
         self.record_step("read the source", since);
         let since = Instant::now();
         let tip = self.ledger.tip()?;

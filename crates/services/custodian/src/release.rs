@@ -27,7 +27,7 @@ use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{AccountId, CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
 
-use crate::amendments::{Checked, is_amended};
+use crate::amendments::Checked;
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
 use crate::custodian::Custodian;
@@ -266,19 +266,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
-        let Checked { mut amendments, open_questions, identifiers } =
-            self.amend(source, &mut dataset, &plan)?;
+        let Checked { amendments, open_questions, identifiers } =
+            self.amend(progress.request, source, &mut dataset, &plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = self.release_keys(progress.request, progress.dataset)?.knowing(list);
-        let study = keys.first_release(id);
         let removals = Removals::of(&dataset.schema, &amendments, &plan);
-        if is_amended(&plan) {
-            for earlier in self.store.removals_before(study, cohort.dataset_version)? {
-                earlier.repeat(&mut dataset.schema, &mut amendments, &plan);
-            }
-        }
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
         let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
@@ -313,7 +307,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         make_private(&folder)?;
         crate::common_model::state_in_release(&dataset.schema, &folder)?;
         if !is_preview {
-            self.store.add_removals(study, cohort.dataset_version, &removals)?;
+            let study = (keys.first_release(id), cohort.dataset_version);
+            self.store.set_removals((id, version), study, &removals)?;
             self.write_private(id, version, &made.private)?;
         }
         self.interrupt.at(Point::Made)?;

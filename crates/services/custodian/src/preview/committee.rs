@@ -112,7 +112,13 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
     ) -> Result<ReleasePreview, JobError> {
         self.agreed_plan(grant)?;
         let (dataset_version, mut source) = self.current(dataset)?;
-        self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
+        self.amend_for_selection(
+            NO_REQUEST,
+            (dataset, dataset_version),
+            &mut source,
+            grant,
+            selection,
+        )?;
         let (request, source) = (NO_REQUEST, &source);
         let draft = Draft { request, dataset, version: 1, source, grant, selection, tip };
         let mut members = self.members(&draft)?.selected;

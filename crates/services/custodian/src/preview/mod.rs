@@ -263,7 +263,13 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         tip: Tip,
     ) -> Result<Estimate, JobError> {
         let (dataset_version, mut dataset) = self.current(id)?;
-        self.amend_for_selection((id, dataset_version), &mut dataset, grant, selection)?;
+        self.amend_for_selection(
+            NO_REQUEST,
+            (id, dataset_version),
+            &mut dataset,
+            grant,
+            selection,
+        )?;
         let (request, source) = (NO_REQUEST, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;

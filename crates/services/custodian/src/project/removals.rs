@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::ReleaseId;
-use medveil_schema::Column;
+use medveil_schema::{Column, ValueType};
 use rusqlite::params;
 use serde::{Deserialize, Serialize};
 
@@ -19,120 +19,149 @@ use crate::store::{Store, StoreError, integer};
 
 /// It is added to older files, whose readers ignore it.
 pub(crate) const TABLE: &str = "
-    -- What was removed from a version of a dataset, as JSON. `study` is the first of the releases
-    -- that share their keys.
-    CREATE TABLE IF NOT EXISTS removal (study BLOB NOT NULL, version INTEGER NOT NULL, removed \
-    TEXT NOT NULL, PRIMARY KEY (study, version, removed)) WITHOUT ROWID;
+    -- What a delivery has removed from a version of its dataset, as JSON. `study` is the first of
+    -- the releases that share their keys.
+    CREATE TABLE IF NOT EXISTS removal (
+        release BLOB NOT NULL, version INTEGER NOT NULL, study BLOB NOT NULL, dataset_version \
+        INTEGER NOT NULL, removed TEXT NOT NULL, PRIMARY KEY (release, version)
+    ) WITHOUT ROWID;
 ";
 
-/// What one delivery has removed because of its data, and not by its plan alone.
-#[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Removals {
-    /// The days that many patients share, by the name of their column.
-    days: BTreeMap<String, BTreeSet<String>>,
-    emptied: Vec<Emptied>,
-}
+/// What one delivery has removed because of its data, and not by its plan alone. It lists all
+/// columns by their file, so that new ones can be told from them.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Removals(BTreeMap<String, Vec<Delivered>>);
 
-/// A column that the check of a release has emptied.
-#[derive(PartialEq, Eq, Serialize, Deserialize)]
-struct Emptied {
-    file: String,
+/// A column of a delivery.
+#[derive(Serialize, Deserialize)]
+struct Delivered {
     name: String,
-    /// The steward's entry for it at that time.
-    entry: Option<Column>,
+    /// The days that many patients share.
+    days: Vec<String>,
+    /// Whether the check of the release has emptied it.
+    is_emptied: bool,
+    is_number: bool,
 }
 
 impl Removals {
     /// Those of a schema to which its amendments have been applied.
     pub(crate) fn of(files: &[SchemaFile], amendments: &Amendments, plan: &Plan) -> Removals {
-        let mut found = Removals::default();
-        for file in files {
-            for (name, days) in file.common_dates() {
-                found.days.entry(name).or_default().extend(days.iter().map(|day| day.to_iso()));
-            }
-            found.emptied.extend(amendments.removed(plan, &file.path).map(|name| Emptied {
-                file: file.path.clone(),
-                name: name.to_owned(),
-                entry: entry(file, name).cloned(),
-            }));
-        }
-        found
+        let table = |file: &SchemaFile| {
+            let days: BTreeMap<_, _> = file.common_dates().collect();
+            let emptied: BTreeSet<_> = amendments.removed(plan, &file.path).collect();
+            let delivered = columns(file, plan).iter().map(|column| Delivered {
+                name: column.name.clone(),
+                days: days.get(&column.name).into_iter().flatten().map(|it| it.to_iso()).collect(),
+                is_emptied: emptied.contains(column.name.as_str()),
+                is_number: column.value_type == ValueType::Number,
+            });
+            (file.path.clone(), delivered.collect::<Vec<_>>())
+        };
+        Removals(files.iter().map(table).filter(|(_, columns)| !columns.is_empty()).collect())
     }
 
-    /// Removes the same from a later version of the dataset.
-    pub(crate) fn repeat(&self, files: &mut [SchemaFile], to: &mut Amendments, plan: &Plan) {
-        for file in &*files {
-            for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
-                let days = self.days_of(column, files);
-                let mut model = column.clone();
-                if !column.remove && self.has_emptied(file, column, files) {
-                    let (file, column) = (&file.path, &column.name);
-                    tracing::info!(file, column, "emptied, as in the project's earlier deliveries");
-                    model.remove = true;
-                }
-                if model != *column || !days.is_empty() {
-                    to.add(&file.path, model, days);
-                }
+    /// Removes from a later version of the dataset what these deliveries, oldest first, have
+    /// removed. A column that the steward has reviewed is not emptied.
+    pub(crate) fn repeat(
+        earlier: &[Removals],
+        files: &mut [SchemaFile],
+        to: &mut Amendments,
+        plan: &Plan,
+    ) {
+        // Only the last delivery tells which columns are new, and so may have been renamed.
+        let forerunners = |file, column| {
+            earlier.iter().rev().enumerate().flat_map(move |(age, delivery)| {
+                let found = delivery.forerunners(file, column);
+                found.filter(move |(_, is_renamed)| age == 0 || !is_renamed)
+            })
+        };
+        let all =
+            || files.iter().flat_map(|file| columns(file, plan).iter().map(move |it| (file, it)));
+        // A run knows common days by the name of their column, in whichever table.
+        let mut days: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for (file, column) in all().filter(|(_, column)| column.is_date()) {
+            let known = forerunners(file, column).flat_map(|(it, _)| &it.days);
+            days.entry(&column.name).or_default().extend(known.cloned());
+        }
+        for (file, column) in all() {
+            // Under another name, only a number is taken for the duration that it may be.
+            let is_number = column.value_type == ValueType::Number;
+            let was_emptied = forerunners(file, column).any(|(earlier, is_renamed)| {
+                earlier.is_emptied && (!is_renamed || earlier.is_number && is_number)
+            });
+            let mut model = column.clone();
+            if was_emptied && !column.remove && !column.reviewed && column.key.is_none() {
+                let (file, column) = (&file.path, &column.name);
+                tracing::info!(file, column, "emptied, as in the project's earlier deliveries");
+                model.remove = true;
+            }
+            let days = days.get(column.name.as_str()).cloned().unwrap_or_default();
+            if model != *column || !days.is_empty() {
+                to.add(&file.path, model, days);
             }
         }
         to.apply(files);
     }
 
-    /// A column that is gone may have been renamed to this one.
-    fn days_of(&self, column: &Column, files: &[SchemaFile]) -> Vec<String> {
-        let is_gone = |name| files.iter().flat_map(SchemaFile::column_names).all(|own| own != name);
-        let days = self.days.iter().filter(|(name, _)| **name == column.name || is_gone(*name));
-        days.filter(|_| column.is_date()).flat_map(|(_, days)| days.iter().cloned()).collect()
-    }
-
-    /// The steward can overrule this, by a new entry for the column or by `shift-all`.
-    fn has_emptied(&self, file: &SchemaFile, column: &Column, files: &[SchemaFile]) -> bool {
-        let is_this = |emptied: &Emptied| {
-            same_header(&emptied.name, &column.name)
-                && (emptied.file == file.path || files.iter().all(|it| it.path != emptied.file))
-                && entry(file, &column.name).is_none_or(|now| Some(now) == emptied.entry.as_ref())
-        };
-        let mut entries = file.confirmed.iter().flat_map(|table| &table.columns);
-        column.key.is_none()
-            && !entries.any(|entry| entry.shift_all)
-            && self.emptied.iter().any(is_this)
+    /// The delivered columns that this one may continue, each with whether it had another name.
+    ///
+    /// Only a new column counts as renamed. In an old one, a day was shifted before, and removing
+    /// it now would show which day that was.
+    fn forerunners<'a>(
+        &'a self,
+        file: &'a SchemaFile,
+        column: &'a Column,
+    ) -> impl Iterator<Item = (&'a Delivered, bool)> {
+        let is_namesake = |earlier: &Delivered| same_header(&earlier.name, &column.name);
+        let is_gone =
+            |earlier: &Delivered| file.column_names().all(|it| !same_header(it, &earlier.name));
+        // A new file may continue any table with a column of this name.
+        let is_new_file = !self.0.contains_key(&file.path);
+        let tables = self.0.iter().filter(move |(path, _)| is_new_file || **path == file.path);
+        tables.flat_map(move |(_, columns)| {
+            let may_be_renamed = !is_new_file && !columns.iter().any(is_namesake);
+            let fits = move |it: &&Delivered| is_namesake(it) || may_be_renamed && is_gone(it);
+            columns.iter().filter(fits).map(move |earlier| (earlier, may_be_renamed))
+        })
     }
 }
 
-fn entry<'a>(file: &'a SchemaFile, name: &str) -> Option<&'a Column> {
-    let confirmed = file.confirmed.as_ref()?;
-    confirmed.columns.get(confirmed.position(name)?)
+fn columns<'a>(file: &'a SchemaFile, plan: &Plan) -> &'a [Column] {
+    file.model(plan).map_or(&[], |model| &model.columns)
 }
 
 impl Store {
-    /// What was removed from the versions of a dataset before this one. Later versions do not
-    /// count, so that a delivery can be repeated.
+    /// What a study's posted deliveries have removed from the versions of a dataset before this
+    /// one. Later versions do not count, so that a delivery can be repeated.
     pub(crate) fn removals_before(
         &self,
         study: ReleaseId,
-        version: u64,
+        dataset_version: u64,
     ) -> Result<Vec<Removals>, StoreError> {
         let mut statement = self.db.prepare(
-            "SELECT removed FROM removal WHERE study = ?1 AND version < ?2 ORDER BY version",
+            "SELECT removed FROM removal JOIN given USING (release, version) WHERE posted = 1 AND \
+             study = ?1 AND dataset_version < ?2 GROUP BY removed ORDER BY max(dataset_version)",
         )?;
-        let rows = statement.query_map(params![study.0, integer(version)], |row| row.get(0))?;
+        let rows =
+            statement.query_map(params![study.0, integer(dataset_version)], |row| row.get(0))?;
         let parse = |text: String| {
             serde_json::from_str(&text).map_err(|_| StoreError::Damaged { table: "removal" })
         };
         rows.map(|text| parse(text?)).collect()
     }
 
-    pub(crate) fn add_removals(
+    /// Notes what a version of a release has removed, in place of any earlier attempt.
+    pub(crate) fn set_removals(
         &self,
-        study: ReleaseId,
-        version: u64,
+        (release, version): (ReleaseId, u64),
+        (study, dataset_version): (ReleaseId, u64),
         removals: &Removals,
     ) -> Result<(), StoreError> {
-        if *removals != Removals::default() {
-            let text = serde_json::json!(removals).to_string();
-            let sql = "INSERT OR IGNORE INTO removal VALUES (?1, ?2, ?3)";
-            self.db.execute(sql, params![study.0, integer(version), text])?;
-        }
+        let text = serde_json::json!(removals).to_string();
+        self.db.execute(
+            "INSERT OR REPLACE INTO removal VALUES (?1, ?2, ?3, ?4, ?5)",
+            params![release.0, integer(version), study.0, integer(dataset_version), text],
+        )?;
         Ok(())
     }
 }

@@ -193,7 +193,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let time_ms = self.ledger.time_ms(height).map_err(|_| held("node.history_missing"))?;
         let selection = self.selection(posted.value.request, &grant.request.ask)?;
         let version = (*dataset, source_version);
-        self.amend_for_selection(version, &mut source, grant, selection.as_ref())?;
+        self.amend_for_selection(
+            posted.value.request,
+            version,
+            &mut source,
+            grant,
+            selection.as_ref(),
+        )?;
         let draft = Draft {
             request: posted.value.request,
             dataset: *dataset,

@@ -55,7 +55,7 @@ fn with_column(table: &str, name: &str) -> String {
 }
 
 /// The steward accepts the export that waits.
-fn accept(world: &World) {
+pub fn accept(world: &World) {
     let (settings, label) = (world.settings(), Slug::new(LABEL).unwrap());
     let chain = world.chain().id;
     let state = source_check::registration(&settings, chain, organisation("hospital-1"), label);

@@ -36,12 +36,17 @@ fn durations(open: u32) -> String {
     })
 }
 
-fn project(table: String) -> (World, RequestId) {
+fn hospital(table: String) -> World {
     let plan = builtin::text("hipaa-limited-data-set").unwrap();
     let files = [("visits.csv".to_owned(), table)];
     let world = World::new(1).holding(files, plan).consenting(1..=PATIENTS);
     world.chain().adopt_newest_rules();
     world.keeper().turn().unwrap();
+    world
+}
+
+fn project(table: String) -> (World, RequestId) {
+    let world = hospital(table);
     let project = crate::classes::request(&world, DataClass::ALL, ConsentMode::Required);
     world.keeper().turn().unwrap();
     (world, project)
@@ -49,7 +54,10 @@ fn project(table: String) -> (World, RequestId) {
 
 fn deliver(world: &World, project: RequestId, table: &str) {
     fs::write(world.home.path().join("data/visits.csv"), table).unwrap();
-    world.keeper().turn().unwrap();
+    if !world.keeper().turn().unwrap().faulty.is_empty() {
+        crate::exports::accept(world);
+        world.keeper().turn().unwrap();
+    }
     order(world, project);
     world.keeper().turn().unwrap();
 }
@@ -75,6 +83,44 @@ fn a_closing_day_stays_removed_when_few_patients_are_left_on_it() {
     assert_eq!(removed(&world, project, 1), 20);
     deliver(&world, project, &exits(3));
     assert_eq!(removed(&world, project, 2), 3);
+    passes(&world, project, PATIENTS.into());
+}
+
+#[test]
+fn a_renamed_column_keeps_what_was_removed_from_it() {
+    for (first, later, count) in [
+        (exits(20), exits(3).replace("exit_date", "last_date"), 3),
+        (durations(20), durations(3).replace("fu_days", "followup_days"), PATIENTS.into()),
+    ] {
+        let (world, project) = project(first);
+        deliver(&world, project, &later);
+        assert_eq!(removed(&world, project, 2), count);
+    }
+}
+
+#[test]
+fn a_day_that_was_shifted_stays_shifted_when_another_column_is_dropped() {
+    let seen = |day| if day == 1 { "2024-12-31".into() } else { format!("2024-05-{day:02}") };
+    let exit = |day| format!("{},2024-12-31", seen(day));
+    let (world, project) = project(table("visit_date,exit_date", exit));
+    assert_eq!(removed(&world, project, 1), 0);
+    deliver(&world, project, &table("visit_date", seen));
+    assert_eq!(removed(&world, project, 2), 0);
+}
+
+#[test]
+fn a_selection_does_not_see_a_day_that_stays_removed() {
+    let world = hospital(exits(15));
+    let selection = "period = { from = 2020-01-01, to = 2029-12-31 }
+        release.visits = { date = 'exit_date', required = true }";
+    let project = crate::selections::submit(&world, selection);
+    let turn = world.keeper().turn().unwrap();
+    assert!(world.posted(project).is_some(), "{turn:?}");
+    assert_eq!(world.released(project, 1).len(), 13);
+    // Five more have no date, since newcomers wait unless the criteria exclude enough of them.
+    let later = (4..=8).fold(exits(3), |text, day| text.replace(&format!("2025-07-0{day}"), ""));
+    deliver(&world, project, &later);
+    assert_eq!(world.posted(project).unwrap().value.figures.patients, 20);
     passes(&world, project, PATIENTS.into());
 }
 

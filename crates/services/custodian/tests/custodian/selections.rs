@@ -91,7 +91,7 @@ fn document(text: &str) -> Document {
     Document::from_bytes([&bytes, text.as_bytes()].concat()).unwrap()
 }
 
-fn submit(world: &World, text: &str) -> RequestId {
+pub fn submit(world: &World, text: &str) -> RequestId {
     let mut chain = world.chain();
     let mut terms = research(&chain, [world.dataset]);
     (terms.template, terms.plan) = (Template::Custom, Digest(world.plan.digest()));
