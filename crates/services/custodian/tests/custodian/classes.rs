@@ -32,7 +32,7 @@ const FACTS: [(&str, &str, &[DataClass]); 9] = [
     ("visits.csv", "female", &[Demographics]),
     ("visits.csv", "E11.9", &[Conditions]),
     ("visits.csv", "7.25", &[Observations]),
-    ("visits.csv", "ZZQ", DataClass::ALL),
+    ("visits.csv", ",ZZQ,", DataClass::ALL),
     ("prescriptions.csv", "oral", &[Medications]),
     ("prescriptions.csv", "J45.9", &[Medications, Conditions]),
     ("all.ndjson", "\"Condition\"", &[Conditions]),
@@ -135,7 +135,7 @@ proptest! {
         let turn = keeper.turn().unwrap();
         prop_assert!(world.posted(request).is_some(), "{turn:?}");
         for (file, text, classes) in FACTS {
-            let classes = corrected.as_deref().filter(|_| text == "ZZQ").unwrap_or(classes);
+            let classes = corrected.as_deref().filter(|_| text == ",ZZQ,").unwrap_or(classes);
             let is_granted = classes.iter().all(|class| granted.contains(class));
             let expected = if is_granted { cohort.clone() } else { BTreeSet::new() };
             prop_assert_eq!(disclosed(&world, request, file, text), expected, "{}", text);
