@@ -20,7 +20,7 @@ const EXPIRES: u64 = 500;
 /// The number of transactions in one request.
 const BATCH: usize = 1000;
 
-/// The time limit for all of them to become final.
+/// The longest wait for progress. All of them together may take much longer on a slow machine.
 const FINAL: Duration = Duration::from_secs(150);
 
 /// One account's transaction.
@@ -56,10 +56,10 @@ pub(super) fn carry_out(
     for batch in signed.chunks(BATCH) {
         hand_over(client, batch.iter().map(Transaction::encode).collect(), console)?;
     }
-    let start = Instant::now();
+    let mut progressed = Instant::now();
     let (mut last, mut looked) = (0, from.height);
     while !missing.is_empty() {
-        if start.elapsed() > FINAL {
+        if progressed.elapsed() > FINAL {
             return Err(Failure::Refused(
                 words!(
                     "{} of the transactions `{action}` are not final",
@@ -72,7 +72,11 @@ pub(super) fn carry_out(
         std::thread::sleep(Duration::from_millis(200));
         // Transactions up to this height need not be checked again.
         let upto = client.status().map_err(failed)?.indexed;
+        let before = missing.len();
         collect_final(client, action, looked, &mut missing, &mut last, console)?;
+        if missing.len() < before {
+            progressed = Instant::now();
+        }
         looked = upto.max(looked);
     }
     Ok(last)
