@@ -23,9 +23,22 @@ pub struct Extract {
     selected: BTreeMap<String, Arc<RecordSet>>,
     waived: BTreeSet<String>,
     requires_review: bool,
+    recalled: BTreeMap<String, Recalled>,
     open_questions: Option<usize>,
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
+}
+
+/// What a study's earlier releases tell of the days that many patients shared in a table.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct Recalled {
+    /// The names of the dates that had such days, and of the durations that led to them. Columns
+    /// that are gone are left out.
+    pub common: BTreeSet<String>,
+    /// The names of the columns of numbers that no earlier release had. There are none unless the
+    /// table had such days.
+    pub new_numbers: BTreeSet<String>,
 }
 
 /// The first record of each notice, by column.
@@ -136,6 +149,18 @@ impl Extract {
     #[doc(hidden)]
     pub fn requires_review(&self) -> bool {
         self.requires_review
+    }
+
+    /// Adds what earlier releases tell, by file, for a study that has no record.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_recalled(self, recalled: BTreeMap<String, Recalled>) -> Extract {
+        Extract { recalled, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn recalled(&self) -> &BTreeMap<String, Recalled> {
+        &self.recalled
     }
 
     /// Adds the number of open questions, for the receipt.

@@ -75,6 +75,9 @@ pub struct Rules {
     pub corrects_documents: bool,
     /// Whether an age is removed if a later date shows its patient to be among the oldest.
     pub removes_implied_ages: bool,
+    /// Whether the days of a column that has only a few, such as the rounds of a survey, are
+    /// removed and not shifted.
+    pub removes_rounds: bool,
     /// Whether demographics among results, such as the answers of a questionnaire, are protected.
     pub protects_answers: bool,
     /// Whether a recoded column of a CSV file gets its quotes anew. Those of the input would show
@@ -147,6 +150,7 @@ impl Rules {
             corrects_reading: version >= 4,
             corrects_documents: version >= 4,
             removes_implied_ages: version >= 4,
+            removes_rounds: version >= 4,
             protects_answers: version >= 4,
             requotes_recoded_columns: version >= 4,
             counts_null_marks_as_empty: version >= 4,

@@ -1,6 +1,8 @@
 //! The stages of a run that read a registered dataset as a whole, for a custodian that releases
 //! only some of its records. The inputs are read as a registration reads them.
 
+use std::collections::BTreeSet;
+
 use medveil_deid_core::job::Job;
 use medveil_schema::{Index, Schema};
 
@@ -18,6 +20,8 @@ pub struct CheckedDataset {
     pub schema: Schema,
     /// The open questions, the most urgent first.
     pub questions: Vec<Question>,
+    /// The names of the columns that were emptied as durations to or from a common day.
+    pub emptied_durations: BTreeSet<String>,
 }
 
 /// Infers and checks the schema of the request's inputs. It writes nothing.
@@ -29,7 +33,8 @@ pub fn check_dataset(request: &Request<'_>, job: &Job<'_>) -> Result<CheckedData
     let mut sources = discover_plain(request.inputs)?;
     let (schema, findings) = pipeline::checked_schema(request, &mut sources, None, job)?;
     require_review(request, &findings)?;
-    Ok(CheckedDataset { schema, questions: findings.questions().to_vec() })
+    let questions = findings.questions().to_vec();
+    Ok(CheckedDataset { schema, questions, emptied_durations: findings.emptied_durations })
 }
 
 /// Reads all records of the request's inputs for their identifiers, common dates and implied ages.

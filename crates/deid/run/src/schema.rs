@@ -8,6 +8,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Plan, Unmatched};
+use medveil_deid_core::rules::Rules;
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
 use medveil_table::HighAges;
@@ -91,7 +92,7 @@ impl<'a> Tables<'a> {
         inference.finish(declared, patient).map_err(invalid)
     }
 
-    /// Without a plan, no identifiers are collected.
+    /// Without a plan, it collects no identifiers, and finds common dates as rules 3 do.
     pub(super) fn index(
         &self,
         schema: &Schema,
@@ -102,7 +103,9 @@ impl<'a> Tables<'a> {
             |column: &Column| column.at.is_some() || column.kind == Some(Kind::BirthDate);
         let has_ages = schema.tables().iter().flat_map(|table| &table.columns).any(tells_age);
         let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
-        let mut indexer = Indexer::new(schema).with_implied_ages(has_ages && hides_oldest);
+        let mut indexer = Indexer::new(schema)
+            .with_implied_ages(has_ages && hides_oldest)
+            .with_rounds(schema, plan.and_then(shift_for_rounds));
         for table in schema.parents_first().map_err(invalid)? {
             let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
             let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
@@ -131,6 +134,16 @@ impl<'a> Tables<'a> {
         }
         Ok((indexer, high_ages))
     }
+}
+
+/// The longest shift in days, if the plan shifts dates and its rules remove the rounds of a survey.
+pub(super) fn shift_for_rounds(plan: &Plan) -> Option<i32> {
+    let actions = plan.rules.iter().map(|rule| &rule.action);
+    let shifting = actions.filter(|action| action.method().change == Change::Shifted);
+    let days =
+        shifting.map(|action| action.parameters()["max-days"].as_i64().unwrap_or(365)).min()?;
+    // Within less than a month, the first and last days of any extract would count as rounds.
+    Rules::of_plan(plan).removes_rounds.then_some(days.clamp(30, 365) as i32)
 }
 
 pub(super) fn read(

@@ -8,12 +8,12 @@ use medveil_identifiers::cell::is_same;
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::{Class, Kind};
 
-use crate::common_dates::DayCounts;
+use crate::common_dates::{DayCounts, has_days, may_have_rounds};
 use crate::dates;
 use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
-use crate::model::{Column, Schema, Table, ValueType};
+use crate::model::{Column, Schema, Table};
 use crate::profile::{Cells, runs};
 use crate::sample::{Map, hash};
 
@@ -42,6 +42,8 @@ pub struct Indexer {
     pub(crate) days: BTreeMap<String, DayCounts>,
     /// It grows with the patients, so it exists only once an age needs it.
     pub(crate) lifespans: Option<Lifespans>,
+    /// The longest shift, by the name of each column in which rounds count as common.
+    longest_shifts: BTreeMap<String, i32>,
 }
 
 impl Index {
@@ -145,7 +147,19 @@ impl Indexer {
         let keys = indirect.filter_map(|table| table.link()?.key.clone());
         let owners = keys.map(|key| (key, Map::default())).collect();
         let index = Index { owners, ..Index::default() };
-        Indexer { index, joins: Joins::new(schema), days: BTreeMap::new(), lifespans: None }
+        let (days, longest_shifts) = Default::default();
+        Indexer { index, joins: Joins::new(schema), days, lifespans: None, longest_shifts }
+    }
+
+    /// Given the longest shift in days, the rounds of a survey count as
+    /// [common](Index::common_dates) too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_rounds(self, schema: &Schema, longest_shift: Option<i32>) -> Indexer {
+        let columns = schema.tables().iter().flat_map(|table| &table.columns);
+        let names = columns.filter(|column| may_have_rounds(column)).map(|it| it.name.clone());
+        let longest_shifts = names.filter_map(|name| Some((name, longest_shift?))).collect();
+        Indexer { longest_shifts, ..self }
     }
 
     /// Sets whether it also finds the ages that dates imply, for [`Index::outlives`].
@@ -205,8 +219,9 @@ impl Indexer {
     /// release has found it common. It then stays so, however few patients have it now.
     #[doc(hidden)]
     pub fn finish_with(self, was_common: impl Fn(&str, Date) -> bool) -> Index {
+        let common = |name, days: &DayCounts| days.common(self.longest_shifts.get(name).copied());
         let mut common_dates: BTreeMap<_, _> =
-            self.days.iter().map(|(name, days)| (name.clone(), days.common())).collect();
+            self.days.iter().map(|(name, days)| (name.clone(), common(name, days))).collect();
         // If the extract has a single day, its offset protects no other event.
         if self.days.values().map(DayCounts::days).sum::<usize>() <= 1 {
             common_dates.clear();
@@ -283,20 +298,6 @@ fn runs_by_patient<'a>(
         let again = std::iter::from_fn(|| rows.next_if(repeats)).count();
         Some((cell, patient, 1 + again as u64))
     })
-}
-
-/// Whether a column has the days of events.
-fn has_days(column: &Column) -> bool {
-    column.kind == Some(Kind::EventDate)
-        && matches!(
-            column.value_type,
-            ValueType::Date
-                | ValueType::ShortDate
-                | ValueType::DecimalYear
-                | ValueType::Month
-                | ValueType::DayNumber
-                | ValueType::UnixTime
-        )
 }
 
 /// The kind of a column whose values must appear nowhere in the release. The keys of single events

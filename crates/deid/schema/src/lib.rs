@@ -73,6 +73,8 @@ mod standards;
 mod stay;
 mod text;
 
+#[doc(hidden)]
+pub use common_dates::has_common_days;
 pub use constraints::Constraints;
 #[doc(hidden)]
 pub use evidence::{Assessment, Clue, Doubt, Topic};

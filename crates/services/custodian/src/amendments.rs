@@ -58,6 +58,8 @@ pub(crate) struct Checked {
     pub(crate) open_questions: Option<usize>,
     /// Those of all patients, consenting or not, for the residual check.
     pub(crate) identifiers: Option<Arc<Identifiers>>,
+    /// The names of the columns that were emptied as durations to or from a common day.
+    pub(crate) emptied_durations: BTreeSet<String>,
 }
 
 impl Amendments {
@@ -97,12 +99,14 @@ impl Amendments {
         columns.push((model, common_dates));
     }
 
-    /// Adds the common dates of the columns that were registered without any.
+    /// Adds the common dates that the registration lacks, since it follows rules 3.
     fn add_common_dates(&mut self, plan: &Plan, file: &SchemaFile, index: &Index) {
-        let registered: BTreeSet<_> = file.common_dates().map(|(name, _)| name).collect();
+        let registered: BTreeMap<_, _> = file.common_dates().collect();
         for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
-            let dates: Vec<_> = index.common_dates(column).iter().map(|day| day.to_iso()).collect();
-            if column.is_date() && !dates.is_empty() && !registered.contains(&column.name) {
+            let known = registered.get(&column.name).map_or(&[][..], Vec::as_slice);
+            let new = index.common_dates(column).iter().filter(|day| !known.contains(day));
+            let dates: Vec<_> = new.map(|day| day.to_iso()).collect();
+            if column.is_date() && !dates.is_empty() {
                 self.add(&file.path, column.clone(), dates);
             }
         }
@@ -151,11 +155,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let has_patient = tables.any(|table| table.position(patient).is_some());
         let mut agreed = plans::agreed(plan);
         agreed.head.subject = agreed.head.subject.or(has_patient.then(|| patient.clone()));
+        let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
+        let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
         let confirmed = dataset.schema.iter().filter_map(|file| file.confirmed.clone());
+        let recalled = Removals::recall(&earlier, &dataset.schema, plan);
         // Nothing is released under this key.
         let key = MasterKey::from_bytes([0; 32]);
-        let study = Study::new(&key, "check", plan.head.suite, None)
-            .with_extract(Extract::declared(Schema::new(confirmed.collect())));
+        let study = Study::new(&key, "check", plan.head.suite, None).with_extract(
+            Extract::declared(Schema::new(confirmed.collect())).with_recalled(recalled),
+        );
         let request = Request {
             inputs: &inputs,
             plan: &agreed,
@@ -192,12 +200,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         amendments.0.retain(|_, table| *table != TableAmendments::default());
         amendments.apply(&mut dataset.schema);
-        let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
-        let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
         Removals::repeat(&earlier, &mut dataset.schema, &mut amendments, plan);
         Ok(Checked {
             amendments,
-            open_questions: found.map(|found| found.questions.len()),
+            open_questions: found.as_ref().map(|found| found.questions.len()),
+            emptied_durations: found.map(|found| found.emptied_durations).unwrap_or_default(),
             identifiers: Some(Arc::new(index.into_identifiers().recording())),
         })
     }

@@ -266,13 +266,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
-        let Checked { amendments, open_questions, identifiers } =
+        let Checked { amendments, open_questions, identifiers, emptied_durations } =
             self.amend(progress.request, source, &mut dataset, &plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = self.release_keys(progress.request, progress.dataset)?.knowing(list);
-        let removals = Removals::of(&dataset.schema, &amendments, &plan);
+        let removals = Removals::of(&dataset.schema, &amendments, &emptied_durations, &plan);
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
         let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);

@@ -8,6 +8,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Column, ValueType};
 use medveil_words::{Text, Words, words};
 
+use super::common_days::CommonDays;
 use super::concern::Concern;
 use super::disclosure::{Disclosure, Kept, Protected, Relation};
 use super::durations::Starts;
@@ -36,7 +37,12 @@ impl<'a> Inspection<'a> {
 
     /// Compares each kept column with the protected ones of its row, and of the row that `parent`
     /// finds for it in the table of patients or visits.
-    pub(super) fn check_copies(&mut self, table: usize, parent: Option<Place>) {
+    pub(super) fn check_copies(
+        &mut self,
+        table: usize,
+        parent: Option<Place>,
+        common: &CommonDays,
+    ) {
         let samples = self.samples(table);
         let owners = self.owners(table).map(|(at, names_patients)| (&samples[at], names_patients));
         let own = self.protected_columns(table).into_iter().map(|at| (at, self.sample(at)));
@@ -51,7 +57,8 @@ impl<'a> Inspection<'a> {
                 (*at, Protected::new((sample, column), self.treatment(*at), owners, self.study))
             })
             .collect();
-        let starts = Starts::new(&sources, owners.map(|(owners, _)| owners));
+        let starts = Starts::new(&sources, owners.map(|(owners, _)| owners), &common.places);
+        let suspects = self.suspects(table, common, &starts);
         for place in self.varied_columns(table).collect::<Vec<_>>() {
             let (treatment, own) = (self.treatment(place), self.sample(place));
             let is_shown_age =
@@ -65,8 +72,9 @@ impl<'a> Inspection<'a> {
             let found = others.filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
             let is_age = self.column(place).kind == Some(Kind::Age);
             let may_begin = |at: usize| !is_age || sources[at].2.kind == Some(Kind::BirthDate);
-            let by_duration =
-                starts.disclosed_by(own, may_begin).map(|(at, found)| (&protected[at], found));
+            let is_suspect = suspects.is_some_and(|names| names.contains(&self.column(place).name));
+            let by_duration = starts.disclosed_by(own, is_suspect, may_begin);
+            let by_duration = by_duration.map(|(at, found)| (&protected[at], found));
             if let Some(((source, of), found)) =
                 found.chain(by_duration).min_by_key(|(_, it)| (!it.is_firm, it.relation))
             {
@@ -117,7 +125,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// The column that best tells whose each row is, and whether it names the patients.
-    fn owners(&self, table: usize) -> Option<(usize, bool)> {
+    pub(super) fn owners(&self, table: usize) -> Option<(usize, bool)> {
         let (model, samples) = (&self.tables[table], self.samples(table));
         if let Some(at) = model.link().and_then(|link| model.position(&link.name)) {
             return Some((at, model.through.is_none()));
@@ -143,6 +151,9 @@ impl<'a> Inspection<'a> {
         // The plan's author has decided about a column that a rule names.
         let is_free = self.treatment(place).basis != Basis::Name && !before.required;
         let concern = if found.is_firm && is_free && self.may_change {
+            if matches!(found.relation, Relation::EndsOnCommonDay | Relation::SpansDates) {
+                self.emptied_durations.insert(before.name.clone());
+            }
             self.change(place, after, &evidence);
             Concern::Protected
         } else if found.is_firm {
@@ -204,6 +215,18 @@ fn describe(found: &Disclosure, source: &str) -> Words {
             "ends on one day for many patients, which gives away",
             "结束于同一天，知道这一天即可推算出",
         ),
+        Relation::SpansDates => Text::new(
+            "is measured from or to days that many patients share, which gives away",
+            "起于或止于多名患者相同的日期，知道这些日期即可推算出",
+        ),
+        Relation::MayEndOnCommonDay => {
+            return words!(
+                "is new; if it is a duration to a day that many patients shared in an earlier \
+                 release, it gives away the protected column `{source}`",
+                "为新增列；若它是止于此前发布中多名患者相同日期的时长，\
+                 即可推算出受保护的列“{source}”"
+            );
+        }
         Relation::Groups => Text::new("groups the values of", "分组表示了"),
     };
     let percent = found.support.agreeing * 100 / found.support.compared.max(1);

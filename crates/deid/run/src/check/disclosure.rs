@@ -29,6 +29,10 @@ pub(super) enum Relation {
     Determines,
     /// A [duration](super::durations) from the date to a day that many patients share.
     EndsOnCommonDay,
+    /// The time between the date and another, whose column has such days.
+    SpansDates,
+    /// New numbers that may end on such a day, on which too few patients are left to tell.
+    MayEndOnCommonDay,
     /// Coarser groups, which the released values do not show.
     Groups,
 }

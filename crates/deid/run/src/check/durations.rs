@@ -3,12 +3,18 @@
 //!
 //! A recipient can know that day. Subtracting the duration then gives the true date on which it
 //! began, and with that the patient's shift. No column needs to hold the day itself.
+//!
+//! If only a few patients have the day, their durations do not stand out. The dates of the same
+//! rows may then show that the numbers are such a duration. A column that is new since the day was
+//! last common counts as one, unless it has too few values.
+
+use std::collections::BTreeSet;
 
 use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_schema::{Column, ValueType, dates};
 
 use super::Place;
-use super::dependence::{Support, count_distinct};
+use super::dependence::{Pair, Support, count_distinct, mostly};
 use super::disclosure::{Disclosure, Relation};
 use super::sample::{ColumnSample, number};
 
@@ -24,6 +30,9 @@ const COARSEST_STEP: f64 = 7.0;
 /// The number of different dates from which durations must lead to one day.
 const DISTINCT: usize = 8;
 
+/// The number of different durations that must agree with the dates of their rows.
+const FEWEST_AGREEING: usize = 3;
+
 /// A common day is compared with so many days before and after it.
 const SURROUNDINGS: i64 = 90;
 
@@ -31,6 +40,8 @@ const SURROUNDINGS: i64 = 90;
 pub(super) struct Starts<'a> {
     /// The index of each column, with the number of its day in each sampled row.
     columns: Vec<(usize, Vec<Option<i32>>)>,
+    /// The positions in `columns` of those that have, or had, common days.
+    common: Vec<usize>,
     /// The column that tells whose each row is.
     owners: Option<&'a ColumnSample>,
 }
@@ -40,9 +51,11 @@ type Period = (i64, i32);
 
 impl<'a> Starts<'a> {
     /// There are none if the steward has declared that no recipient can know a common day.
+    /// `common` has the dates with such days.
     pub(super) fn new(
         protected: &[(Place, &ColumnSample, Column)],
         owners: Option<&'a ColumnSample>,
+        common: &BTreeSet<Place>,
     ) -> Self {
         let is_waived = protected.iter().any(|(.., column)| column.shift_all);
         let dated = protected.iter().enumerate().filter(|(_, it)| it.2.is_date() && !is_waived);
@@ -51,30 +64,63 @@ impl<'a> Starts<'a> {
         });
         let mut columns: Vec<_> = readings.collect();
         columns.dedup();
-        Starts { columns, owners }
+        let is_common = |position: &usize| common.contains(&protected[columns[*position].0].0);
+        Starts { common: (0..columns.len()).filter(is_common).collect(), columns, owners }
     }
 
     /// The index of the protected column that these numbers disclose as a duration, in any unit.
-    /// `may_begin` tells by that index where they can begin.
+    /// `may_begin` tells by that index where they can begin. A suspect needs no evidence.
     pub(super) fn disclosed_by(
         &self,
         kept: &ColumnSample,
+        is_suspect: bool,
         may_begin: impl Fn(usize) -> bool,
     ) -> Option<(usize, Disclosure)> {
-        if self.columns.is_empty() || kept.labels.len() < DISTINCT {
+        let starts = || self.columns.iter().filter(|(at, _)| may_begin(*at));
+        let ending = self.ending_on_one_day(kept, &may_begin);
+        let spanning = || {
+            let durations = (!self.common.is_empty()).then(|| Durations::new(kept))?;
+            let spans =
+                |(at, starts): &(usize, Vec<_>)| Some((*at, self.spans(starts, &durations)?));
+            starts().find_map(spans).map(|(at, support)| (at, Relation::SpansDates, support))
+        };
+        let suspected = || {
+            // Flags and grades repeat their few values.
+            let is_varied =
+                || kept.labels.len() >= (kept.rows.iter().flatten().count() / 2).clamp(3, DISTINCT);
+            let (at, _) = starts().next().filter(|_| is_suspect && is_varied())?;
+            Some((*at, Relation::MayEndOnCommonDay, Support { agreeing: 0, compared: 0 }))
+        };
+        let ending = ending.map(|(at, support)| (at, Relation::EndsOnCommonDay, support));
+        let (at, relation, support) = ending.or_else(spanning).or_else(suspected)?;
+        Some((at, Disclosure { relation, support, is_firm: true }))
+    }
+
+    /// The index of the protected column from which many of these durations lead to one day.
+    pub(super) fn ending_on_one_day(
+        &self,
+        sample: &ColumnSample,
+        may_begin: impl Fn(usize) -> bool,
+    ) -> Option<(usize, Support)> {
+        if self.columns.is_empty() || sample.labels.len() < DISTINCT {
             return None;
         }
-        let numbers = by_row(kept, number);
-        let decimals = kept.labels.iter().filter_map(|text| Some(text.split_once('.')?.1.len()));
-        let step = 0.1_f64.powi(decimals.max().unwrap_or(0).min(9) as i32);
-        let units = UNITS.into_iter().filter(|unit| unit * step <= COARSEST_STEP);
+        let durations = Durations::new(sample);
         self.columns.iter().filter(|(at, _)| may_begin(*at)).find_map(|(at, starts)| {
-            let support = units.clone().find_map(|unit| {
+            let support = durations.units().find_map(|unit| {
                 // Rounding and times of day spread the ends over several days.
-                let width = (unit * step).ceil() as i64 + 1;
-                common_end(&self.periods(starts, &numbers, unit), width)
+                let width = (unit * durations.step).ceil() as i64 + 1;
+                common_end(&self.periods(starts, &durations.numbers, unit), width)
             })?;
-            Some((*at, Disclosure { relation: Relation::EndsOnCommonDay, support, is_firm: true }))
+            Some((*at, support))
+        })
+    }
+
+    /// Whether the durations lead from these days to those of a column with common days, or back.
+    fn spans(&self, starts: &[Option<i32>], durations: &Durations) -> Option<Support> {
+        self.common.iter().find_map(|position| {
+            let ends = &self.columns[*position].1;
+            durations.agree_with(|row| Some(f64::from(ends[row]? - starts[row]?)))
         })
     }
 
@@ -93,6 +139,55 @@ impl<'a> Starts<'a> {
         periods.sort_unstable();
         periods.dedup();
         periods
+    }
+}
+
+/// The numbers of a column, read as durations in an unknown unit.
+struct Durations {
+    /// By sampled row.
+    numbers: Vec<Option<f64>>,
+    /// The label and the index of each row with a number.
+    rows: Vec<Pair>,
+    /// The value of the last decimal.
+    step: f64,
+}
+
+impl Durations {
+    fn new(sample: &ColumnSample) -> Durations {
+        let numbers = by_row(sample, number);
+        let filled =
+            (0..).zip(&sample.rows).filter(|(row, _)| numbers[usize::from(*row)].is_some());
+        let rows: Vec<Pair> = filled.filter_map(|(row, label)| Some(((*label)?, row))).collect();
+        let decimals = sample.labels.iter().filter_map(|text| Some(text.split_once('.')?.1.len()));
+        let step = 0.1_f64.powi(decimals.max().unwrap_or(0).min(9) as i32);
+        Durations { numbers, rows, step }
+    }
+
+    /// The days of each unit in which the numbers would tell a day.
+    fn units(&self) -> impl Iterator<Item = f64> {
+        UNITS.into_iter().filter(|unit| unit * self.step <= COARSEST_STEP)
+    }
+
+    /// Whether, in some unit, most rows have the length in days that `days` gives for their index.
+    fn agree_with(&self, days: impl Fn(usize) -> Option<f64>) -> Option<Support> {
+        self.units().find_map(|unit| {
+            // Some count both the first and the last day.
+            let tolerance = (unit * self.step).max(1.0);
+            let compare = |row: u16| {
+                let (own, other) =
+                    (self.numbers[usize::from(row)]? * unit, days(row.into())?.abs());
+                Some((other, (own.abs() - other).abs() <= tolerance))
+            };
+            let support = mostly(&self.rows, FEWEST_AGREEING, |(_, row)| Some(compare(row)?.1))?;
+            // Any steady measurement is close to a fixed interval in some unit, so the lengths must
+            // vary, and not just in a few rows.
+            let agreeing = self.rows.iter().filter_map(|(_, row)| compare(*row).filter(|it| it.1));
+            let mut lengths: Vec<f64> = agreeing.map(|(length, _)| length).collect();
+            lengths.sort_by(f64::total_cmp);
+            let outliers = (lengths.len() / 4).min(2 + lengths.len() / 20);
+            let range = lengths[lengths.len() - 1 - outliers] - lengths[outliers];
+            (range > 4.0 * tolerance).then_some(support)
+        })
     }
 }
 

@@ -8,13 +8,14 @@
 //! |---|---|
 //! | `sample`, `treatment` | the input's values; the plan's action on each column |
 //! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
-//! | `durations` | durations that end on one day for many patients |
+//! | `common_days`, `durations` | days that many patients share; durations that lead to them |
 //! | `inclusion`, `joins` | joins that the release must preserve |
 //! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
 //! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
 //! | `outcome` | compares the released values, and words the findings |
 
 mod answers;
+mod common_days;
 mod concern;
 mod copies;
 mod dependence;
@@ -31,6 +32,7 @@ mod treatment;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, io_error, message, phrase};
@@ -54,6 +56,7 @@ pub(crate) fn inspect(
     sources: &[Source],
     (declared, inferred): (&Schema, &Schema),
     samples: &Samples,
+    recalled: &BTreeMap<String, Recalled>,
 ) -> (Schema, Findings) {
     let mut inspection = Inspection {
         plan: request.plan,
@@ -62,6 +65,7 @@ pub(crate) fn inspect(
         tables: inferred.tables().to_vec(),
         declared,
         samples,
+        recalled,
         input_names: sources
             .iter()
             .map(|source| (source.name.as_str(), source.input_name()))
@@ -69,6 +73,7 @@ pub(crate) fn inspect(
         asked: BTreeSet::new(),
         questions: Vec::new(),
         warnings: Vec::new(),
+        emptied_durations: BTreeSet::new(),
     };
     inspection.apply_removals();
     for table in 0..inspection.tables.len() {
@@ -78,8 +83,9 @@ pub(crate) fn inspect(
     let parents = inspection.check_joins();
     let joins: Vec<_> =
         parents.iter().map(|(child, parent)| inspection.join(*child, *parent)).collect();
+    let common = inspection.common_days();
     for table in 0..inspection.tables.len() {
-        inspection.check_copies(table, inspection.partner(table, &parents));
+        inspection.check_copies(table, inspection.partner(table, &parents), &common);
     }
     let doubts = inferred.doubts();
     let refusals = inspection.merged_patients(&doubts);
@@ -87,13 +93,14 @@ pub(crate) fn inspect(
     inspection.check_guesses(&joins);
     inspection.check_measurability();
     inspection.name_uncompared();
-    let Inspection { tables, questions, warnings, .. } = inspection;
+    let Inspection { tables, questions, warnings, emptied_durations, .. } = inspection;
     let findings = Findings {
         is_checked: !tables.is_empty(),
         questions: concern::rank(questions),
         joins,
         warnings,
         refusals,
+        emptied_durations,
     };
     (Schema::new(tables).with_assessments(inferred), findings)
 }
@@ -157,11 +164,14 @@ struct Inspection<'a> {
     /// The steward's declarations, by input file.
     declared: &'a Schema,
     samples: &'a Samples,
+    /// What the study's earlier releases tell, by file.
+    recalled: &'a BTreeMap<String, Recalled>,
     /// The name of each file in the input, by its name in the release.
     input_names: BTreeMap<&'a str, &'a str>,
     asked: BTreeSet<Place>,
     questions: Vec<Question>,
     warnings: Vec<(String, Warning)>,
+    emptied_durations: BTreeSet<String>,
 }
 
 impl<'a> Inspection<'a> {

@@ -1,6 +1,6 @@
 //! The output's side of the check: compares what the actions did, and words the result.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::study::Study;
@@ -24,6 +24,8 @@ pub(crate) struct Findings {
     pub(super) warnings: Vec<(String, Warning)>,
     /// The findings that stop a run until the steward has answered.
     pub(super) refusals: Vec<Words>,
+    /// The names of the columns that were emptied as durations to or from a common day.
+    pub(crate) emptied_durations: BTreeSet<String>,
 }
 
 /// A column whose values another column includes.

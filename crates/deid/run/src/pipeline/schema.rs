@@ -87,7 +87,8 @@ pub(super) fn decide(
         return record.decide_schema(request, sources, (&tables, inference), declared, &samples);
     }
     let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
-    Ok(check::inspect(request, sources, (declared, &inferred), &samples))
+    let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
+    Ok(check::inspect(request, sources, (declared, &inferred), &samples, &recalled))
 }
 
 fn extract(

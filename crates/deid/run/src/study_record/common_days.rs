@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_schema::{Column, Index, Indexer, Schema, ValueType};
 
@@ -43,10 +44,57 @@ pub(super) fn finish(indexer: Indexer, study: &Study, record: &Record, schema: &
     })
 }
 
-/// The tags of the common days in a release.
+/// What the record tells of the common days of each table, by its file.
+pub(super) fn recall(
+    record: &Record,
+    study: &Study,
+    schema: &Schema,
+) -> BTreeMap<String, Recalled> {
+    let mut all = BTreeMap::new();
+    if record.common_days.is_empty() {
+        return all;
+    }
+    let (prf, readings) = (study.prf(PURPOSE), readings(record, schema));
+    let is_tagged = |header: &str| record.common_days.contains(&column_tag(&prf, header));
+    for (table, found) in schema.tables().iter().zip(Matches::new(record, schema.tables()).tables) {
+        let recorded = found.map_or(&[][..], |found| &found.layout.model.columns);
+        let known: BTreeSet<String> = recorded.iter().map(|old| plain(&old.name)).collect();
+        // The steward may have kept a duration since.
+        let hidden = recorded.iter().filter(|old| old.is_date() || old.remove);
+        let closing = hidden.filter(|old| is_tagged(&old.name));
+        let closing: BTreeSet<String> = closing.map(|old| plain(&old.name)).collect();
+        let mut own = Recalled::default();
+        for column in &table.columns {
+            let mut headers = readings.get(&*column.name).into_iter().flatten();
+            let header = plain(&column.name);
+            if closing.contains(&header) || headers.any(|(header, _)| is_tagged(header)) {
+                own.common.insert(column.name.clone());
+            } else if !closing.is_empty()
+                && column.value_type == ValueType::Number
+                && !known.contains(&header)
+            {
+                own.new_numbers.insert(column.name.clone());
+            }
+        }
+        all.insert(table.file.clone(), own);
+    }
+    all
+}
+
+/// The tags of the common days in a release, and of their columns.
 pub(super) fn tags(index: &Index, study: &Study) -> BTreeSet<String> {
     let prf = study.prf(PURPOSE);
-    index.all_common_dates().map(|(column, day)| tag(&prf, column, day)).collect()
+    let both = |(column, day)| [tag(&prf, column, day), column_tag(&prf, column)];
+    index.all_common_dates().flat_map(both).collect()
+}
+
+/// The tags of dates with common days, or of durations that lead to them, by their headers.
+pub(super) fn column_tags(
+    headers: impl Iterator<Item = String>,
+    study: &Study,
+) -> BTreeSet<String> {
+    let prf = study.prf(PURPOSE);
+    headers.map(|header| column_tag(&prf, &header)).collect()
 }
 
 /// The readings of each column of dates, by its name.
@@ -76,6 +124,10 @@ fn readings<'a>(record: &Record, schema: &'a Schema) -> BTreeMap<&'a str, Readin
         }
     }
     all
+}
+
+fn column_tag(prf: &Prf, column: &str) -> String {
+    hex(&prf.tag(&[plain(column).as_bytes()])[..16])
 }
 
 fn tag(prf: &Prf, column: &str, day: Date) -> String {

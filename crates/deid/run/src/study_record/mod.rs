@@ -157,7 +157,7 @@ impl StudyRecord {
             index.recalled_columns().iter().map(|column| differences::name(column)).collect();
         let mut followed = self.followed();
         followed.notes.extend(schema::note(&columns, phrase!("shared days", "多名患者相同的日期")));
-        followed.common_days = common_days::tags(&index, study);
+        followed.common_days.extend(common_days::tags(&index, study));
         index
     }
 

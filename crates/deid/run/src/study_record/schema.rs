@@ -11,6 +11,7 @@ use medveil_errors::{Message, phrase};
 use medveil_schema::{Column, Inference, Schema, Table, ValueType};
 
 use super::choices::{is_protected, patient_column};
+use super::common_days;
 use super::differences::{list, name};
 use super::digits::{Digits, Spelling};
 use super::matching::{Match, Matches, plain, plain_header};
@@ -31,7 +32,7 @@ pub(super) struct Followed {
     pub(super) names_patient: bool,
     /// By key.
     pub(super) digits: BTreeMap<String, Digits>,
-    /// The tags of the release's common days. They are known only once all rows are indexed.
+    /// The tags of the release's common days and their columns. Indexing completes them.
     pub(super) common_days: BTreeSet<String>,
     /// What was taken from the record.
     pub(super) notes: Vec<Message>,
@@ -76,8 +77,10 @@ impl<'a> Follower<'a> {
     ) -> Result<(Schema, Findings, Followed), DatasetError> {
         let (request, subject) = (self.request, self.request.plan.head.subject.as_deref());
         let (declared, answered) = self.declarations();
+        let recall = |schema: &Schema| common_days::recall(self.record, request.study, schema);
         let inspect = |schema: &Schema| {
-            check::inspect(request, self.sources, (&declared, schema), self.samples)
+            let recalled = recall(schema);
+            check::inspect(request, self.sources, (&declared, schema), self.samples, &recalled)
         };
         let mut inferred = tables.decide(inference, &declared, subject)?;
         let (mut schema, mut findings) = inspect(&inferred);
@@ -102,10 +105,12 @@ impl<'a> Follower<'a> {
         let patients = patients
             .iter()
             .filter_map(|(file, column)| Some(name(&schema.table(file)?.qualify(column))));
+        let closing = recall(&schema).into_values().flat_map(|table| table.common);
+        let closing = closing.chain(findings.emptied_durations.iter().cloned());
         let followed = Followed {
             notes: notes(&patients.collect::<Vec<_>>(), &answered, &restored),
             digits: self.digits(&schema),
-            common_days: BTreeSet::new(),
+            common_days: common_days::column_tags(closing, request.study),
             declared: declared.tables().to_vec(),
             names_patient,
             misspelt: restored.misspelt,

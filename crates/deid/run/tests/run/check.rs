@@ -484,6 +484,58 @@ fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
 }
 
 #[test]
+fn a_duration_from_or_to_a_day_of_ten_patients_is_emptied() {
+    let people = patients(&mut Random(5), 40);
+    let closing = Date::from_day_number(CLOSING_DAY).unwrap();
+    for (plan, direction) in [(COHORT, 1), (COHORT, -1), (SAFE_HARBOR, 1)] {
+        let row = |(n, p): (usize, &Patient)| {
+            let common = closing.shifted((direction - 1) * 600).unwrap();
+            let last =
+                if n < 10 { common } else { p.seen.shifted(direction * p.score as i32).unwrap() };
+            let weeks = (last.day_number() - p.seen.day_number()).abs() / 7;
+            format!("{},{},{},{weeks},{}", p.id, p.seen.to_iso(), last.to_iso(), p.phone % 60)
+        };
+        let header = "patient_id,visit_date,event_date,zq,score";
+        let extract = Extract::new().table("t", header, people.iter().enumerate().map(row));
+        let asked = warnings(&extract.run(plan).unwrap(), Warning::QUESTION);
+        assert!(extract.cells("out", "t.zq").iter().all(String::is_empty), "{plan} {direction}");
+        assert!(asked.contains("t.zq") && asked.contains("many patients"), "{asked}");
+        assert!(extract.is_kept("t.score"));
+    }
+}
+
+#[test]
+fn a_height_is_not_the_hours_of_a_fixed_interval() {
+    let row = |n: usize| {
+        let first = Date::from_day_number(19_000 + n.max(20) as i32).unwrap();
+        let second = first.shifted(7).unwrap();
+        format!("P{},{},{},{}", 70_001 + n, first.to_iso(), second.to_iso(), 150 + n * 7 % 40)
+    };
+    let header = "patient_id,visit_date,event_date,height";
+    let extract = Extract::new().table("t", header, (0..60).map(row));
+    extract.run(LIMITED).unwrap();
+    assert!(extract.is_kept("t.height"));
+}
+
+#[test]
+fn the_rounds_of_a_survey_are_removed_unless_nobody_can_know_them() {
+    let round = |n: usize| ["2019-04-09", "2020-02-18", "2021-09-07", "2022-05-24"][n % 4];
+    let row = |n: usize| format!("P{},{}", 70_001 + n, round(n));
+    let removed = |plan: &str, schema: Schema| {
+        let mut extract = Extract::new().table("t", "patient_id,exam_date", (0..40).map(row));
+        extract.schema = schema;
+        let is_told = !warnings(&extract.run(plan).unwrap(), "common-dates").is_empty();
+        let cells = extract.cells("out", "t.exam_date");
+        (cells.iter().filter(|cell| cell.is_empty()).count(), is_told)
+    };
+    assert_eq!(removed(LIMITED, Schema::default()), (40, true));
+    assert_eq!(removed("hipaa-limited-data-set@3", Schema::default()), (0, false));
+    let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
+                    columns = [{ name = 'exam_date', shift-all = true }]";
+    assert_eq!(removed(LIMITED, Schema::from_toml(declared).unwrap()), (0, false));
+}
+
+#[test]
 fn an_age_is_a_duration_only_from_the_birth() {
     let row = |n: usize| format!("P{},2010-03-{},{}", 70_001 + n, 10 + n, 70 - n);
     let extract = Extract::new().table("t", "patient_id,enrol_date,age", (0..20).map(row));

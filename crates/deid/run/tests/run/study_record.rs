@@ -5,6 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
@@ -225,17 +226,65 @@ fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
 
 #[test]
 fn a_follow_up_stays_removed_in_a_release_with_few_patients_on_its_closing_day() {
-    let follow_up = |alive: u32| {
-        let days = |at| if at <= alive { 700 - 2 * at } else { 31 * at };
-        let row = |at| format!("P73{at:03},2023-03-{:02},{}", 2 * at, days(at));
-        [table("exits.csv", "patient_id,entry_date,fu_days", row)]
-    };
     let hospital = Hospital::new();
     for (release, alive) in [("first", 14), ("second", 2)] {
-        hospital.release(release, &follow_up(alive));
+        hospital.release(release, &follow_up(&["fu_days"], alive));
         hospital.prove(release);
         let values = hospital.rows(&format!("{release}/exits.csv"), &[2]);
         assert_eq!(values, BTreeSet::from([vec![String::new()]]), "{release}");
+    }
+}
+
+/// The chosen columns of a follow-up in which the first `alive` patients reach 31 December 2024.
+fn follow_up(columns: &[&str], alive: u32) -> [Input; 1] {
+    let row = |at: u32| {
+        let entry = Date::new(2023, 3, 2 * at as u8).unwrap();
+        let days = if at <= alive { 672 - 2 * at } else { 30 + at * at * 37 % 400 };
+        let cell = |column: &&str| match *column {
+            "exit_date" => entry.shifted(days as i32).unwrap().to_iso(),
+            "fu_days" => days.to_string(),
+            "zq" => format!("{:.1}", f64::from(days) / 7.0),
+            "export_date" => "2025-01-15".to_owned(),
+            "flag" => (at % 2).to_string(),
+            _ => (at * at % 17 + 60).to_string(),
+        };
+        let cells: Vec<String> = columns.iter().map(cell).collect();
+        format!("P73{at:03},{},{}", entry.to_iso(), cells.join(","))
+    };
+    [table("exits.csv", &format!("patient_id,entry_date,{}", columns.join(",")), row)]
+}
+
+#[test]
+fn a_duration_that_is_new_in_a_later_release_is_emptied() {
+    let is_emptied = |hospital: &Hospital, release: &str, column: usize| {
+        let values = hospital.rows(&format!("{release}/exits.csv"), &[column]);
+        values == BTreeSet::from([vec![String::new()]])
+    };
+    for (first, later) in [
+        ("exit_date", &["zq", "exit_date", "flag"][..]),
+        ("fu_days", &["zq", "fu_days", "flag"]),
+        ("exit_date", &["zq"]),
+        ("fu_days", &["zq"]),
+    ] {
+        let hospital = Hospital::new();
+        hospital.release("first", &follow_up(&[first], 14));
+        hospital.release("second", &follow_up(later, 2));
+        hospital.prove("second");
+        assert!(is_emptied(&hospital, "second", 2), "{later:?}");
+        assert!(later.len() == 1 || !is_emptied(&hospital, "second", 4), "{later:?}");
+        hospital.forget();
+        hospital.release("alone", &follow_up(later, 2));
+        assert!(!is_emptied(&hospital, "alone", 2), "{later:?}");
+    }
+}
+
+#[test]
+fn a_new_measurement_stays_while_many_patients_are_on_the_closing_day() {
+    for closing in ["exit_date", "fu_days", "export_date"] {
+        let hospital = Hospital::new();
+        hospital.release("first", &follow_up(&[closing], 14));
+        hospital.release("second", &follow_up(&["pulse", closing], 14));
+        assert_eq!(hospital.rows("second/exits.csv", &[2]).len(), 8, "{closing}");
     }
 }
 

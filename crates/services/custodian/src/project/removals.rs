@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::cell::same_header;
+use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::ReleaseId;
 use medveil_schema::{Column, ValueType};
@@ -41,11 +42,26 @@ struct Delivered {
     /// Whether the check of the release has emptied it.
     is_emptied: bool,
     is_number: bool,
+    /// Whether that check has found it to be a duration to or from a common day.
+    #[serde(default)]
+    is_duration: bool,
+}
+
+impl Delivered {
+    /// Whether it had common days, or led to one.
+    fn has_common_days(&self) -> bool {
+        !self.days.is_empty() || self.is_duration
+    }
 }
 
 impl Removals {
     /// Those of a schema to which its amendments have been applied.
-    pub(crate) fn of(files: &[SchemaFile], amendments: &Amendments, plan: &Plan) -> Removals {
+    pub(crate) fn of(
+        files: &[SchemaFile],
+        amendments: &Amendments,
+        durations: &BTreeSet<String>,
+        plan: &Plan,
+    ) -> Removals {
         let table = |file: &SchemaFile| {
             let days: BTreeMap<_, _> = file.common_dates().collect();
             let emptied: BTreeSet<_> = amendments.removed(plan, &file.path).collect();
@@ -54,10 +70,45 @@ impl Removals {
                 days: days.get(&column.name).into_iter().flatten().map(|it| it.to_iso()).collect(),
                 is_emptied: emptied.contains(column.name.as_str()),
                 is_number: column.value_type == ValueType::Number,
+                is_duration: emptied.contains(&*column.name) && durations.contains(&column.name),
             });
             (file.path.clone(), delivered.collect::<Vec<_>>())
         };
         Removals(files.iter().map(table).filter(|(_, columns)| !columns.is_empty()).collect())
+    }
+
+    /// What these deliveries tell the check of a later version, by file.
+    pub(crate) fn recall(
+        earlier: &[Removals],
+        files: &[SchemaFile],
+        plan: &Plan,
+    ) -> BTreeMap<String, Recalled> {
+        let paths: BTreeSet<&String> = files.iter().map(|file| &file.path).collect();
+        let tables = || earlier.iter().flat_map(|delivery| &delivery.0);
+        let recall = |file: &SchemaFile| {
+            // A new file may continue one that is gone.
+            let is_new_file = tables().all(|(path, _)| *path != file.path);
+            let own = tables()
+                .filter(|(path, _)| **path == file.path || is_new_file && !paths.contains(path));
+            let delivered: Vec<&Delivered> = own.flat_map(|(_, columns)| columns).collect();
+            let had_common_days = delivered.iter().any(|it| it.has_common_days());
+            let mut own = Recalled::default();
+            for column in columns(file, plan) {
+                let is_number = column.value_type == ValueType::Number;
+                let is_alike = |(it, _): (&Delivered, bool)| {
+                    it.has_common_days()
+                        && if it.is_duration { is_number } else { column.is_date() }
+                };
+                let is_new = || !delivered.iter().any(|it| same_header(&it.name, &column.name));
+                if all_forerunners(earlier, file, column).any(is_alike) {
+                    own.common.insert(column.name.clone());
+                } else if had_common_days && is_number && is_new() {
+                    own.new_numbers.insert(column.name.clone());
+                }
+            }
+            (file.path.clone(), own)
+        };
+        files.iter().map(recall).collect()
     }
 
     /// Removes from a later version of the dataset what these deliveries, oldest first, have
@@ -68,13 +119,7 @@ impl Removals {
         to: &mut Amendments,
         plan: &Plan,
     ) {
-        // Only the last delivery tells which columns are new, and so may have been renamed.
-        let forerunners = |file, column| {
-            earlier.iter().rev().enumerate().flat_map(move |(age, delivery)| {
-                let found = delivery.forerunners(file, column);
-                found.filter(move |(_, is_renamed)| age == 0 || !is_renamed)
-            })
-        };
+        let forerunners = |file, column| all_forerunners(earlier, file, column);
         let all =
             || files.iter().flat_map(|file| columns(file, plan).iter().map(move |it| (file, it)));
         // A run knows common days by the name of their column, in whichever table.
@@ -124,6 +169,18 @@ impl Removals {
             columns.iter().filter(fits).map(move |earlier| (earlier, may_be_renamed))
         })
     }
+}
+
+/// Only the last delivery tells which columns are new, and so may have been renamed.
+fn all_forerunners<'a>(
+    earlier: &'a [Removals],
+    file: &'a SchemaFile,
+    column: &'a Column,
+) -> impl Iterator<Item = (&'a Delivered, bool)> {
+    earlier.iter().rev().enumerate().flat_map(move |(age, delivery)| {
+        let found = delivery.forerunners(file, column);
+        found.filter(move |(_, is_renamed)| age == 0 || !is_renamed)
+    })
 }
 
 fn columns<'a>(file: &'a SchemaFile, plan: &Plan) -> &'a [Column] {

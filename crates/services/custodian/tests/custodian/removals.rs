@@ -3,6 +3,7 @@
 use std::fs;
 
 use medveil_custodian::bundle;
+use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::RequestId;
 use medveil_ledger::terms::ConsentMode;
@@ -62,7 +63,7 @@ fn deliver(world: &World, project: RequestId, table: &str) {
     world.keeper().turn().unwrap();
 }
 
-/// The number of empty cells in the last column of a delivery.
+/// The number of empty cells in the third column of a delivery.
 fn removed(world: &World, project: RequestId, delivery: u64) -> usize {
     let figures = world.posted(project).unwrap().value.figures;
     assert_eq!((figures.dataset_version, figures.records), (delivery, PATIENTS.into()));
@@ -83,6 +84,37 @@ fn a_closing_day_stays_removed_when_few_patients_are_left_on_it() {
     assert_eq!(removed(&world, project, 1), 20);
     deliver(&world, project, &exits(3));
     assert_eq!(removed(&world, project, 2), 3);
+    passes(&world, project, PATIENTS.into());
+}
+
+#[test]
+fn a_duration_that_is_new_in_a_later_export_is_emptied() {
+    let days = |day: u32| if day <= 3 { 672 - day } else { 700 + day * day % 97 * 9 };
+    let exit = |day| Date::new(2023, 3, day as u8).unwrap().shifted(days(day) as i32).unwrap();
+    let weeks = |day| days(day) / 7;
+    for (first, later) in [
+        (exits(20), table("zq,exit_date", |day| format!("{},{}", weeks(day), exit(day).to_iso()))),
+        (durations(20), table("zq,fu_days", |day| format!("{},{}", weeks(day), days(day)))),
+        (exits(20), table("zq", |day| weeks(day).to_string())),
+    ] {
+        let (alone, first_project) = project(later.clone());
+        assert_eq!(removed(&alone, first_project, 1), 0);
+        let (world, project) = project(first);
+        deliver(&world, project, &later);
+        assert_eq!(removed(&world, project, 2), usize::from(PATIENTS));
+        passes(&world, project, PATIENTS.into());
+    }
+}
+
+#[test]
+fn the_rounds_of_a_survey_are_removed_beside_a_registered_common_day() {
+    let round = |day| match day {
+        ..=15 => "2024-12-31",
+        16..=21 => "2025-04-08",
+        _ => "2025-10-14",
+    };
+    let (world, project) = project(table("exam_date", |day| round(day).into()));
+    assert_eq!(removed(&world, project, 1), usize::from(PATIENTS));
     passes(&world, project, PATIENTS.into());
 }
 

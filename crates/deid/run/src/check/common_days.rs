@@ -1,0 +1,71 @@
+//! Which columns have days that many patients share, or had them in an earlier release.
+
+use std::collections::BTreeSet;
+
+use medveil_schema::{dates, has_common_days};
+
+use super::durations::Starts;
+use super::{Inspection, Place};
+use crate::schema::shift_for_rounds;
+
+/// The dates whose days a recipient can know.
+#[derive(Default)]
+pub(super) struct CommonDays {
+    /// Also those whose days stood out only in an earlier release.
+    pub(super) places: BTreeSet<Place>,
+    /// The names of those whose days stand out now. A run knows days by that name, in any table.
+    evident: BTreeSet<String>,
+}
+
+impl<'a> Inspection<'a> {
+    /// There are none under older rules.
+    pub(super) fn common_days(&self) -> CommonDays {
+        let longest_shift = shift_for_rounds(self.plan);
+        let dated = || self.places().filter(|at| self.may_change && self.column(*at).is_date());
+        let mut places: BTreeSet<Place> =
+            dated().filter(|place| self.has_common_days(*place, longest_shift)).collect();
+        let evident: BTreeSet<String> =
+            places.iter().map(|place| self.column(*place).name.clone()).collect();
+        places.extend(dated().filter(|place| {
+            let (file, name) = (&self.tables[place.0].file, &self.column(*place).name);
+            !evident.contains(name)
+                && self.recalled.get(file).is_some_and(|recalled| recalled.common.contains(name))
+        }));
+        CommonDays { places, evident }
+    }
+
+    /// The names of a table's new numbers, if a day that was common no longer stands out. The
+    /// values of a duration would then not show that it ends on that day.
+    pub(super) fn suspects(
+        &self,
+        table: usize,
+        common: &CommonDays,
+        starts: &Starts<'_>,
+    ) -> Option<&'a BTreeSet<String>> {
+        let recalled = self.recalled.get(&self.tables[table].file)?;
+        let has_faded = |name: &String| {
+            let at = self.tables[table].position(name).filter(|at| *at < self.samples(table).len());
+            at.map(|at| (table, at)).is_some_and(|place| {
+                let is_accepted = self.is_reviewed(place) && self.treatment(place).is_kept();
+                !common.evident.contains(name)
+                    && !is_accepted
+                    && starts.ending_on_one_day(self.sample(place), |_| true).is_none()
+            })
+        };
+        // If the table has none of those columns now, nothing shows the day.
+        let is_hidden = || recalled.common.is_empty() || recalled.common.iter().any(has_faded);
+        (self.may_change && !recalled.new_numbers.is_empty() && is_hidden())
+            .then_some(&recalled.new_numbers)
+    }
+
+    fn has_common_days(&self, place: Place, longest_shift: Option<i32>) -> bool {
+        let (column, sample) = (self.column(place), self.sample(place));
+        let owners = self.owners(place.0).map(|(at, _)| self.sample((place.0, at)));
+        let owner =
+            |row: usize| owners.and_then(|owners| owners.rows[row]).map_or(row, usize::from);
+        let days = (0..sample.rows.len()).filter_map(|row| {
+            Some((dates::day_of(column.value_type, sample.text(row))?, owner(row) as u64 + 1))
+        });
+        has_common_days(column, days, longest_shift)
+    }
+}
