@@ -260,6 +260,15 @@ pub struct ReviewArgs {
     /// TABLE.COLUMN=all those of its group
     #[arg(long, value_name = "ANSWER", requires = "schema")]
     pub answer: Vec<String>,
+    /// The key file of the release, for the questions that the study's earlier releases raise
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The study name [default: the plan's name]
+    #[arg(long, value_name = "ID", requires = "key")]
+    pub study: Option<String>,
+    /// Folders of earlier releases, as for `deid`
+    #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
+    pub earlier: Vec<PathBuf>,
     /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,

@@ -29,16 +29,18 @@ pub struct Extract {
     notices: Mutex<BTreeMap<String, FirstRecords>>,
 }
 
-/// What a study's earlier releases tell of the days that many patients shared in a table.
+/// What a study's earlier releases tell of a table.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Recalled {
-    /// The names of the dates that had such days, and of the durations that led to them. Columns
-    /// that are gone are left out.
+    /// The names of the dates that had days shared by many patients, and of the durations that led
+    /// to them. Columns that are gone are left out.
     pub common: BTreeSet<String>,
     /// The names of the columns of numbers that no earlier release had. There are none unless the
     /// table had such days.
     pub new_numbers: BTreeSet<String>,
+    /// The names of the columns that are emptied only because they were before.
+    pub emptied: BTreeSet<String>,
 }
 
 /// The first record of each notice, by column.

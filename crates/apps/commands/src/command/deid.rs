@@ -20,8 +20,7 @@ use medveil_run::{
 use serde_json::json;
 
 use super::explanation::Explanation;
-use super::plan_file::load_schema;
-use super::plan_file::{load_plan, plan_folder};
+use super::plan_file::{load_plan, load_schema, plan_folder, version_of_study};
 use super::{extract_summary, image_review};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
@@ -56,7 +55,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
     let plan = load_plan(&args.plan)?;
     let options = options(args)?;
-    let plan = version_of_study(plan, &options, args, console);
+    let plan = version_of_study(plan, &args.plan, &options, console);
     let plan = image_review::with_decisions(plan, args.image_decisions.as_deref())?;
     let plan = options.apply(plan).map_err(Failure::invalid)?;
     #[cfg(feature = "node")]
@@ -222,6 +221,14 @@ fn next_step(document: &Document, args: &DeidArgs, steward: &Path, console: &Con
             format!("Next: read {steward}, change the plan, and run again."),
             format!("下一步：阅读 {steward}，修改方案后重新运行。"),
         )
+    } else if has_questions && args.key.is_some() {
+        (
+            "Next: answer the questions with `medveil review` and the same --key and --study, and \
+             run again."
+                .to_owned(),
+            "下一步：用 `medveil review` 答复问题（指定相同的 --key 和 --study），再重新运行。"
+                .to_owned(),
+        )
     } else if has_questions {
         (
             "Next: answer the questions with `medveil review`, and run again.".to_owned(),
@@ -234,18 +241,6 @@ fn next_step(document: &Document, args: &DeidArgs, steward: &Path, console: &Con
         )
     };
     console.note(wrap(console.text(&en, &zh), 0));
-}
-
-/// The name of a built-in plan means the version that the study already uses.
-fn version_of_study(plan: Plan, options: &RunOptions, args: &DeidArgs, console: &Console) -> Plan {
-    let is_name = plan_folder(&args.plan).is_none() && args.plan == plan.head.name;
-    let Some(earlier) = is_name.then(|| options.earlier_version(&plan)).flatten() else {
-        return plan;
-    };
-    // Before the run, since that version may refuse what the newest accepts.
-    let label = console.text("the plan of this study:", "本研究所用方案：");
-    console.note(format_args!("{label} {}@{}", earlier.head.name, earlier.head.version));
-    earlier
 }
 
 fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {

@@ -4,9 +4,11 @@ use std::path::Path;
 
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_errors::{Coded, message};
+use medveil_run::RunOptions;
 use medveil_schema::Schema;
 
 use super::text_file;
+use crate::console::Console;
 use crate::failure::Failure;
 
 /// Loads a plan file, or a built-in plan by its name.
@@ -24,6 +26,18 @@ pub fn load_plan(name: &str) -> Result<Plan, Failure> {
         ))
     })?;
     Plan::read(&file).map_err(|error| Failure::invalid(error.located(name)))
+}
+
+/// The name of a built-in plan means the version that the study already uses.
+pub fn version_of_study(plan: Plan, name: &str, options: &RunOptions, console: &Console) -> Plan {
+    let is_name = plan_folder(name).is_none() && name == plan.head.name;
+    let Some(earlier) = is_name.then(|| options.earlier_version(&plan)).flatten() else {
+        return plan;
+    };
+    // Before the run, since that version may refuse what the newest accepts.
+    let label = console.text("the plan of this study:", "本研究所用方案：");
+    console.note(format_args!("{label} {}@{}", earlier.head.name, earlier.head.version));
+    earlier
 }
 
 /// Loads the file of `--schema`. Without one, nothing is declared.

@@ -8,7 +8,7 @@ use medveil_run::{self as dataset, Answer, Question, Run, RunOptions};
 use medveil_schema::Schema;
 use serde_json::json;
 
-use super::plan_file::{load_plan, load_schema};
+use super::plan_file::{load_plan, load_schema, version_of_study};
 use super::{job, write_new};
 use crate::args::ReviewArgs;
 use crate::console::{Console, interruptible, wrap};
@@ -65,7 +65,11 @@ fn find_questions(
     let mut options = RunOptions::default();
     (options.schema, options.require_reviewed) = (Some(schema.clone()), true);
     options.subject.clone_from(&args.subject);
-    let run = Run::new(load_plan(&args.plan)?, options).map_err(Failure::invalid)?;
+    options.key.clone_from(&args.key);
+    options.study.clone_from(&args.study);
+    options.earlier.clone_from(&args.earlier);
+    let plan = version_of_study(load_plan(&args.plan)?, &args.plan, &options, console);
+    let run = Run::new(plan, options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
     let cancelled = interruptible();
     Ok(dataset::questions(&request, &job(&args.run, &cancelled, &|_| ()))?)

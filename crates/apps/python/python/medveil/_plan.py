@@ -84,6 +84,9 @@ class Plan:
         *,
         schema: Schema | AnyPath | None = None,
         answers: Mapping[str, str] | None = None,
+        key: AnyPath | None = None,
+        study: str | None = None,
+        earlier: AnyPath | Iterable[AnyPath] = (),
         subject: str | None = None,
         date_order: str | None = None,
         encoding: str | None = None,
@@ -94,10 +97,15 @@ class Plan:
 
         `answers` maps `"table.column"` to the name of an answer, or to a kind such as "age".
         "all" accepts the proposals for the rest of that column's group. The result's `schema`
-        holds the answers. The other arguments are those of `apply`.
+        holds the answers. The other arguments are those of `apply`. Pass `key` and `study` for a
+        study's later release, since its earlier ones can raise questions.
         """
         options = {
             "plan": self.text,
+            "unversioned": self.text == self._newest_text,
+            "key": path_or_none(key),
+            "study": study,
+            "earlier": earlier_releases(earlier, key),
             "subject": subject,
             "schema": declared(schema),
             "answers": dict(answers or {}),
@@ -164,9 +172,7 @@ class Plan:
             Refused: The release would be less private than the plan requires.
             DataError: The data cannot be read.
         """
-        before = paths(earlier)
-        if before and key is None:
-            raise error("key.required", "earlier: the key of those releases is needed too")
+        before = earlier_releases(earlier, key)
         scratch = None
         if out is None:
             scratch = tempfile.TemporaryDirectory(prefix="medveil-")
@@ -200,6 +206,14 @@ class Plan:
         release = Release(folder, scratch, data, answer)
         warn(release)
         return release
+
+
+def earlier_releases(earlier: AnyPath | Iterable[AnyPath], key: AnyPath | None) -> list[str]:
+    """Their folders. They can be followed only with their key."""
+    folders = paths(earlier)
+    if folders and key is None:
+        raise error("key.required", "earlier: the key of those releases is needed too")
+    return folders
 
 
 def recipient_facts(recipient: Mapping[str, str | float] | None) -> str:

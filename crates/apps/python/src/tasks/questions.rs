@@ -1,6 +1,7 @@
 //! Lists the open questions about columns, and writes answers into a schema.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::detect::Language;
@@ -20,6 +21,11 @@ use crate::inputs::Inputs;
 #[serde(deny_unknown_fields)]
 pub(super) struct Questions {
     plan: String,
+    /// Whether it is a built-in plan that was named without a version.
+    unversioned: bool,
+    key: Option<PathBuf>,
+    study: Option<String>,
+    earlier: Vec<PathBuf>,
     subject: Option<String>,
     schema: Option<String>,
     /// The name of an answer, by `table.column`.
@@ -37,8 +43,12 @@ impl Questions {
         let mut options = RunOptions::default();
         (options.schema, options.require_reviewed) = (Some(schema.clone()), true);
         options.subject.clone_from(&self.subject);
+        options.key.clone_from(&self.key);
+        options.study.clone_from(&self.study);
+        options.earlier.clone_from(&self.earlier);
         let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::coded)?;
-        let run = dataset::Run::new(plan, options)?;
+        let earlier = self.unversioned.then(|| options.earlier_version(&plan)).flatten();
+        let run = dataset::Run::new(earlier.unwrap_or(plan), options)?;
         let request = run.request(inputs.paths(), Language::En)?;
         Ok(dataset::questions(&request, &self.reading.job(cancelled)?)?)
     }

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use medveil_schema::{dates, has_common_days};
+use medveil_words::words;
 
+use super::concern::Concern;
 use super::durations::Starts;
 use super::{Inspection, Place};
 use crate::schema::shift_for_rounds;
@@ -56,6 +58,23 @@ impl<'a> Inspection<'a> {
         let is_hidden = || recalled.common.is_empty() || recalled.common.iter().any(has_faded);
         (self.may_change && !recalled.new_numbers.is_empty() && is_hidden())
             .then_some(&recalled.new_numbers)
+    }
+
+    /// A question stays open until it is answered, also if the evidence was in an earlier release.
+    pub(super) fn ask_about_recalled(&mut self) {
+        let is_recalled = |place: &Place| {
+            let recalled = self.recalled.get(&self.tables[place.0].file);
+            recalled.is_some_and(|recalled| recalled.emptied.contains(&self.column(*place).name))
+        };
+        for place in
+            self.places().filter(|at| self.may_change && is_recalled(at)).collect::<Vec<_>>()
+        {
+            let evidence = words!(
+                "was emptied in an earlier release of this study, whose report gives the reason",
+                "在本研究此前的发布中已被清空，原因见当时的报告"
+            );
+            self.ask(place, Concern::Protected, evidence, Vec::new());
+        }
     }
 
     fn has_common_days(&self, place: Place, longest_shift: Option<i32>) -> bool {

@@ -44,7 +44,7 @@ impl Concern {
                 words!("may not join the right rows or patients", "可能未关联到正确的记录或患者")
             }
             Concern::Protected => {
-                words!("follow from protected columns or keys", "可由受保护的列或键推出")
+                words!("may follow from protected columns or keys", "或可由受保护的列或键推出")
             }
             Concern::PossibleLeak => words!("may need more protection", "可能需要更强的保护"),
             Concern::Identifier => {

@@ -215,10 +215,14 @@ fn describe(found: &Disclosure, source: &str) -> Words {
             "ends on one day for many patients, which gives away",
             "结束于同一天，知道这一天即可推算出",
         ),
-        Relation::SpansDates => Text::new(
-            "is measured from or to days that many patients share, which gives away",
-            "起于或止于多名患者相同的日期，知道这些日期即可推算出",
-        ),
+        Relation::SpansDates => {
+            return words!(
+                "is measured from or to days that many patients share; a recipient who knows such \
+                 a day can compute the protected column `{source}`",
+                "起于或止于多名患者相同的日期；接收方知道这样的日期，\
+                 即可推算出受保护的列“{source}”"
+            );
+        }
         Relation::MayEndOnCommonDay => {
             return words!(
                 "is new; if it is a duration to a day that many patients shared in an earlier \

@@ -87,6 +87,7 @@ pub(crate) fn inspect(
     for table in 0..inspection.tables.len() {
         inspection.check_copies(table, inspection.partner(table, &parents), &common);
     }
+    inspection.ask_about_recalled();
     let doubts = inferred.doubts();
     let refusals = inspection.merged_patients(&doubts);
     inspection.ask_about_doubts(&doubts);

@@ -56,6 +56,8 @@ struct Restored {
     spaced: Vec<String>,
     respelt: Vec<String>,
     misspelt: Vec<String>,
+    /// Those of `protected` that are emptied without the steward's word, by file and name.
+    emptied: Vec<(String, String)>,
 }
 
 impl<'a> Follower<'a> {
@@ -78,12 +80,15 @@ impl<'a> Follower<'a> {
         let (request, subject) = (self.request, self.request.plan.head.subject.as_deref());
         let (declared, answered) = self.declarations();
         let recall = |schema: &Schema| common_days::recall(self.record, request.study, schema);
-        let inspect = |schema: &Schema| {
-            let recalled = recall(schema);
+        let inspect = |schema: &Schema, emptied: &[(String, String)]| {
+            let mut recalled = recall(schema);
+            for (file, name) in emptied {
+                recalled.entry(file.clone()).or_default().emptied.insert(name.clone());
+            }
             check::inspect(request, self.sources, (&declared, schema), self.samples, &recalled)
         };
         let mut inferred = tables.decide(inference, &declared, subject)?;
-        let (mut schema, mut findings) = inspect(&inferred);
+        let (mut schema, mut findings) = inspect(&inferred, &[]);
         let names_patient = self.given.tables().iter().any(|table| table.patient.is_some());
         let is_open = !names_patient && subject.is_none();
         let mut patients = if is_open { self.patient_columns(&schema) } else { Vec::new() };
@@ -100,7 +105,7 @@ impl<'a> Follower<'a> {
         if !patients.is_empty() || unchecked != schema {
             let followed;
             (followed, restored) = self.restore(&inferred, &declared);
-            (schema, findings) = inspect(&followed.with_assessments(&inferred));
+            (schema, findings) = inspect(&followed.with_assessments(&inferred), &restored.emptied);
         }
         let patients = patients
             .iter()
@@ -275,6 +280,9 @@ impl<'a> Follower<'a> {
                     let mut new = fitted(old, &column.name, table);
                     (new.label, new.reviewed) = (column.label.clone(), false);
                     restored.protected.push(name(&table.qualify(&new.name)));
+                    if old.remove && !old.reviewed {
+                        restored.emptied.push((table.file.clone(), new.name.clone()));
+                    }
                     table.columns[at] = new;
                 }
             }

@@ -279,6 +279,28 @@ fn a_duration_that_is_new_in_a_later_release_is_emptied() {
 }
 
 #[test]
+fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
+    let (hospital, later) = (Hospital::new(), follow_up(&["pulse", "exit_date"], 2));
+    hospital.release("first", &follow_up(&["exit_date"], 14));
+    let release = |name: &str, options: RunOptions| {
+        let released = hospital.try_release(name, &later, plan(PLAN), options).unwrap();
+        let is_asked = warnings(&released, Warning::QUESTION).contains("exits.pulse");
+        (is_asked, hospital.rows(&format!("{name}/exits.csv"), &[2]).len())
+    };
+    assert_eq!(release("second", hospital.options()), (true, 1));
+    assert_eq!(release("again", hospital.options()), (true, 1));
+
+    let inputs = hospital.write("review", &later);
+    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let request = run.request(&inputs, Language::En).unwrap();
+    let questions = medveil_run::questions(&request, &runs::job(&AtomicBool::new(false))).unwrap();
+    let mut options = hospital.options();
+    options.schema = Some(questions[0].answer("keep").unwrap().apply(&Schema::default()));
+    assert_eq!(release("answered", options), (false, 8));
+    assert_eq!(release("next", hospital.options()), (false, 8));
+}
+
+#[test]
 fn a_new_measurement_stays_while_many_patients_are_on_the_closing_day() {
     for closing in ["exit_date", "fu_days", "export_date"] {
         let hospital = Hospital::new();
