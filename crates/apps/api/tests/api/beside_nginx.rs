@@ -38,7 +38,7 @@ fn reading_beside_files_of_nginx() {
         "/api/v1/status",
         "/healthz",
     ] {
-        let body = ask(&mut TcpStream::connect(&node.address).unwrap(), path);
+        let body = ask(&node, &mut TcpStream::connect(&node.address).unwrap(), path);
         std::fs::write(folder.path().join("file.json"), vec![b' '; body]).unwrap();
         let mut both = [Vec::new(), Vec::new()];
         for _ in 0..TURNS {
@@ -106,7 +106,7 @@ fn turn(server: &Process, path: &str, lasts: Duration) -> f64 {
                 let mut stream = TcpStream::connect(&server.address).unwrap();
                 stream.set_nodelay(true).unwrap();
                 while !is_over.load(Relaxed) {
-                    ask(&mut stream, path);
+                    ask(server, &mut stream, path);
                     answers.fetch_add(1, Relaxed);
                 }
             });
@@ -118,8 +118,8 @@ fn turn(server: &Process, path: &str, lasts: Duration) -> f64 {
 }
 
 /// Makes a request, and returns the size of the answer's body.
-fn ask(stream: &mut TcpStream, path: &str) -> usize {
-    let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n\r\n");
+fn ask(server: &Process, stream: &mut TcpStream, path: &str) -> usize {
+    let request = format!("GET {path} HTTP/1.1\r\n{}\r\n", server.headers);
     stream.write_all(request.as_bytes()).unwrap();
     let (mut answer, mut buffer) = (Vec::new(), [0; 16 << 10]);
     loop {

@@ -85,6 +85,8 @@ fn explorer_answers_on_a_long_ledger() {
         println!("| `{path}` | {median:.1} ms | {most:.1} ms |");
     }
     print_slowest_pages(&site);
+    // Otherwise the node would still write while its folder is deleted.
+    site.life.server.stop();
 }
 
 /// Opens every page as every role, and prints the slowest. Each time is the median of five.

@@ -45,7 +45,8 @@ async fn measure(node: &Process) {
     let started = Instant::now();
     for seen in &seen {
         let (address, begun, seen) = (node.address.clone(), begun.clone(), seen.clone());
-        tokio::spawn(async move { follow(&address, &begun, &seen).await });
+        let headers = node.headers.clone();
+        tokio::spawn(async move { follow(&address, &headers, &begun, &seen).await });
     }
     until("all clients follow", || begun.load(Relaxed) == CLIENTS).await;
     let (took, with_clients) = (started.elapsed(), node.memory());
@@ -84,10 +85,12 @@ async fn measure(node: &Process) {
 }
 
 /// Follows the live events, and notes when those come that [`act`] causes.
-async fn follow(address: &str, begun: &AtomicUsize, seen: &Seen) {
+async fn follow(address: &str, headers: &str, begun: &AtomicUsize, seen: &Seen) {
     let mut stream = TcpStream::connect(address).await.unwrap();
-    let head = "GET /api/v1/events?kind=audit.notarised HTTP/1.1\r\nhost: localhost\r\n\
-                accept: text/event-stream\r\n\r\n";
+    let head = format!(
+        "GET /api/v1/events?kind=audit.notarised HTTP/1.1\r\n{headers}\
+         accept: text/event-stream\r\n\r\n"
+    );
     stream.write_all(head.as_bytes()).await.unwrap();
     let (mut buffer, mut has_begun) = (vec![0; 2048], false);
     loop {

@@ -145,7 +145,8 @@ fn the_described_fhir_parameters_are_those_that_the_node_accepts() {
 #[test]
 #[ignore = "serves until standard input ends, for other programs: see docs/guides/standards.md"]
 fn a_node_serves_until_standard_input_ends() {
-    println!("{}", Site::shared().life.server.base);
+    let server = &Site::shared().life.server;
+    println!("{}\nauthorization: {}", server.base, server.operator);
     let _ = std::io::stdin().read_to_end(&mut Vec::new());
 }
 

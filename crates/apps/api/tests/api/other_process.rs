@@ -6,11 +6,15 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
+const HOST: &str = "host: localhost\r\n";
+
 /// A server in another process, which ends with this value.
 pub struct Process {
     child: Child,
     /// Its address, as `127.0.0.1:PORT`.
     pub address: String,
+    /// The header lines that each request needs. A node shows its events only with a token.
+    pub headers: String,
 }
 
 impl Process {
@@ -27,14 +31,15 @@ impl Process {
         let address = lines
             .find_map(|line| Some(line.split_once("http://")?.1.trim().to_owned()))
             .expect("the node says its address");
+        let authorization = lines.next().expect("the node prints its operator token");
         // It goes on speaking, and would end if nobody listened.
         std::thread::spawn(move || lines.for_each(drop));
-        Self { child, address }
+        Self { child, address, headers: format!("{HOST}{authorization}\r\n") }
     }
 
     /// Another server, which listens at this address.
     pub fn start(command: &mut Command, address: String) -> Self {
-        Self { child: command.spawn().unwrap(), address }
+        Self { child: command.spawn().unwrap(), address, headers: HOST.to_owned() }
     }
 
     fn file(&self, name: &str) -> String {
