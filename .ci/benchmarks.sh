@@ -125,10 +125,13 @@ section_referral() {
     for record in $(seq -f 'P%08.0f' 1 $((patients / 7)) $((patients - 7))); do
       medveil consent record consent --record "$record" --purpose referral --recipient clinic \
         --form v1 --form-of form.pdf --dir net/hospital-1 >/dev/null
+      # The node may still be indexing the dataset. Asking again gives the same code.
+      eventually medveil care refer --to clinic --record "$record"
       code=$(medveil care refer --to clinic --record "$record" |
         grep -m1 -oE '[0-9A-Z]{4}(-[0-9A-Z]{4}){3}')
       measure care open "$code" --json --account net/clinic/keys/administrator.key
     done
+    du -b net/hospital-1/data/care/records/*/index.sqlite
     stop_consortium
   done
 }
