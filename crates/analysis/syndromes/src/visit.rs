@@ -1,6 +1,6 @@
 //! The parts of a message about a visit that are counted. Nothing else of it is kept.
 
-use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime, TimeDelta, Timelike};
+use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime, TimeDelta};
 use medveil_deid_core::code::division;
 
 use crate::syndrome::Syndrome;
@@ -132,7 +132,6 @@ pub fn hour(stamps: &[Stamp], now: DateTime<FixedOffset>) -> Result<Hour, VisitF
     if time < now - BEHIND {
         return Err(VisitFault::Past);
     }
-    debug_assert!(time.hour() < 24);
     Ok(Hour::of(time))
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn bernoulli_exp_fraction<R: CryptoRng + ?Sized>(
     num: u64,
     den: NonZero<u64>,
 ) -> bool {
-    debug_assert!(num <= den.get());
+    assert!(num <= den.get(), "the exponent is at most 1");
     alternating(rng, |rng| below(rng, den) < num)
 }
 

@@ -236,10 +236,9 @@ pub fn legible(text: &str) -> Option<(String, Vec<usize>)> {
     Some((out, places))
 }
 
-/// Appends a few characters of ASCII. That is faster than checking them as UTF-8.
+/// Appends a few ASCII characters, faster than a check for UTF-8 would. High bits are cleared.
 #[inline(always)]
 pub fn push_ascii<const N: usize>(ascii: &[u8; N], out: &mut String) {
-    debug_assert!(ascii.is_ascii());
     out.reserve(N);
     // The mask shows the compiler that each character is one byte.
     ascii.iter().for_each(|byte| out.push(char::from(byte & 0x7f)));

@@ -55,9 +55,9 @@ impl Body {
         digest(&bytes)
     }
 
-    /// Signs the transaction with a key of the account. The key must match `signer`.
+    /// Signs the transaction with a key of the account. Unless that key is `signer`, nodes refuse
+    /// the signature.
     pub fn sign(self, key: &SigningKey) -> Transaction {
-        debug_assert_eq!(self.signer, key.public(), "signed with another key than the signer's");
         let mut bytes = Vec::with_capacity(256);
         self.write(&mut bytes);
         let digest = digest(&bytes);

@@ -120,7 +120,7 @@ impl TableScanner {
     /// Adds the results of another scanner for the part that follows. Both must have the same
     /// header.
     pub fn merge(&mut self, other: Self) {
-        debug_assert_eq!(self.columns.len(), other.columns.len(), "parts of one table");
+        assert_eq!(self.columns.len(), other.columns.len(), "parts of one table");
         for (mine, theirs) in self.columns.iter_mut().zip(other.columns) {
             mine.merge(theirs);
         }

@@ -709,6 +709,5 @@ fn has_key(bytes: &[u8], open: usize, wanted: &str) -> bool {
 /// checked before, and a record has fewer entries than bytes.
 #[inline]
 fn offset(value: usize) -> u32 {
-    debug_assert!(u32::try_from(value).is_ok());
-    value as u32
+    u32::try_from(value).expect("the size of the record was checked")
 }

@@ -544,7 +544,9 @@ proptest! {
     }
 
     #[test]
-    fn bytes_that_are_no_cedar_are_refused(text in "\\PC{0,200}") {
-        let _ = Policies::compile(&text);
+    fn text_that_is_not_cedar_is_refused(text in "\\PC{0,200}") {
+        // A blank line or a comment is valid Cedar.
+        prop_assume!(!text.trim().is_empty() && !text.trim().starts_with("//"));
+        prop_assert!(Policies::compile(&text).is_err());
     }
 }

@@ -134,7 +134,7 @@ pub(super) fn build(
             labels.clear();
             labels.resize(steps, other.to_owned());
         }
-        debug_assert_eq!(labels.len(), steps, "a builder gives a label a level");
+        assert_eq!(labels.len(), steps, "a builder gives one label for each level");
         let mut row = Vec::with_capacity(steps + 2);
         row.push(*value);
         row.extend(labels.iter().map(String::as_str));
