@@ -91,7 +91,7 @@ pub use message::is_message;
 pub use named::people;
 pub use people::spec;
 pub use place::{Place, PlaceError};
-pub use reading::Reading;
+pub use reading::{DecodedSegment, Reading};
 pub use recode::{Recoder, recoded_attributes};
 pub use records::split;
 pub use separators::Separators;

@@ -1,4 +1,6 @@
-//! Reads single fields of a message, for surveillance counts.
+//! Reads the values of a message, for surveillance counts and clinical records.
+
+use std::ops::Range;
 
 use crate::escape;
 use crate::fault::Fault;
@@ -19,6 +21,16 @@ use crate::place::Place;
 pub struct Reading<'a> {
     message: Message<'a>,
     lines: Vec<Line>,
+}
+
+/// A segment whose values are decoded.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct DecodedSegment {
+    /// Empty for a line that is not a segment.
+    pub name: String,
+    /// By the field's number, then by repetition, then by component. Subcomponents stay joined.
+    pub fields: Vec<Vec<Vec<String>>>,
 }
 
 impl<'a> Reading<'a> {
@@ -67,6 +79,37 @@ impl<'a> Reading<'a> {
                 }
             }
             segments.push(values);
+        }
+        segments
+    }
+
+    /// All segments, in order. Bytes that are invalid in the message's encoding become U+FFFD.
+    #[doc(hidden)]
+    pub fn segments(&self) -> Vec<DecodedSegment> {
+        let (message, separators) = (&self.message, &self.message.separators);
+        let component = |range: Range<usize>| {
+            let raw = &message.bytes[range];
+            let text = escape::read_lines(raw, separators, message.letters);
+            let text = text.unwrap_or_else(|| String::from_utf8_lossy(raw));
+            if text == "\"\"" { String::new() } else { text.into_owned() }
+        };
+        let repetition = |range: Range<usize>| -> Vec<String> {
+            pieces(message, range, separators.component).map(component).collect()
+        };
+        let field = |range: Range<usize>| -> Vec<Vec<String>> {
+            pieces(message, range, separators.repetition).map(repetition).collect()
+        };
+        let mut segments = Vec::new();
+        for line in self.lines.iter().filter(|line| line.start < line.end) {
+            let name = message.name(line);
+            let mut fields: Vec<_> =
+                pieces(message, line.start..line.end, separators.field).map(field).collect();
+            if name.is_some_and(|name| is_header(&name)) {
+                // MSH-1 is the first separator itself.
+                fields.insert(0, Vec::new());
+            }
+            let name = name.iter().flatten().copied().map(char::from).collect();
+            segments.push(DecodedSegment { name, fields });
         }
         segments
     }
