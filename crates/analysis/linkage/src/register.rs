@@ -105,14 +105,17 @@ pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients
     let wanted =
         |_: &str, findings: &[ColumnFinding]| columns(findings).unwrap_or_default().names();
     let mut patients = Patients::new();
-    for table in dataset::columns(inputs, &wanted, job)? {
+    // Files that are no tables are read below, or by the run.
+    let (tables, _) = dataset::collect_skipped(|| dataset::columns(inputs, &wanted, job));
+    for table in tables? {
         if let Some(columns) = columns(&table.findings) {
             add_table(&mut patients, &table, &columns, job)?;
         } else if let Some(column) = locally_coded(plan, &table.findings) {
             return Err(LinkageError::Rule(column));
         }
     }
-    for source in dataset::discover(inputs).map_err(DatasetError::from)?.files {
+    let found = dataset::Discovery::new(inputs).map_err(DatasetError::from)?;
+    for source in found.ignore_skipped("the run names what it leaves out") {
         let facts = source.format.facts();
         if facts.structure != Structure::Resources {
             continue;

@@ -53,7 +53,8 @@ fn main() -> ExitCode {
     if hashes(&cli.command) {
         processor::check(&console);
     }
-    let result = inputs::read_inputs(&mut cli.command, &console).and_then(|()| match cli.command {
+    let read = inputs::read_inputs(&mut cli.command, &console);
+    let run = || match cli.command {
         Command::Scan(args) => command::scan::run(&args, &console),
         Command::Review(args) => command::review::run(&args, &console),
         Command::Deid(args) => command::deid::run(&args, &console),
@@ -82,8 +83,8 @@ fn main() -> ExitCode {
         Command::Manual { out } => manual::write(&out, &console),
         Command::Synth(args) => command::synth::run(&args, &console),
         Command::Bench(args) => medveil_demo::bench::run(&args, &console),
-    });
-    match result {
+    };
+    match read.and_then(|()| command::left_out::naming_skipped(&console, run)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
             signals::pass_on();

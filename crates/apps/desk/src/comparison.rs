@@ -9,7 +9,7 @@ use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_deid_core::cell::identity;
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_run::{Source, discover};
+use medveil_run::{Discovery, Source};
 use medveil_table::Hints;
 use medveil_web::Look;
 
@@ -146,7 +146,8 @@ async fn excerpts(
         };
         let before = read(&source, hints, &number)?;
         let Some((path, hints)) = released else { return Ok([before, Excerpt::default()]) };
-        let files = discover(&[path]).map_err(Failed::coded)?.files;
+        let found = Discovery::new(&[path]).map_err(Failed::coded)?;
+        let files = found.ignore_skipped("a released file is one table");
         let after = files.first().map(|file| read(file, hints, &pseudonym)).transpose()?;
         Ok([before, after.unwrap_or_default()])
     })

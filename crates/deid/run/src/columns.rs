@@ -7,8 +7,9 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::utility::Column;
 use medveil_table::Filter;
 
+use crate::discovery::Discovery;
 use crate::error::DatasetError;
-use crate::source::{discover, open};
+use crate::source::{Source, open};
 
 /// Columns of one table.
 #[derive(Debug)]
@@ -69,20 +70,29 @@ pub fn select_counted<'a>(
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,
     job: &Job<'_>,
 ) -> Result<Vec<(TableColumns, Option<u64>)>, DatasetError> {
-    let mut all = Vec::new();
-    for source in &discover(inputs)?.files {
-        let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
-        let job = &source.job(job);
-        let Some(table) = source.format.table() else { continue };
-        let findings = crate::kinds::of_source(source, job).map_err(fail)?;
-        let (wanted, filter) = wanted(&source.name, &findings);
+    let tables = Discovery::new(inputs)?.retain(|source| source.format.table().is_some());
+    tables.report_skipped().iter().map(|source| source.select(wanted, job)).collect()
+}
+
+impl Source {
+    /// The wanted columns of this table, with the number of all its records if any is read.
+    #[doc(hidden)]
+    pub fn select<'a>(
+        &self,
+        wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,
+        job: &Job<'_>,
+    ) -> Result<(TableColumns, Option<u64>), DatasetError> {
+        let fail = |error| DatasetError::Table { file: self.path.display().to_string(), error };
+        let job = &self.job(job);
+        let table = self.table()?;
+        let findings = crate::kinds::of_source(self, job).map_err(fail)?;
+        let (wanted, filter) = wanted(&self.name, &findings);
         let is_wanted = |name: &str| wanted.iter().any(|other| other == name);
         let (columns, rows) = if wanted.is_empty() {
             (Vec::new(), None)
         } else {
-            table.select_counted(open(source)?, &is_wanted, &filter, job).map_err(fail)?
+            table.select_counted(open(self)?, &is_wanted, &filter, job).map_err(fail)?
         };
-        all.push((TableColumns { name: source.name.clone(), findings, columns }, rows));
+        Ok((TableColumns { name: self.name.clone(), findings, columns }, rows))
     }
-    Ok(all)
 }

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 
 use medveil_deid_core::job::Job;
 
+use crate::discovery::Discovery;
 use crate::error::DatasetError;
-use crate::source::{Source, discover, open};
+use crate::source::{Source, open};
 
 /// The distinct values of `columns` over all tables that have them, each once and in the order of
 /// their bytes. The value is `None` for a column with more than `limit`. Columns that no table has
@@ -20,7 +21,7 @@ pub fn distinct_values(
     limit: usize,
     job: &Job<'_>,
 ) -> Result<BTreeMap<String, Option<Vec<String>>>, DatasetError> {
-    distinct_values_in(&discover(inputs)?.files, columns, limit, job)
+    distinct_values_in(&Discovery::new(inputs)?.report_skipped(), columns, limit, job)
 }
 
 /// Like [`distinct_values`], for sources that were already found.

@@ -79,6 +79,12 @@ pub fn read_to_repeat(path: &Path) -> Result<MasterKey, KeyFileError> {
 /// Adds the table of `--patients` to a key, if one is named.
 pub fn with_patients(key: MasterKey, path: Option<&Path>) -> Result<MasterKey, KeyFileError> {
     let Some(path) = path else { return Ok(key) };
+    // The reader of lists leaves out hidden sheets, and reports any error.
+    if crate::source::is_named_as_workbook(path)
+        && let Ok(found) = crate::Discovery::new(&[path.to_owned()])
+    {
+        found.report_skipped();
+    }
     Ok(key.with_roster(Roster::open(path).map_err(KeyFileError::for_path(path))?))
 }
 

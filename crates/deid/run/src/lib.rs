@@ -18,6 +18,7 @@
 //! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
 //!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
+//! - `discovery.rs` lists inputs for other commands, with all that was skipped (`skipped.rs`).
 //! - `study_record` remembers a study's choices, so that its releases join.
 //! - `studies` checks that released DICOM studies are whole, and groups them by patient.
 //! - `linked.rs` and `earlier.rs` follow patients over several tables and earlier releases.
@@ -33,6 +34,7 @@ mod columns;
 mod compare;
 mod deidentify;
 mod dictionary;
+mod discovery;
 mod distinct;
 mod earlier;
 mod error;
@@ -64,6 +66,7 @@ mod rows;
 mod scan;
 mod schema;
 mod setup;
+mod skipped;
 mod source;
 mod spool;
 mod stage;
@@ -88,6 +91,8 @@ pub use columns::{TableColumns, columns, select, select_counted};
 pub use deidentify::questions;
 pub use deidentify::{deidentify, deidentify_and_deliver};
 pub use dictionary::describe_table;
+#[doc(hidden)]
+pub use discovery::{Discovery, collect_skipped};
 pub use distinct::{distinct_values, distinct_values_in};
 pub use error::DatasetError;
 pub use file_names::is_generic_name;
@@ -101,6 +106,8 @@ pub use intake::converted::Converted;
 pub use intake::declared::declare_hints;
 pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
 #[doc(hidden)]
+pub use intake::full_text::{Unsearched, read_full_text};
+#[doc(hidden)]
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
 #[doc(hidden)]
@@ -113,6 +120,8 @@ pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
+#[doc(hidden)]
+pub use skipped::{Part, Skipped};
 pub use source::{
     Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
     open_text,

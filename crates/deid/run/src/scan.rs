@@ -10,10 +10,11 @@ use medveil_errors::Message;
 use medveil_schema::{Join, Schema};
 use serde::Serialize;
 
+use crate::discovery::Discovery;
 use crate::error::DatasetError;
 use crate::formats::{Format, FormatError};
 use crate::schema::Tables;
-use crate::source::{Hidden, Source, discover};
+use crate::source::{Hidden, Source};
 use crate::withhold::{ScannedInputs, scan_readable};
 
 /// The findings in one file.
@@ -38,7 +39,7 @@ pub fn scan(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<Vec<Scanned>, DatasetError> {
-    let mut files = scan_sources(&discover(inputs)?.files, options, job)?;
+    let mut files = scan_sources(&Discovery::new(inputs)?.report_skipped(), options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     Ok(files)
 }

@@ -18,12 +18,14 @@ use medveil_table::{CachedCsv, ParquetDescription, ParquetPart, ParquetTable, Ta
 use medveil_words::Words;
 use serde::Serialize;
 
+use crate::discovery::Discovery;
 use crate::error::DatasetError;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, READABLE};
 use crate::intake;
 use crate::intake::Scope;
 use crate::packing::{Packing, UnpackError};
+use crate::skipped::Skipped;
 use crate::spool::{NamedCopies, Spool};
 
 /// One input: a file, or a table inside a file.
@@ -425,6 +427,8 @@ pub struct Sources {
     pub files: Vec<Source>,
     /// Files in folders that are no data, by name. They are not released.
     pub skipped: Vec<String>,
+    /// The skipped files and parts of workbooks that a person may have written.
+    pub(super) skipped_parts: Vec<Skipped>,
     /// Images. They become one source when all of them are found.
     pub(super) images: Vec<Image>,
     pub(super) unpacked_images: NamedCopies,
@@ -454,6 +458,14 @@ impl Sources {
             (name, reason)
         };
         self.unreadable.drain(..).map(reason).collect()
+    }
+
+    /// Leaves out the file at `path`, which the inputs call `name`.
+    pub(super) fn skip(&mut self, path: &Path, name: String) {
+        if !intake::is_housekeeping(path, &name) {
+            self.skipped_parts.push(Skipped::whole_file(path.to_owned()));
+        }
+        self.skipped.push(name);
     }
 
     pub(super) fn explain(&mut self, name: &str, words: Words) {
@@ -508,7 +520,7 @@ pub fn open_text(path: &Path) -> Result<File, SourceError> {
 
 /// The only table or resource of a file.
 pub(super) fn only(path: &Path) -> Result<Source, SourceError> {
-    single(path, discover(&[path.to_owned()])?.files)
+    single(path, Discovery::new(&[path.to_owned()])?.report_skipped())
 }
 
 /// A file of a release, byte for byte. `described` is its format in the receipt.
@@ -594,10 +606,14 @@ pub(super) fn parts(folder: &Path) -> std::io::Result<impl Iterator<Item = std::
     Ok(names(folder)?.into_iter().map(move |name| File::open(folder.join(name))))
 }
 
+pub(super) fn is_named_as_workbook(path: &Path) -> bool {
+    ends_in(path, &BOOKS)
+}
+
 /// Whether a file of this name may contain data.
 pub(super) fn holds_data(name: &str) -> bool {
     let inner = Path::new(bare(name));
-    is_data(inner) || ends_in(inner, &BOOKS) || is_named_as_image(inner)
+    is_data(inner) || is_named_as_workbook(inner) || is_named_as_image(inner)
 }
 
 /// Whether the name is that of a plain data file. Other files of a folder are skipped and named in

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::merkle::{Checkpoints, Hash};
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_run::{Source, discover_plain};
+use medveil_run::{Discovery, Source};
 use medveil_table::Side;
 
 use crate::layout::{Layout, SchemaFile};
@@ -98,14 +98,15 @@ pub(crate) fn place(row: u64, counts: impl IntoIterator<Item = u64>) -> Option<(
 
 /// The data files of a live source.
 pub(crate) fn live(path: &Path) -> Result<Vec<Source>, Reason> {
-    let sources = discover_plain(&[PathBuf::from(path)])
-        .map_err(|error| Reason::Source { fault: error.to_string() })?;
-    let mut sizes = sources.files.iter().flat_map(Source::images).map(|image| image.size);
+    let sources = Discovery::plain(&[PathBuf::from(path)])
+        .map_err(|error| Reason::Source { fault: error.to_string() })?
+        .ignore_skipped("`dataset add` names them, and a node's log must not");
+    let mut sizes = sources.iter().flat_map(Source::images).map(|image| image.size);
     if let Some(record) = sizes.position(|size| size > MAX_IMAGE as u64) {
         let (image, most) = (images::shown(record as u64), MAX_IMAGE >> 20);
         return Err(Reason::Source { fault: format!("{image} is larger than {most} MiB") });
     }
-    Ok(sources.files)
+    Ok(sources)
 }
 
 #[cfg(test)]

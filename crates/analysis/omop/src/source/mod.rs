@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
-use medveil_run::{Format, Source, discover};
+use medveil_run::{Discovery, Format, Source};
 use medveil_schema::table_name;
 
 use self::database::Database;
@@ -65,7 +65,7 @@ impl Input {
         scratch: &Path,
         job: &Job<'_>,
     ) -> Result<Input, Message> {
-        let sources = discover(inputs).map_err(|error| error.to_message())?.files;
+        let sources = Discovery::new(inputs).map_err(|error| error.to_message())?.report_skipped();
         let (resources, files): (Vec<_>, Vec<_>) = (sources.into_iter())
             .partition(|file| matches!(file.format, Format::FhirNdjson | Format::FhirJson));
         let (tables, mut unread) = tables(files, mapping, job)?;

@@ -5,7 +5,7 @@ use std::path::Path;
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
 use medveil_identifiers::cell;
-use medveil_run::{Source, discover};
+use medveil_run::{Discovery, Source};
 use medveil_schema::table_name;
 
 use super::no_column;
@@ -23,8 +23,8 @@ pub(crate) struct Table {
 impl Table {
     /// The table in one file.
     pub(crate) fn open(path: &Path, job: &Job<'_>) -> Result<Table, Message> {
-        let found = discover(&[path.to_owned()]).map_err(|error| error.to_message())?;
-        Table::new(found.files, job)
+        let found = Discovery::new(&[path.to_owned()]).map_err(|error| error.to_message())?;
+        Table::new(found.report_skipped(), job)
     }
 
     pub(super) fn new(files: Vec<Source>, job: &Job<'_>) -> Result<Table, Message> {

@@ -2,9 +2,31 @@
 
 use std::collections::BTreeMap;
 
-use medveil_run::{Released, ScannedInputs};
+use medveil_run::{Released, ScannedInputs, collect_skipped};
 
 use crate::console::Console;
+
+/// Runs `work`, and then names the files and sheets that its readers have skipped.
+pub fn naming_skipped<T>(console: &Console, work: impl FnOnce() -> T) -> T {
+    const SHOWN: usize = 20;
+    let (result, skipped) = collect_skipped(work);
+    skipped
+        .iter()
+        .take(SHOWN)
+        .for_each(|part| console.warn(part.describe().in_language(console.language())));
+    if let more @ 1.. = skipped.len().saturating_sub(SHOWN) {
+        console.warn(console.say(format!("{more} more skipped"), format!("另有 {more} 项已跳过")));
+    }
+    result
+}
+
+/// Reports the files among `inputs` that are no part of a dataset. Its reader reports any error.
+#[cfg(feature = "node")]
+pub(super) fn report_unregistered(inputs: &[std::path::PathBuf]) {
+    if let Ok(found) = medveil_run::Discovery::plain(inputs) {
+        found.report_skipped();
+    }
+}
 
 /// Prints each withheld file with its reason, and then the files without data.
 pub(super) fn print_unreleased(released: &Released, console: &Console) {

@@ -36,7 +36,8 @@ pub mod job_failure;
 mod job_joint;
 pub mod key;
 mod known;
-mod left_out;
+#[doc(hidden)]
+pub mod left_out;
 #[cfg(feature = "node")]
 pub mod omop;
 #[cfg(feature = "node")]

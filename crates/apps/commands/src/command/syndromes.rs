@@ -138,7 +138,9 @@ fn past(args: &SyndromesArgs, console: &Console) -> Result<Counts, Failure> {
     let cancelled = interruptible();
     let job = job(&args.run, &cancelled, &|_| ());
     let mut report = medveil_deid_core::input::ReadReport::default();
-    let counts = Counts::read_with_report(&args.past, &Named::default(), &job, &mut report);
+    let counts = super::left_out::naming_skipped(console, || {
+        Counts::read_with_report(&args.past, &Named::default(), &job, &mut report)
+    });
     console.report(&report);
     let counts = counts.map_err(Failure::invalid)?;
     if counts.weekly {

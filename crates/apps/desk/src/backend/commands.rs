@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use medveil_run::discover;
+use medveil_run::Discovery;
 use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
@@ -22,7 +22,8 @@ pub(super) async fn scan(tools: &dyn Tools, input: Input, schema: &Schema) -> Re
     let paths = input.resolved();
     let mut scan = Scan::from_json(&run(tools, arguments, input).await?);
     // Here the sources only serve sample rows, which the pages can do without.
-    let found = spawn(move |_| Ok(discover(&paths).unwrap_or_default().files)).await?;
+    let sources = |found: Discovery| found.ignore_skipped("the scan lists them");
+    let found = spawn(move |_| Ok(Discovery::new(&paths).map(sources).unwrap_or_default())).await?;
     let tables = scan.tables.iter();
     scan.sources =
         tables.map_while(|table| found.iter().find(|it| it.name == table.path).cloned()).collect();

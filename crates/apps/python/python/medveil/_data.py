@@ -5,6 +5,7 @@ from __future__ import annotations
 import codecs
 import json
 import os
+import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Protocol, Union, runtime_checkable
 
@@ -61,7 +62,11 @@ def library_of(table: object) -> str:
 def run(task: str, options: dict[str, Any], data: Data = ()) -> Any:
     """Runs a task of the engine on the data."""
     tables, files = _split(data)
-    return json.loads(_native.run(task, to_json(options), tables, files, None))
+    answer = json.loads(_native.run(task, to_json(options), tables, files, None))
+    if isinstance(answer, dict):
+        for part in answer.pop("skipped_parts", ()):
+            warnings.warn(part, stacklevel=3)
+    return answer
 
 
 def to_json(options: dict[str, Any]) -> str:

@@ -56,7 +56,13 @@ impl Task {
     }
 
     pub fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<String, Fault> {
-        Ok(self.0.run(inputs, cancelled)?.to_string())
+        let (answer, skipped) = medveil_run::collect_skipped(|| self.0.run(inputs, cancelled));
+        let mut answer = answer?;
+        if answer.is_object() && !skipped.is_empty() {
+            answer["skipped_parts"] =
+                skipped.iter().map(|part| part.describe().to_string()).collect();
+        }
+        Ok(answer.to_string())
     }
 }
 

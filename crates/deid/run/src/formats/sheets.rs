@@ -9,12 +9,14 @@ use medveil_sheets::{Sheet, Table, Workbook};
 use medveil_table::{Csv, TableFormat};
 
 use super::Format;
+use crate::intake::{head, office};
 use crate::packing::Packing;
-use crate::source::{Hidden, Source, SourceError, Sources};
+use crate::skipped::{Part, Skipped};
+use crate::source::{Hidden, Source, SourceError, Sources, read_error};
 use crate::spool::Spool;
 
 /// Adds the tables of the workbook at `path`, which the inputs call `name`: all of them, or only
-/// the sheet `wanted`. Sheets without a table are listed as skipped.
+/// the sheet `wanted`. All other text is listed as skipped.
 pub(crate) fn add(
     path: &Path,
     name: &str,
@@ -31,11 +33,15 @@ pub(crate) fn add(
     let mut book = Workbook::open(open).map_err(fault)?;
     let mut tables: Vec<(Sheet, (Table, Vec<usize>))> = Vec::new();
     let (mut hidden, mut remarks) = (Vec::new(), Vec::new());
+    let mut skipped = Vec::new();
     for sheet in book.sheets().to_vec() {
         if wanted.is_some_and(|wanted| wanted != sheet.name) {
+            let part = if sheet.hidden { Part::HiddenSheet } else { Part::Sheet };
+            skipped.push(part(sheet.name));
             continue;
         }
         if sheet.hidden && wanted.is_none() {
+            skipped.push(Part::HiddenSheet(sheet.name.clone()));
             hidden.push(sheet.name);
             continue;
         }
@@ -53,9 +59,21 @@ pub(crate) fn add(
             .iter()
             .map(|(sheet, _)| format!("{name}, sheet `{}`", sheet.name.escape_debug()));
         sources.skipped.extend(aside);
+        skipped.extend(remarks.into_iter().map(|(sheet, _)| Part::Sheet(sheet.name)));
     }
     if tables.is_empty() {
         return Err(SourceError::NoTable { path: path.display().to_string() });
+    }
+    if !open().and_then(office::comments).is_ok_and(|text| text.is_empty()) {
+        skipped.push(Part::Comments);
+    }
+    if !skipped.is_empty() {
+        // A file on disk is opened again on demand, since a folder may have thousands.
+        let is_on_disk = File::open(path).and_then(head).is_ok_and(|head| is_workbook(&head));
+        let copy = (!is_on_disk).then(open).transpose().map_err(|error| read_error(path, error))?;
+        let copy = copy.map(Spool::new);
+        let parts = skipped.into_iter().map(|part| Skipped::in_workbook(path, part, copy.clone()));
+        sources.skipped_parts.extend(parts);
     }
     let alone = tables.len() == 1;
     let stem = stem(name);

@@ -72,8 +72,11 @@ impl Budget {
     /// The budget of an archive. That of a folder is unlimited.
     pub(super) fn of_root(path: &Path) -> Budget {
         let archive = path.metadata().ok().filter(std::fs::Metadata::is_file);
-        let limit = |size: u64| size.saturating_mul(RATIO).saturating_add(ANY).min(MAX_GIB << 30);
-        Budget(archive.map_or(u64::MAX, |metadata| limit(metadata.len())))
+        archive.map_or(Budget(u64::MAX), |metadata| Budget::for_size(metadata.len()))
+    }
+
+    pub(super) fn for_size(size: u64) -> Budget {
+        Budget(size.saturating_mul(RATIO).saturating_add(ANY).min(MAX_GIB << 30))
     }
 
     pub(super) fn spend(&mut self, bytes: u64) -> io::Result<()> {
@@ -99,6 +102,7 @@ pub(super) fn unpack(
     archive: &Entry,
     prefix: &str,
     misread: &mut MisreadNames,
+    budget: &mut Budget,
 ) -> io::Result<Vec<Entry>> {
     let damaged = |_| invalid(ArchiveFault::Damaged);
     let mut zip = ZipArchive::new(BufReader::new(archive.open()?)).map_err(damaged)?;
@@ -109,7 +113,7 @@ pub(super) fn unpack(
     if declared_members(archive)?.is_some_and(|declared| declared > zip.len()) {
         return Err(invalid(ArchiveFault::RepeatedName));
     }
-    let (mut budget, mut members) = (Budget::of_root(&archive.path), Vec::new());
+    let mut members = Vec::new();
     // All names of an archive have the same code page.
     let mut western = Some(Vec::new());
     for at in 0..zip.len() {

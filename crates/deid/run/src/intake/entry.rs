@@ -156,7 +156,7 @@ impl Entry {
         Ok(())
     }
 
-    fn size(&self) -> io::Result<u64> {
+    pub(super) fn size(&self) -> io::Result<u64> {
         match &self.content {
             Some(content) => content.size(),
             None => Ok(std::fs::metadata(&self.path)?.len()),

@@ -12,6 +12,7 @@
 //! | `converted` | such tables as single files, for registration |
 //! | `known` | the list of `--known` in any table format |
 //! | `declared` | formats that the user states |
+//! | `full_text`, `office`, `tar` | all text of any file, for a search |
 
 use std::fs::{self, File};
 use std::io;
@@ -30,6 +31,7 @@ use crate::spool;
 use crate::spool::Spool;
 pub(super) use code_page::MisreadNames;
 pub(super) use headers::correct_reading;
+pub(super) use side_files::is_housekeeping;
 
 mod archive;
 mod code_page;
@@ -37,11 +39,14 @@ pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
 mod entry;
+pub(super) mod full_text;
 mod headers;
 pub(super) mod known;
+pub(super) mod office;
 pub(super) mod parts;
 mod side_files;
 mod table_logs;
+mod tar;
 mod unsupported;
 
 /// The files that count as data.
@@ -188,14 +193,14 @@ impl Intake<'_> {
                         let en = "not released: the transfer of these studies is incomplete";
                         let zh = "未发布：其中的检查尚未传输完整";
                         self.sources.explain(&name, Words { en: en.into(), zh: zh.into() });
-                        self.sources.skipped.push(name);
+                        self.sources.skip(&path, name);
                     }
                 }
                 Ok(metadata) if metadata.is_dir() => {
                     self.walk(&path, &format!("{name}/"), entries)?;
                 }
                 // Opening a named pipe or a device could block forever.
-                Ok(metadata) if !metadata.is_file() => self.sources.skipped.push(name),
+                Ok(metadata) if !metadata.is_file() => self.sources.skip(&path, name),
                 _ => entries.push(Entry::new(path, name)),
             }
         }
@@ -209,7 +214,7 @@ impl Intake<'_> {
         if self.scope >= Scope::ByName {
             for (name, error) in table_logs::take_tables(&mut entries) {
                 if self.is_excluded(&name) {
-                    self.sources.skipped.push(name);
+                    self.sources.skip(&root.join(&name), name);
                 } else {
                     self.sources.unreadable.push((name, error));
                 }
@@ -229,7 +234,7 @@ impl Intake<'_> {
                     || is_accessory(entry)
             };
             let (aside, rest): (Vec<_>, _) = entries.into_iter().partition(is_aside);
-            self.sources.skipped.extend(aside.into_iter().map(|entry| entry.name));
+            aside.into_iter().for_each(|entry| self.sources.skip(&entry.path, entry.name));
             entries = rest;
         }
         if !self.as_stored {
@@ -295,7 +300,7 @@ impl Intake<'_> {
         if is_data {
             return self.add_file(entry);
         }
-        self.sources.skipped.push(entry.name.clone());
+        self.sources.skip(&entry.path, entry.name.clone());
         Ok(())
     }
 
@@ -308,7 +313,7 @@ impl Intake<'_> {
             let en = "not released: the folder of the same name is read instead";
             let zh = "未发布：已读取与其同名的文件夹";
             self.sources.explain(&entry.name, Words { en: en.into(), zh: zh.into() });
-            self.sources.skipped.push(entry.name.clone());
+            self.sources.skip(&entry.path, entry.name.clone());
             return Ok(());
         }
         self.add_archive(entry, &format!("{stem}/"))
@@ -316,7 +321,8 @@ impl Intake<'_> {
 
     /// Adds the members of an archive, or none of them if it exceeds a limit.
     fn add_archive(&mut self, entry: &Entry, prefix: &str) -> Result<(), SourceError> {
-        let entries = archive::unpack(entry, prefix, &mut self.sources.misread_names);
+        let budget = &mut archive::Budget::of_root(&entry.path);
+        let entries = archive::unpack(entry, prefix, &mut self.sources.misread_names, budget);
         let entries = entries.map_err(|error| read_error(&entry.path, error))?;
         let (files, images) = (self.sources.files.len(), self.sources.images.len());
         self.add_all(&entry.path, entries).inspect_err(|_| {
@@ -328,7 +334,7 @@ impl Intake<'_> {
     fn add_file(&mut self, entry: &Entry) -> Result<(), SourceError> {
         match declared::find(self.rules, &entry.name) {
             Some(Declaration::Skip) => {
-                self.sources.skipped.push(entry.name.clone());
+                self.sources.skip(&entry.path, entry.name.clone());
                 Ok(())
             }
             Some(Declaration::Format(format)) => entry.add(Some(format), self.scope, self.sources),

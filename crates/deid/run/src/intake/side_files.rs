@@ -27,6 +27,17 @@ pub(super) fn by_name(name: &str) -> bool {
     is_lock(name) || name.split('/').any(|part| FOLDERS.contains(&part) || part.starts_with("._"))
 }
 
+/// Whether a system or Medveil itself has put the file beside the data, so that nobody misses it.
+pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
+    match name.rsplit('/').next().unwrap_or(name) {
+        INCOMPLETE_FOLDER => false,
+        ".DS_Store" | "Thumbs.db" | "desktop.ini" | "_SUCCESS" => true,
+        "receipt.json" | "schema.toml" | "coverage.toml" | "delivery.toml" => true,
+        "report.html" => path.with_file_name("receipt.json").exists(),
+        _ => by_name(name),
+    }
+}
+
 /// Whether a file begins like the attributes that macOS stores as `._NAME`.
 pub(super) fn is_apple_double(head: &[u8]) -> bool {
     head.starts_with(b"\0\x05\x16\x07")

@@ -331,7 +331,10 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let job = job(&args.run, &cancelled, &progress);
     let (found, schema) = match &extract {
         Some(folder) => read_unconverted(&[folder.path().to_owned()], &study, &job)?,
-        None => read(&args.inputs, args.label, &study, &job)?,
+        None => {
+            crate::command::left_out::report_unregistered(&args.inputs);
+            read(&args.inputs, args.label, &study, &job)?
+        }
     };
     bar.finish_and_clear();
     if let Err(error) = dataset::note_registration(&args.key, args.label.as_str(), &schema) {

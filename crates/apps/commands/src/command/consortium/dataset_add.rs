@@ -127,6 +127,10 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         )));
     }
     let plan = args.plan.as_deref().map(load_plan).transpose()?;
+    // A mapping reads more formats, and reports for itself.
+    if let (Source::Path(path), None) = (&entry.path, &args.mapping) {
+        crate::command::left_out::report_unregistered(std::slice::from_ref(path));
+    }
     let contents = check_source(args, &settings)?;
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);

@@ -138,8 +138,9 @@ fn verified_images(args: &SendArgs) -> Result<Vec<PathBuf>, Failure> {
         )));
     }
     let found =
-        dataset::discover_plain(&[args.release.join(&entry.path)]).map_err(Failure::invalid)?;
-    Ok(found.files.iter().flat_map(|file| file.images()).map(|image| image.path.clone()).collect())
+        dataset::Discovery::plain(&[args.release.join(&entry.path)]).map_err(Failure::invalid)?;
+    let files = found.report_skipped();
+    Ok(files.iter().flat_map(|file| file.images()).map(|image| image.path.clone()).collect())
 }
 
 /// Whether the report names an incomplete study, or an unreadable file that may have been an image.

@@ -1,0 +1,89 @@
+//! The data of some inputs, together with all that was skipped on the way.
+
+use std::cell::RefCell;
+use std::collections::HashSet;
+use std::path::PathBuf;
+
+use crate::intake::{self, Scope};
+use crate::skipped::Skipped;
+use crate::source::{Source, SourceError};
+
+/// What some inputs hold. It gives up its sources only to a caller that says what becomes of the
+/// skipped parts.
+#[must_use]
+pub struct Discovery {
+    sources: Vec<Source>,
+    skipped: Vec<Skipped>,
+}
+
+impl Discovery {
+    /// Lists files, folders, archives and workbooks. `visits.xlsx/Inpatients` names one sheet.
+    ///
+    /// # Errors
+    /// An input is unreadable or has no data.
+    pub fn new(inputs: &[PathBuf]) -> Result<Self, SourceError> {
+        Self::list(inputs, Scope::ByName)
+    }
+
+    /// Lists only the files that a dataset may consist of: those without a container.
+    ///
+    /// # Errors
+    /// Those of [`Discovery::new`], and a workbook that is named itself.
+    pub fn plain(inputs: &[PathBuf]) -> Result<Self, SourceError> {
+        Self::list(inputs, Scope::Registered)
+    }
+
+    /// Counts the sources that `is_wanted` refuses as skipped.
+    pub fn retain(mut self, is_wanted: impl Fn(&Source) -> bool) -> Self {
+        for source in self.sources.extract_if(.., |source| !is_wanted(source)) {
+            let images = source.images().iter().map(|image| image.path.clone());
+            let file = source.images().is_empty().then(|| source.path.clone());
+            self.skipped.extend(images.chain(file).map(Skipped::whole_file));
+        }
+        self
+    }
+
+    /// The sources and the skipped parts, for a caller that examines these itself.
+    pub fn into_parts(self) -> (Vec<Source>, Vec<Skipped>) {
+        (self.sources, self.skipped)
+    }
+
+    /// The sources. The skipped parts go to the front end, through [`collect_skipped`].
+    pub fn report_skipped(self) -> Vec<Source> {
+        REPORTED.with_borrow_mut(|reported| {
+            if let Some(reported) = reported {
+                reported.extend(self.skipped.into_iter().map(Skipped::without_content));
+            }
+        });
+        self.sources
+    }
+
+    /// The sources alone. The caller states why nobody needs to hear of the rest.
+    pub fn ignore_skipped(self, _reason: &'static str) -> Vec<Source> {
+        self.sources
+    }
+
+    fn list(inputs: &[PathBuf], scope: Scope) -> Result<Self, SourceError> {
+        let found = intake::list(inputs, scope)?.strict()?;
+        let mut skipped = found.skipped_parts;
+        skipped.retain(|part| !part.sheet_path().is_some_and(|sheet| inputs.contains(&sheet)));
+        skipped.sort_by(|a, b| a.file.cmp(&b.file));
+        Ok(Self { sources: found.files, skipped })
+    }
+}
+
+/// Runs `work`, and returns each part that it [reported](Discovery::report_skipped) on this thread.
+///
+/// The results of released functions such as [`columns`](crate::columns()) have no room for them.
+pub fn collect_skipped<T>(work: impl FnOnce() -> T) -> (T, Vec<Skipped>) {
+    let outer = REPORTED.replace(Some(Vec::new()));
+    let result = work();
+    let mut skipped = REPORTED.replace(outer).unwrap_or_default();
+    let mut seen = HashSet::new();
+    skipped.retain(|skipped| seen.insert((skipped.file.clone(), skipped.part.clone())));
+    (result, skipped)
+}
+
+thread_local! {
+    static REPORTED: RefCell<Option<Vec<Skipped>>> = const { RefCell::new(None) };
+}
