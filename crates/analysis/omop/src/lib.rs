@@ -50,6 +50,6 @@ pub use self::{
     mapper::{Mapped, map},
     mapping::{BUILT_IN, Mapping},
     model::{CODE_SYSTEM, PERSON_ID},
-    pool::{PoolOptions, Site, Summary, pool},
+    pool::{PoolOptions, Site, Summary, person_id, pool},
     proposals::{Proposals, propose, test_name},
 };

@@ -18,10 +18,7 @@ const DESCRIPTIONS: [(&str, Text); 22] = [
         "person_source_value",
         Text::new("the pseudonym, the same in every delivery", "假名，各次交付中保持不变"),
     ),
-    (
-        "person_id",
-        Text::new("the person; numbered anew in each pooling", "患者序号，每次合并时重新编号"),
-    ),
+    ("person_id", Text::new("the person; derived from the pseudonym", "患者序号，由假名推算得出")),
     (
         "gender_concept_id",
         Text::new("8507 male, 8532 female, 0 unknown", "8507 男，8532 女，0 未知"),

@@ -194,7 +194,7 @@ impl Copier<'_> {
         }
         let visit = self.visits.get(event.visit).copied();
         counts.without_visit += u64::from(visit.is_none() && !event.visit.is_empty());
-        let numbers = [Some(*rows), Some(person), visit, Some(self.site)];
+        let numbers = [Some(*rows), Some(self.persons.id(person)), visit, Some(self.site)];
         for (key, number) in self.keys.iter_mut().zip(numbers) {
             key.clear();
             // Writing to a string never fails.

@@ -22,6 +22,7 @@ use self::concepts::Concepts;
 use self::events::Events;
 use self::output::Output;
 use self::persons::Persons;
+pub use self::persons::person_id;
 pub use self::site::Site;
 pub use self::summary::Summary;
 use crate::csv::file_error;

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use medveil_deid_core::job::Job;
 use medveil_errors::Message;
 use medveil_identifiers::code::calendar::Date;
 use serde::Serialize;
+use sha2::{Digest as _, Sha256};
 
 use super::output::Output;
 use super::site::Site;
@@ -16,16 +17,27 @@ use crate::model::{Domain, PERSON_ID};
 const DEMOGRAPHICS: [&str; 4] =
     ["gender_concept_id", "year_of_birth", "race_concept_id", "ethnicity_concept_id"];
 
+/// The `person_id` of a pseudonym in pooled tables, unless another person already has it.
+///
+/// It follows from the pseudonym alone, so that the hospital can trace leaked rows by it. Its nine
+/// digits fit OMOP's 32-bit keys.
+pub fn person_id(pseudonym: &str) -> u32 {
+    let hash = Sha256::new_with_prefix("medveil/person-id/1").chain_update(pseudonym).finalize();
+    100_000_000 + (u64::from_be_bytes(std::array::from_fn(|at| hash[at])) % 900_000_000) as u32
+}
+
 pub(super) struct Persons {
     /// Whether equal pseudonyms of two hospitals mean one patient.
     pub(super) are_linked: bool,
     /// The position of each pseudonym. Without linkage, only those of the current site.
     positions: HashMap<Box<str>, usize>,
+    ids: HashSet<u32>,
     all: Vec<Person>,
 }
 
 #[derive(Default)]
 struct Person {
+    id: u32,
     pseudonym: Box<str>,
     /// What each of the person's sites has released, in the order of the sites.
     views: Vec<View>,
@@ -64,7 +76,12 @@ pub(super) struct Risk {
 
 impl Persons {
     pub(super) fn new(are_linked: bool) -> Persons {
-        Persons { are_linked, positions: HashMap::default(), all: Vec::new() }
+        Persons {
+            are_linked,
+            positions: HashMap::default(),
+            ids: HashSet::default(),
+            all: Vec::new(),
+        }
     }
 
     pub(super) fn add_site(&mut self, site: &Site, job: &Job<'_>) -> Result<(), Message> {
@@ -81,9 +98,13 @@ impl Persons {
         })
     }
 
-    /// The `person_id` of a pseudonym. A release may have a patient's events without the patient.
+    /// The number of a pseudonym. A release may have a patient's events without the patient.
     pub(super) fn number(&mut self, site: u32, pseudonym: &str) -> u32 {
         self.add_view(pseudonym, View { site, values: [0; 4] }) as u32 + 1
+    }
+
+    pub(super) fn id(&self, number: u32) -> u32 {
+        self.all[number as usize - 1].id
     }
 
     pub(super) fn add_event(&mut self, number: u32, day: Date) {
@@ -157,8 +178,8 @@ impl Persons {
         )?;
         let columns = [&["observation_period_id"][..], &Domain::ObservationPeriod.columns()];
         let (mut periods, mut rows) = (output.table("observation_period", &columns.concat())?, 0);
-        for (number, person) in (1_u32..).zip(&self.all) {
-            let (id, site) = (number.to_string(), person.views[0].site.to_string());
+        for person in &self.all {
+            let (id, site) = (person.id.to_string(), person.views[0].site.to_string());
             let [sex, year, race, ethnicity] = [0, 1, 2, 3].map(|at| person.agreed(at).to_string());
             persons.write(&[&id, &site, &person.pseudonym, &sex, &year, &race, &ethnicity])?;
             if let Some((day, [concept, code, source])) = person.deaths.iter().max() {
@@ -182,7 +203,11 @@ impl Persons {
     fn add_view(&mut self, pseudonym: &str, view: View) -> usize {
         let at = self.positions.get(pseudonym).copied().unwrap_or_else(|| {
             self.positions.insert(pseudonym.into(), self.all.len());
-            self.all.push(Person { pseudonym: pseudonym.into(), ..Person::default() });
+            let mut id = person_id(pseudonym);
+            while !self.ids.insert(id) {
+                id += 1;
+            }
+            self.all.push(Person { id, pseudonym: pseudonym.into(), ..Person::default() });
             self.all.len() - 1
         });
         let views = &mut self.all[at].views;

@@ -465,7 +465,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  \n  medveil verify trace.json --genesis genesis.toml\n\n\
                  此命令查找本院各次发布的假名，包括已销毁的发布。无法判断时退出码为 1。",
             ),
-            ("file", "泄露的记录：任意格式的表格、文件夹或任意文本"),
+            ("file", "泄露的记录：任意文件、压缩包或文件夹"),
             ("dir", "医院节点的文件夹"),
             ("out", "写入证据文件，可用 `medveil verify` 离线核验"),
         ],

@@ -15,6 +15,7 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::state::trail::TrailEntry;
 use medveil_ledger::{Digest, Outcome, ReleaseId};
+use medveil_omop::{PERSON_ID, person_id};
 use rusqlite::params;
 
 use super::index::{Commitment, Header, Index, Tag, tag};
@@ -177,16 +178,27 @@ impl Collector {
         })?;
         if ends.len() <= limit {
             let starts = std::iter::once(&0).chain(&ends);
-            self.add_values(starts.zip(&ends).map(|(start, end)| &text[*start..*end]));
+            let values = starts.zip(&ends).map(|(start, end)| &text[*start..*end]);
+            self.add_values(values.clone());
+            // The recipient's pooled tables have a number in place of the pseudonym.
+            if name == PERSON_ID {
+                let values = values.filter(|value| self.is_pseudonym(value));
+                let ids = Vec::from_iter(values.map(|value| person_id(value).to_string()));
+                self.add_values(ids.iter().map(String::as_str));
+            }
         }
         Ok(())
+    }
+
+    fn is_pseudonym(&self, value: &str) -> bool {
+        !value.contains('*') && !self.members.contains(&*identity(value))
     }
 
     /// Adds the distinct values of one column.
     fn add_values<'a>(&mut self, values: impl Iterator<Item = &'a str>) {
         let (mut first, mut shared) = (None::<String>, None::<usize>);
         for value in values {
-            if value.contains('*') || self.members.contains(&*identity(value)) {
+            if !self.is_pseudonym(value) {
                 continue;
             }
             // Most values recur in several tables.

@@ -46,6 +46,9 @@ pub struct Finding {
     pub chance: f64,
     /// How sure the finding is.
     pub confidence: Confidence,
+    /// All recipients of its linked study, if the ledger was asked.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub study_recipients: BTreeSet<OrganisationId>,
     /// The index of the first of the deliveries.
     #[serde(skip)]
     path: PathBuf,
@@ -63,6 +66,12 @@ pub enum Confidence {
     Likely,
     /// Releases for other recipients have, or may have, the same pseudonyms.
     Shared,
+}
+
+impl Confidence {
+    fn from_chance(chance: f64) -> Self {
+        if chance < 1e-9 { Self::Certain } else { Self::Likely }
+    }
 }
 
 /// The matches of one release.
@@ -164,11 +173,12 @@ impl Matches<'_> {
             deliveries: self.deliveries.clone(),
             pseudonyms_in_delivery: self.matched.len(),
             chance,
-            confidence: match (is_shared, chance < 1e-9) {
-                (true, _) => Confidence::Shared,
-                (false, true) => Confidence::Certain,
-                (false, false) => Confidence::Likely,
+            confidence: if is_shared {
+                Confidence::Shared
+            } else {
+                Confidence::from_chance(chance)
             },
+            study_recipients: BTreeSet::new(),
             path: self.path.clone(),
             matched: longest.into_iter().take(MAX_PROOFS).map(str::to_owned).collect(),
         }
@@ -176,6 +186,16 @@ impl Matches<'_> {
 }
 
 impl Finding {
+    /// Settles a [shared](Confidence::Shared) finding, given all who have received a release of its
+    /// linked study from any hospital. If that is only its own recipient, no doubt is left.
+    #[doc(hidden)]
+    pub fn settle(&mut self, recipients: BTreeSet<OrganisationId>) {
+        if recipients.iter().eq([&self.recipient]) {
+            self.confidence = Confidence::from_chance(self.chance);
+        }
+        self.study_recipients = recipients;
+    }
+
     /// The commitment of the first delivery, and proofs that it has some of the leak's pseudonyms.
     ///
     /// # Errors

@@ -7,9 +7,8 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::Path;
 
-use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
-use medveil_run::{DatasetError, Format, Source, columns, discover};
+use medveil_run::{DatasetError, Unsearched, read_full_text};
 
 /// The fewest characters of a pseudonym. Shorter words match by chance.
 const MIN_LENGTH: usize = 6;
@@ -24,6 +23,7 @@ const CHUNK: u64 = 1 << 20;
 #[derive(Default)]
 pub struct Leak {
     pub(super) words: BTreeSet<String>,
+    unsearched: Vec<Unsearched>,
 }
 
 impl std::fmt::Debug for Leak {
@@ -33,55 +33,26 @@ impl std::fmt::Debug for Leak {
 }
 
 impl Leak {
-    /// Reads a file or folder of any format that Medveil reads, or any text.
+    /// Reads all text in a file or folder, also inside archives, workbooks and documents.
     ///
     /// # Errors
-    /// It is missing, or a damaged workbook, archive or other binary file.
+    /// It is missing, or the job is cancelled.
     pub fn read(path: &Path, job: &Job<'_>) -> Result<Self, DatasetError> {
         let mut leak = Leak::default();
-        let inputs = [path.to_owned()];
-        let sources = match discover(&inputs) {
-            Ok(sources) => sources.files,
-            // An excerpt of a table is often no valid table.
-            Err(_) if is_text(path) => return leak.add_file(path).map(|()| leak),
-            Err(error) => return Err(error.into()),
-        };
-        for source in sources.iter().filter(|source| source.format != Format::Parquet) {
-            leak.add_source(source)?;
-        }
-        let is_parquet = |name: &str| {
-            sources.iter().any(|source| source.name == name && source.format == Format::Parquet)
-        };
-        if sources.iter().any(|source| source.format == Format::Parquet) {
-            let wanted = |name: &str, findings: &[ColumnFinding]| -> Vec<String> {
-                let findings = findings.iter().filter(|_| is_parquet(name));
-                findings.map(|finding| finding.name.clone()).collect()
-            };
-            for table in columns(&inputs, &wanted, job)? {
-                let labels = table.columns.iter().flat_map(|(_, column)| &column.labels);
-                labels.for_each(|label| leak.add_text(label));
-            }
-        }
-        Ok(leak)
+        let unsearched = read_full_text(path, job, &mut |text| leak.add_stream(text))?;
+        Ok(Leak { unsearched, ..leak })
     }
 
-    fn add_source(&mut self, source: &Source) -> Result<(), DatasetError> {
-        if source.format.is_folder() {
-            return source.images().iter().try_for_each(|image| self.add_file(&image.path));
-        }
-        let read = source.open().and_then(|file| self.add_stream(file));
-        read.map_err(|error| DatasetError::File { file: source.name.clone(), error })
-    }
-
-    fn add_file(&mut self, path: &Path) -> Result<(), DatasetError> {
-        let read = std::fs::File::open(path).and_then(|file| self.add_stream(file));
-        read.map_err(|error| DatasetError::File { file: path.display().to_string(), error })
+    /// The files that could not be searched, or only in part.
+    #[doc(hidden)]
+    pub fn unsearched(&self) -> &[Unsearched] {
+        &self.unsearched
     }
 
     /// Pseudonyms are ASCII, so they read the same in every encoding but UTF-16, where only zero
     /// bytes stand between their characters.
     fn add_stream(&mut self, mut stream: impl Read) -> std::io::Result<()> {
-        let mut bytes = Vec::new();
+        let (mut bytes, mut is_database) = (Vec::new(), false);
         loop {
             let is_last = stream.by_ref().take(CHUNK).read_to_end(&mut bytes)? < CHUNK as usize;
             let boundary = bytes.iter().rposition(|byte| b"\r\n\"\t".contains(byte));
@@ -89,6 +60,10 @@ impl Leak {
             let rest =
                 bytes.split_off(boundary.filter(|_| !is_last).map_or(bytes.len(), |at| at + 1));
             self.add_text(&String::from_utf8_lossy(&bytes));
+            is_database |= bytes.starts_with(b"SQLite format 3\0");
+            if is_database {
+                self.add_undelimited(&bytes);
+            }
             if bytes.contains(&0) {
                 bytes.retain(|byte| *byte != 0);
                 self.add_text(&String::from_utf8_lossy(&bytes));
@@ -98,6 +73,13 @@ impl Leak {
             }
             bytes = rest;
         }
+    }
+
+    /// A database stores the cells of a row without anything between them.
+    fn add_undelimited(&mut self, bytes: &[u8]) {
+        let runs = bytes.split(|byte| !byte.is_ascii_alphanumeric());
+        let windows = runs.flat_map(|run| run.windows(USUAL_LENGTH));
+        self.words.extend(windows.filter_map(|word| normal(str::from_utf8(word).ok()?)));
     }
 
     fn add_text(&mut self, text: &str) {
@@ -112,6 +94,15 @@ impl Leak {
             // A pseudonym may be part of a file name or of a compound key.
             if word.contains(['-', '_']) {
                 self.words.extend(word.split(['-', '_']).filter_map(normal));
+            }
+        }
+        // A narrow cell or a mail program breaks a pseudonym across two lines.
+        let pieces = || text.split_whitespace();
+        for (before, after) in pieces().zip(pieces().skip(1)) {
+            let start = words(before.trim_end_matches(['-', '='])).last().unwrap_or_default();
+            let end = words(after).next().unwrap_or_default();
+            if start.len() + end.len() == USUAL_LENGTH {
+                self.words.extend(normal(&format!("{start}{end}")));
             }
         }
         // A spreadsheet shows numeric pseudonyms with separators of thousands.
@@ -157,14 +148,6 @@ fn half_width(letter: char) -> char {
         '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0).unwrap_or(letter),
         _ => letter,
     }
-}
-
-/// Whether a file begins like text in any encoding.
-fn is_text(path: &Path) -> bool {
-    let mut head = Vec::new();
-    let read = std::fs::File::open(path).and_then(|file| file.take(512).read_to_end(&mut head));
-    let is_utf16 = head.starts_with(b"\xff\xfe") || head.starts_with(b"\xfe\xff");
-    read.is_ok() && (is_utf16 || !head.iter().any(|byte| matches!(byte, 1..=8)))
 }
 
 #[cfg(test)]

@@ -145,6 +145,16 @@ fn the_client_never_reaches_the_node() {
     }
 }
 
+/// The released `discover` lets a caller overlook what was skipped. `Discovery` does not.
+#[test]
+fn other_crates_list_their_inputs_through_discovery() {
+    for (path, text) in ["analysis", "apps", "services"].into_iter().flat_map(sources) {
+        let is_test = path.components().rev().take(3).any(|part| part.as_os_str() == "tests");
+        let discovers = text.contains("discover(") || text.contains("discover_plain(");
+        assert!(is_test || !discovers || !text.contains("medveil_run"), "{}", path.display());
+    }
+}
+
 /// `rustfmt` leaves long strings, comments and macros alone. Raw strings hold samples byte for
 /// byte, and may be longer.
 #[test]

@@ -9,10 +9,11 @@ use medveil_ledger::{Genesis, ReleaseId};
 use medveil_node::Folder;
 use medveil_table::Hints;
 use medveil_words::Text;
+use serde::Serialize;
 
-use super::{output, trace_evidence};
+use super::{output, trace_evidence, trace_study};
 use crate::command::{cores, write_new};
-use crate::console::{Console, interruptible};
+use crate::console::{Console, interruptible, printable};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::refused;
@@ -20,7 +21,7 @@ use crate::node_failure::refused;
 /// `medveil audit trace`.
 #[derive(Args, Debug)]
 pub struct TraceArgs {
-    /// The leaked rows: a table of any format, a folder, or any text
+    /// The leaked rows: any file, archive or folder
     file: PathBuf,
     /// The folder of the hospital's node
     #[arg(long, value_name = "DIR")]
@@ -38,14 +39,28 @@ pub struct TraceArgs {
     json: bool,
 }
 
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    trace: Trace,
+    unsearched: Vec<Unsearched>,
+}
+
+/// A file that could not be searched, or only in part.
+#[derive(Serialize)]
+struct Unsearched {
+    file: String,
+    reason: String,
+}
+
 pub(super) fn run(args: &TraceArgs, console: &Console) -> Result<(), Failure> {
-    let (found, genesis) = search(&args.file, &args.dir, console)?;
+    let (found, genesis) = search(&args.file, &args.dir, &args.node, console)?;
     // The findings come first, since the evidence needs a node, which may be down.
     match args.json {
         true => console.json(&found)?,
-        false => found.findings.iter().try_for_each(|finding| print(finding, console))?,
+        false => found.trace.findings.iter().try_for_each(|finding| print(finding, console))?,
     }
-    if found.findings.is_empty() {
+    if found.trace.findings.is_empty() {
         return Err(cannot_tell(&found, console));
     }
     if !args.json {
@@ -57,7 +72,7 @@ pub(super) fn run(args: &TraceArgs, console: &Console) -> Result<(), Failure> {
         ))?;
     }
     let Some(out) = &args.out else { return Ok(()) };
-    let evidence = trace_evidence::gather(&found.findings, &args.node, &genesis, console)?;
+    let evidence = trace_evidence::gather(&found.trace.findings, &args.node, &genesis, console)?;
     write_new(out, &evidence, args.overwrite, true)?;
     let written = console.text("evidence written", "已写入证据");
     console.note(format_args!("{written}: {}", out.display()));
@@ -66,13 +81,18 @@ pub(super) fn run(args: &TraceArgs, console: &Console) -> Result<(), Failure> {
 
 /// The release that leaked rows come from. If their recipient got them more than once, it is one of
 /// those releases, and the user is told of the others.
-pub(super) fn release_of(file: &Path, dir: &Path, console: &Console) -> Result<ReleaseId, Failure> {
-    let (found, _) = search(file, dir, console)?;
+pub(super) fn release_of(
+    file: &Path,
+    dir: &Path,
+    node: &NodeArgs,
+    console: &Console,
+) -> Result<ReleaseId, Failure> {
+    let (found, _) = search(file, dir, node, console)?;
     let is_certain = |recipient| {
-        let mut all = found.findings.iter();
+        let mut all = found.trace.findings.iter();
         all.all(|one| one.confidence == Confidence::Certain && one.recipient == recipient)
     };
-    match found.findings.as_slice() {
+    match found.trace.findings.as_slice() {
         [] => Err(cannot_tell(&found, console)),
         [first, others @ ..] if is_certain(first.recipient) => {
             let advice = console.text(
@@ -82,6 +102,15 @@ pub(super) fn release_of(file: &Path, dir: &Path, console: &Console) -> Result<R
             );
             for other in others {
                 console.note(format_args!("{advice}: release/{}", other.release));
+            }
+            let advice = console.text(
+                "warning: the recipient got another release under the same request, and may have \
+                 pooled them; its owner should trace the file too",
+                "警告：该接收方凭同一申请还获得了另一个发布，可能已将两者合并；\
+                 其数据方也应对该文件溯源",
+            );
+            for (release, owner) in trace_study::companions(first, node, console)? {
+                console.note(format_args!("{advice}: release/{release} ({owner})"));
             }
             Ok(first.release)
         }
@@ -97,7 +126,12 @@ pub(super) fn release_of(file: &Path, dir: &Path, console: &Console) -> Result<R
     }
 }
 
-fn search(file: &Path, dir: &Path, console: &Console) -> Result<(Trace, Genesis), Failure> {
+fn search(
+    file: &Path,
+    dir: &Path,
+    node: &NodeArgs,
+    console: &Console,
+) -> Result<(Report, Genesis), Failure> {
     let (folder, refuse) = (Folder::new(dir), |refusal| refused(&refusal, console));
     let settings = folder.settings().map_err(refuse)?.releases.unwrap_or_default().within(dir);
     let cancelled = interruptible();
@@ -110,21 +144,48 @@ fn search(file: &Path, dir: &Path, console: &Console) -> Result<(Trace, Genesis)
         progress: &|_| (),
     };
     let leak = Leak::read(file, &job)?;
-    let found = trace(&settings.folder, &leak).map_err(Failure::unusable)?;
-    Ok((found, folder.genesis().map_err(refuse)?))
+    let unsearched = Vec::from_iter(leak.unsearched().iter().map(|part| Unsearched {
+        file: part.file.display().to_string(),
+        reason: part.reason.in_language(console.language()).to_owned(),
+    }));
+    let label = console.text("not fully searched: ", "未能完整查找：");
+    for Unsearched { file, reason } in &unsearched {
+        console.warn(format_args!("{}: {label}{reason}", printable(file)));
+    }
+    let mut trace = trace(&settings.folder, &leak).map_err(Failure::unusable)?;
+    if trace_study::settle(&mut trace.findings, node, console).is_err() {
+        console.warn(console.text(
+            "cannot ask the node who else received this linked study; check --node and --account",
+            "无法向节点查询该关联研究的其他接收方；请检查 --node 和 --account",
+        ));
+    }
+    Ok((Report { trace, unsearched }, folder.genesis().map_err(refuse)?))
 }
 
-fn cannot_tell(found: &Trace, console: &Console) -> Failure {
-    let searched = found.searched;
+fn cannot_tell(found: &Report, console: &Console) -> Failure {
+    let (searched, unsearched) = (found.trace.searched, found.unsearched.len());
+    if unsearched > 0 {
+        return Failure::Refused(console.say(
+            format!(
+                "cannot tell: the files named above ({unsearched}) could not be searched in full, \
+                 and may have pseudonyms. The rest leads to no release (deliveries searched: \
+                 {searched}). This clears no recipient"
+            ),
+            format!(
+                "无法判断：上列 {unsearched} 个文件未能完整查找，其中可能含有假名；\
+                 其余内容未指向任何发布（已查找 {searched} 次交付）。此结果不能排除任何接收方"
+            ),
+        ));
+    }
     Failure::Refused(console.say(
         format!(
-            "cannot tell: the file has none of this hospital's pseudonyms (deliveries searched: \
-             {searched}). They were stripped or replaced, or the rows come from elsewhere. This \
-             clears no recipient"
+            "cannot tell: the text matches no release of this hospital better than chance \
+             (deliveries searched: {searched}). Its pseudonyms are too few, or were stripped, \
+             replaced or encoded, or the rows come from elsewhere. This clears no recipient"
         ),
         format!(
-            "无法判断：文件中没有本院的任何假名（已查找 {searched} 次交付）。假名可能已被删除或\
-             替换，记录也可能来自别处。此结果不能排除任何接收方"
+            "无法判断：文本与本院各次发布的吻合程度均未超出偶然（已查找 {searched} 次交付）。\
+             假名可能过少，或已被删除、替换、编码，记录也可能来自别处。此结果不能排除任何接收方"
         ),
     ))
 }
@@ -157,5 +218,13 @@ fn print(finding: &Finding, console: &Console) -> Result<(), Failure> {
              \n  交付    第 {deliveries} 次（找到 {pseudonyms} 个假名，其中 {within} 个在此交付中）\
              \n  可信度  {zh}（偶然吻合的概率至多为 {chance}）"
         ),
+    ))?;
+    if finding.study_recipients.is_empty() {
+        return Ok(());
+    }
+    let recipients = output::join(&finding.study_recipients, ", ");
+    console.print(console.say(
+        format!("  study       linked; its recipients on the ledger: {recipients}"),
+        format!("  研究    关联研究；账本上的全部接收方：{recipients}"),
     ))
 }

@@ -70,6 +70,7 @@ pub mod study;
 mod study_client;
 pub mod tariff;
 pub mod trace_evidence;
+mod trace_study;
 pub mod trail;
 pub mod vault;
 mod vault_reseal;

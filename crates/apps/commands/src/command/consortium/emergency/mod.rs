@@ -114,11 +114,13 @@ pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
     }
     let (signer, genesis) = connect(&args.node, args.genesis.as_deref(), console)?;
     let leak = Path::new(&args.object);
+    let named = object(args.emergency, &args.object, signer.chain(), console);
+    let is_leak = leak.is_file() || leak.is_dir() && named.is_err();
     let object = match (args.emergency, &args.dir) {
-        (Emergency::LeakedRelease, Some(dir)) if leak.is_file() => {
-            ObjectRef::release(super::audit_trace::release_of(leak, dir, console)?)
+        (Emergency::LeakedRelease, Some(dir)) if is_leak => {
+            ObjectRef::release(super::audit_trace::release_of(leak, dir, &args.node, console)?)
         }
-        _ => object(args.emergency, &args.object, signer.chain(), console)?,
+        _ => named?,
     };
     let papers = Papers::new(args.out.clone().unwrap_or_else(|| folder(args.emergency, object)));
     let mode = if args.dry_run { Mode::Look } else { Mode::Real };
