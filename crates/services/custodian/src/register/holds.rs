@@ -43,8 +43,11 @@ pub struct Hold {
     pub file: Option<String>,
     /// Its row in that file, counted from 1 without the header.
     pub row: Option<usize>,
-    /// The field that is at fault.
+    /// The field that is at fault, or the sheet that was skipped.
     pub field: Option<String>,
+    /// The words in a skipped part that may be ids.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub possible_ids: BTreeSet<String>,
 }
 
 /// The reason for a [`Hold`].
@@ -66,6 +69,8 @@ pub enum HoldCause {
     UnreadableFile,
     /// The file is one page of a search, and others are missing.
     MissingPages,
+    /// A sheet, a remark or a file beside the table was not read, and may name a patient.
+    SkippedPart,
 }
 
 impl Hold {
@@ -74,13 +79,21 @@ impl Hold {
         let parts = [&[cause as u8], patient.unwrap_or_default().as_bytes(), subject.as_bytes()];
         let id = Digest::of("medveil/hold/1", &parts).to_string()[..12].to_owned();
         let patient = patient.map(str::to_owned);
-        Self { id, cause, patient, file: None, row: None, field: None }
+        Self {
+            id,
+            cause,
+            patient,
+            file: None,
+            row: None,
+            field: None,
+            possible_ids: BTreeSet::new(),
+        }
     }
 
     /// Whether a dismissal lasts. A failed import must hold releases each time that it fails.
     fn stays_dismissed(&self) -> bool {
-        use HoldCause::{SkippedRow, UnknownPatient, UnknownStudy};
-        matches!(self.cause, UnknownPatient | UnknownStudy | SkippedRow)
+        use HoldCause::{SkippedPart, SkippedRow, UnknownPatient, UnknownStudy};
+        matches!(self.cause, UnknownPatient | UnknownStudy | SkippedRow | SkippedPart)
     }
 }
 

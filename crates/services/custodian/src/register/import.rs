@@ -13,8 +13,8 @@ use serde::Serialize;
 use super::pages::Pages;
 use super::spelling::loose;
 use super::{
-    Batch, Defaults, Fields, Hold, HoldCause, Origin, Recorder, RegisterError, Row, Spellings,
-    Summary, read_file,
+    Batch, Defaults, Fields, Hold, HoldCause, Origin, Recorder, RegisterError, Row, SkippedPart,
+    Spellings, Summary, read_file,
 };
 use crate::store::Store;
 
@@ -43,6 +43,8 @@ pub enum Issue {
     NarrowedConsent,
     /// The file is one page of a search, and others are missing.
     MissingPages,
+    /// A consent also limits which data may be collected for the datasets.
+    CollectionLimits,
 }
 
 /// The rows that have an issue, by issue and file.
@@ -69,6 +71,8 @@ pub struct Import<'a> {
     rows: Vec<ValidRow>,
     /// Skipped consents, each with its date. They are held if they may narrow a recorded one.
     skipped: Vec<(Hold, Option<u64>)>,
+    /// What was not read beside the tables, each with the hold that it causes if it is suspect.
+    parts: Vec<(SkippedPart, Hold)>,
     holds: Vec<Hold>,
     issues: Issues,
 }
@@ -108,6 +112,7 @@ impl<'a> Import<'a> {
             pages: Pages::default(),
             rows: Vec::new(),
             skipped: Vec::new(),
+            parts: Vec::new(),
             holds: Vec::new(),
             issues: Issues::new(),
         })
@@ -118,8 +123,7 @@ impl<'a> Import<'a> {
     /// # Errors
     /// [`RegisterError`] if the file is unreadable. The import must then be rejected.
     pub fn read(&mut self, path: &Path, job: &Job<'_>) -> Result<(), RegisterError> {
-        let name = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        self.files.push(Some(name.display().to_string()));
+        self.files.push(Some(absolute(path)));
         let (file, defaults) = (self.files.len() - 1, self.defaults);
         let mut pages = std::mem::take(&mut self.pages);
         pages.file = file;
@@ -128,10 +132,17 @@ impl<'a> Import<'a> {
         });
         self.pages = pages;
         // A mistyped file name loses no refusal.
-        if read.is_err() && path.exists() {
-            self.holds.push(self.hold(HoldCause::UnreadableFile, (file, 0), "", None, ""));
+        let whole = path.parent().filter(|workbook| workbook.is_file()).unwrap_or(path);
+        if read.is_err() && whole.exists() {
+            let hold = self.hold(HoldCause::UnreadableFile, (file, 0), "", None, "");
+            self.holds.push(Hold { file: Some(absolute(whole)), ..hold });
         }
-        read
+        self.add_parts(read?)
+    }
+
+    /// All that was not read beside the tables. If any is suspect, the import must be rejected.
+    pub fn skipped_parts(&self) -> impl Iterator<Item = &SkippedPart> {
+        self.parts.iter().map(|(part, _)| part)
     }
 
     /// Adds one decision that comes from no file.
@@ -151,8 +162,11 @@ impl<'a> Import<'a> {
     /// Stores the batch, which is then pending. Its holds take effect first.
     ///
     /// # Errors
-    /// Those of [`Batch::store`]. The import must then be rejected.
+    /// A skipped part is suspect, and those of [`Batch::store`]. The import must then be rejected.
     pub fn store(&mut self, accept_loss: bool) -> Result<Summary, RegisterError> {
+        if let Some(part) = self.skipped_parts().find(|part| part.is_suspect) {
+            return Err(RegisterError::Invalid(part.describe()));
+        }
         for file in self.pages.incomplete_files() {
             self.note(Issue::MissingPages, (file, 0));
             self.holds.push(self.hold(HoldCause::MissingPages, (file, 0), "", None, ""));
@@ -201,6 +215,8 @@ impl<'a> Import<'a> {
     /// # Errors
     /// [`RegisterError`] if the holds cannot be stored.
     pub fn reject(mut self) -> Result<Issues, RegisterError> {
+        let suspects = self.parts.iter().filter(|(part, _)| part.is_suspect);
+        self.holds.extend(suspects.map(|(_, hold)| hold.clone()));
         for row in self.rows.iter().filter(|row| row.is_new && row.effect == Effect::Deny) {
             self.holds.push(self.hold(HoldCause::NotImported, row.place, &row.patient, None, ""));
         }
@@ -210,9 +226,50 @@ impl<'a> Import<'a> {
         Ok(self.issues)
     }
 
+    fn add_parts(&mut self, new: Vec<SkippedPart>) -> Result<(), RegisterError> {
+        let dismissed = self.store.dismissed_holds()?;
+        let mut parts = std::mem::take(&mut self.parts);
+        let known: HashSet<_> = parts.iter().map(|(_, hold)| hold.id.clone()).collect();
+        for mut part in new {
+            let (file, sheet) = (absolute(&part.skipped.file), part.skipped.sheet());
+            let subject = format!("{file}:{}:{}", sheet.unwrap_or_default(), part.digest);
+            let hold = Hold {
+                file: Some(file),
+                field: sheet.map(str::to_owned),
+                possible_ids: std::mem::take(&mut part.ids),
+                ..Hold::new(HoldCause::SkippedPart, None, &subject)
+            };
+            part.is_suspect &= !dismissed.contains(&hold.id);
+            if !known.contains(&hold.id) {
+                parts.push((part, hold));
+            }
+        }
+        parts.retain(|(_, hold)| !self.reads_sheet_of(hold));
+        self.parts = parts;
+        Ok(())
+    }
+
+    fn paths(&self) -> impl Iterator<Item = &Path> {
+        self.files.iter().flatten().map(Path::new)
+    }
+
+    /// Whether the sheet of a hold on a skipped part is itself among the files.
+    fn reads_sheet_of(&self, hold: &Hold) -> bool {
+        let (Some(book), Some(sheet)) = (&hold.file, &hold.field) else { return false };
+        self.paths().any(|path| path == Path::new(book).join(sheet))
+    }
+
+    /// Whether a sheet of this workbook is among the files, so that the others were examined.
+    fn reads_workbook(&self, book: &Path) -> bool {
+        book.is_file() && self.paths().any(|path| path.parent() == Some(book))
+    }
+
     fn add(&mut self, file: usize, origin: Origin<'_>, row: Row) -> Result<(), RegisterError> {
         let place = (file, origin.number);
         let date = origin.date_ms.map(|date_ms| date_ms.to_string()).unwrap_or_default();
+        if origin.limits_collection && matches!(row, Row::Valid(..)) {
+            self.note(Issue::CollectionLimits, place);
+        }
         match row {
             Row::Valid(patient, decision) => return self.add_valid(place, patient, &decision),
             Row::Unreadable(field) => self.hold_unreadable(place, origin.patient, field),
@@ -283,7 +340,7 @@ impl<'a> Import<'a> {
     }
 
     /// The earlier holds that this import corrects: it has read their file whole, has a valid row
-    /// for their patient in their place, or has a new refusal of their patient.
+    /// for their patient in their place, or has a new refusal of each of their patients.
     fn corrected<'h>(&self, open: &'h [Hold]) -> Vec<&'h str> {
         if open.is_empty() {
             return Vec::new();
@@ -299,7 +356,14 @@ impl<'a> Import<'a> {
             let in_place = file.and_then(|file| places.get(&(file, hold.row.unwrap_or(1))));
             match hold.cause {
                 HoldCause::UnknownPatient => false,
-                HoldCause::UnreadableFile | HoldCause::MissingPages => file.is_some(),
+                HoldCause::UnreadableFile | HoldCause::MissingPages => {
+                    file.is_some() || hold.file.iter().any(|it| self.reads_workbook(it.as_ref()))
+                }
+                HoldCause::SkippedPart => {
+                    let ids = &hold.possible_ids;
+                    self.reads_sheet_of(hold)
+                        || !ids.is_empty() && ids.iter().all(|id| refusers.contains(id.as_str()))
+                }
                 _ if patient.as_ref().is_some_and(|patient| refusers.contains(patient)) => true,
                 HoldCause::UnreadableRow | HoldCause::SkippedRow => {
                     in_place.is_some_and(|id| patient.is_none_or(|patient| patient == loose(id)))
@@ -362,4 +426,8 @@ impl Findings {
 
 fn note(issues: &mut Issues, issue: Issue, (file, row): Place) {
     issues.entry((issue, file)).or_default().extend((row > 0).then_some(row));
+}
+
+fn absolute(path: &Path) -> String {
+    std::path::absolute(path).as_deref().unwrap_or(path).display().to_string()
 }

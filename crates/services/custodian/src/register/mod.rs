@@ -22,6 +22,7 @@ mod pages;
 mod recorder;
 mod review;
 mod row;
+mod skipped;
 mod spelling;
 mod table;
 mod view;
@@ -42,6 +43,8 @@ pub use recorder::{Batch, Recorder, Summary};
 pub(crate) use review::Review;
 use row::Origin;
 pub use row::{Defaults, Fields, Row};
+#[doc(hidden)]
+pub use skipped::SkippedPart;
 #[doc(hidden)]
 pub use spelling::Spellings;
 pub use table::patient_ids;
@@ -91,8 +94,8 @@ type Sink<'a> = &'a mut dyn FnMut(Origin<'_>, Row) -> Result<(), RegisterError>;
 /// each row with its number, counted from 1 without the header.
 ///
 /// # Errors
-/// [`RegisterError`] if the file is unreadable, has no decisions or lacks pages of its search, and
-/// those of `sink`.
+/// [`RegisterError`] if the file is unreadable, has no decisions, lacks pages of its search, or may
+/// name a patient outside its table; and those of `sink`.
 pub fn read(
     path: &Path,
     defaults: &Defaults,
@@ -100,7 +103,11 @@ pub fn read(
     sink: &mut dyn FnMut(usize, Row) -> Result<(), RegisterError>,
 ) -> Result<(), RegisterError> {
     let mut pages = Pages::default();
-    read_file(path, defaults, job, &mut pages, &mut |origin, row| sink(origin.number, row))?;
+    let skipped =
+        read_file(path, defaults, job, &mut pages, &mut |origin, row| sink(origin.number, row))?;
+    if let Some(part) = skipped.iter().find(|part| part.is_suspect) {
+        return Err(RegisterError::Invalid(part.describe()));
+    }
     if !pages.incomplete_files().is_empty() {
         let problem = message!(
             "consent.missing_pages",
@@ -118,23 +125,23 @@ fn read_file(
     job: &Job<'_>,
     pages: &mut Pages,
     sink: Sink<'_>,
-) -> Result<(), RegisterError> {
+) -> Result<Vec<SkippedPart>, RegisterError> {
     let mut is_empty = true;
     let mut sink = |origin: Origin<'_>, row| {
         is_empty = false;
         sink(origin, row)
     };
-    match fhir::open(path)? {
-        Some(file) => fhir::read(path, file, defaults, pages, &mut sink)?,
+    let skipped = match fhir::open(path)? {
+        Some(file) => fhir::read(path, file, defaults, pages, &mut sink).map(|()| Vec::new())?,
         None => table::read(path, defaults, job, &mut sink)?,
-    }
+    };
     if is_empty {
         return Err(invalid(
             path,
             message!("consent.input", "no decisions found", "未找到任何决定"),
         ));
     }
-    Ok(())
+    Ok(skipped)
 }
 
 fn invalid(path: &Path, message: Message) -> RegisterError {

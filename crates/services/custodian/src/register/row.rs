@@ -83,13 +83,15 @@ pub(super) struct Origin<'a> {
     pub(super) date_ms: Option<u64>,
     /// What a skipped row would have done; `None` if it decides nothing about data.
     pub(super) effect: Option<Effect>,
+    /// Whether its form also limits which data the hospital may collect for its datasets.
+    pub(super) limits_collection: bool,
 }
 
 impl<'a> Fields<'a> {
     /// The origin of a row of a table, which is skipped only if it is a consent.
     pub(super) fn origin(&self, number: usize) -> Origin<'a> {
         let (patient, date_ms) = (self.patient, self.day(self.date));
-        Origin { number, patient, date_ms, effect: Some(Effect::Permit) }
+        Origin { number, patient, date_ms, effect: Some(Effect::Permit), limits_collection: false }
     }
 
     /// Validates the fields.

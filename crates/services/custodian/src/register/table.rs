@@ -9,9 +9,10 @@ use medveil_deid_core::input::headers;
 use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::utility::Column;
 use medveil_errors::message;
-use medveil_run::{self as dataset, TableColumns};
-use medveil_table::Job;
+use medveil_run::{DatasetError, Discovery, Source, TableColumns};
+use medveil_table::{Filter, Job};
 
+use super::skipped::{IdPatterns, SkippedPart};
 use super::{Defaults, Fields, Origin, RegisterError, Row, Sink, invalid};
 
 /// The accepted headers of each column. The first three columns are required.
@@ -30,13 +31,18 @@ const HEADERS: [&[&str]; 12] = [
     &["until", "截止日期"],
 ];
 
+/// Passes the rows to `sink`, and returns everything else that the file has.
 pub(super) fn read(
     path: &Path,
     defaults: &Defaults,
     job: &Job<'_>,
     sink: Sink<'_>,
-) -> Result<(), RegisterError> {
-    let table = load(path, &HEADERS, job)?;
+) -> Result<Vec<SkippedPart>, RegisterError> {
+    let job = &with_header(path, job)?;
+    let (sources, mut skipped) = list(path)?.into_parts();
+    let source = only_table(path, &sources)?;
+    let table = load(source, &HEADERS, job)?;
+    skipped.extend(source.skipped_rows(job)?);
     let mut seen = Vec::new();
     // A misspelt `study` or `until` would widen every consent.
     for (number, finding) in (1_u32..).zip(&table.findings) {
@@ -57,11 +63,11 @@ pub(super) fn read(
             }
         }
     }
-    let rows = column(path, &table, HEADERS[0])?.rows();
+    let patients = column(path, &table, HEADERS[0])?;
     column(path, &table, HEADERS[1])?;
     let dates = DateFormat::infer(&column(path, &table, HEADERS[2])?.labels, job.hints.dates);
     let columns = HEADERS.map(|names| column(path, &table, names).ok());
-    for row in 0..rows {
+    for row in 0..patients.rows() {
         let cells =
             columns.map(|column| column.map(|column| text(column, row)).unwrap_or_default());
         if cells.iter().all(|cell| cell.is_empty()) {
@@ -104,7 +110,8 @@ pub(super) fn read(
         };
         sink(origin, parsed)?;
     }
-    Ok(())
+    let patterns = IdPatterns::new(&patients.labels, patients.rows());
+    Ok(skipped.into_iter().map(|part| patterns.examine(part)).collect())
 }
 
 /// The ids in the `patient` column of a table, in normal form, one for each row.
@@ -112,16 +119,43 @@ pub(super) fn read(
 /// # Errors
 /// [`RegisterError`] if the table is unreadable or lacks the column.
 pub fn patient_ids(path: &Path, job: &Job<'_>) -> Result<Vec<String>, RegisterError> {
-    let table = load(path, &HEADERS[..1], job)?;
+    let (job, sources) = (with_header(path, job)?, list(path)?.report_skipped());
+    let table = load(only_table(path, &sources)?, &HEADERS[..1], &job)?;
     let ids = column(path, &table, HEADERS[0])?;
     Ok((0..ids.rows()).map(|row| cell::identity(&text(ids, row)).into_owned()).collect())
 }
 
-fn load(path: &Path, headers: &[&[&str]], job: &Job<'_>) -> Result<TableColumns, RegisterError> {
+fn list(path: &Path) -> Result<Discovery, DatasetError> {
+    Ok(Discovery::new(&[path.to_owned()])?.retain(|source| source.format.table().is_some()))
+}
+
+fn only_table<'a>(path: &Path, sources: &'a [Source]) -> Result<&'a Source, RegisterError> {
+    let problem = match sources {
+        [table] if !path.is_dir() => return Ok(table),
+        [] => message!("consent.input", "expected one table", "应为单个表格"),
+        _ => {
+            let tables = Vec::from_iter(sources.iter().map(|table| table.path.to_string_lossy()));
+            let tables = tables.join(", ");
+            message!(
+                "consent.input",
+                "expected one table; name each table of decisions in one command: {tables}",
+                "应为单个表格；请在一条命令中逐一指定各张决定表：{tables}"
+            )
+        }
+    };
+    Err(invalid(path, problem))
+}
+
+fn load(source: &Source, headers: &[&[&str]], job: &Job<'_>) -> Result<TableColumns, DatasetError> {
     let wanted = |_: &str, findings: &[ColumnFinding]| {
         let names = findings.iter().map(|finding| finding.name.clone());
-        names.filter(|name| headers.iter().any(|names| is_one_of(name, names))).collect()
+        let names = names.filter(|name| headers.iter().any(|names| is_one_of(name, names)));
+        (names.collect(), Filter::default())
     };
+    Ok(source.select(&wanted, job)?.0)
+}
+
+fn with_header<'a>(path: &Path, job: &Job<'a>) -> Result<Job<'a>, RegisterError> {
     if job.hints.header == Some(false) {
         let problem = message!(
             "consent.input",
@@ -132,10 +166,7 @@ fn load(path: &Path, headers: &[&[&str]], job: &Job<'_>) -> Result<TableColumns,
     }
     let mut job = Job { ..*job };
     job.hints.header = Some(true);
-    let mut tables = dataset::columns(&[path.to_owned()], &wanted, &job)?;
-    tables.pop().filter(|_| tables.is_empty() && !path.is_dir()).ok_or_else(|| {
-        invalid(path, message!("consent.input", "expected one table", "应为单个表格"))
-    })
+    Ok(job)
 }
 
 fn column<'a>(

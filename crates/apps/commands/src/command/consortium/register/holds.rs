@@ -61,7 +61,8 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
     let columns =
         console.say(["hold", "patient", "cause", "source"], ["编号", "患者", "原因", "来源"]);
     let rows = holds.iter().map(|hold| {
-        let patient = hold.patient.as_deref().unwrap_or("-").escape_debug().to_string();
+        let ids = Vec::from_iter(hold.patient.iter().chain(&hold.possible_ids));
+        let patient = if ids.is_empty() { "-".to_owned() } else { console.list(&ids, 3) };
         vec![hold.id.clone(), patient, cause(hold, console), source(hold)]
     });
     output::table(&columns, console, rows)?;
@@ -139,9 +140,12 @@ fn cause(hold: &Hold, console: &Console) -> String {
         HoldCause::NotImported => console.text("its import failed", "所在的导入未成功"),
         HoldCause::SkippedRow => console.text("skipped for its", "因该字段被跳过："),
         HoldCause::MissingPages => console.text("pages are missing", "缺少其余各页"),
+        HoldCause::SkippedPart => console.text("skipped part", "有内容被跳过"),
         _ => console.text("unreadable file", "文件无法读取"),
     };
-    hold.field.as_ref().map_or_else(|| text.to_owned(), |field| format!("{text} `{field}`"))
+    hold.field
+        .as_ref()
+        .map_or_else(|| text.to_owned(), |field| format!("{text} `{}`", field.escape_debug()))
 }
 
 /// The file's name and the row.

@@ -112,6 +112,8 @@ struct Report<'a> {
     /// The height of the batch's block, if one was posted.
     height: Option<u64>,
     issues: Vec<Finding<'a>>,
+    /// The sheets, rows and files that were not read.
+    skipped: Vec<String>,
     /// The number of faulty rows and files, also of earlier imports, that hold releases.
     holds: usize,
 }
@@ -169,7 +171,20 @@ fn run(
     }
     let mut import = Import::begin(&recorder, &store, &defaults, &names)?;
     import.keeps_broader = args.keep_broader;
-    let recorded = read(&mut import).map_err(Failure::from).and_then(|()| {
+    let read = read(&mut import);
+    let skipped = import.skipped_parts().map(|part| part.describe());
+    let skipped = Vec::from_iter(skipped.map(|it| it.in_language(console.language()).to_owned()));
+    skipped.iter().for_each(|part| console.note(part));
+    let recorded = read.map_err(Failure::from).and_then(|()| {
+        if import.skipped_parts().any(|part| part.is_suspect) {
+            return Err(Failure::invalid(message!(
+                "consent.skipped_part",
+                "nothing was recorded: a skipped part may name a patient. Move its decisions into \
+                 the table, or dismiss its hold if it has none; then import the file again",
+                "未记录任何内容：跳过的部分可能提到患者。请将其中的决定移入表格；\
+                 若其中没有决定，请解除相应的暂停；然后重新导入"
+            )));
+        }
         if import.has_unreadable_rows() {
             return Err(Failure::invalid(message!(
                 "consent.unreadable",
@@ -191,7 +206,7 @@ fn run(
     drop(recorder);
     check_patients(&mut found, &hospital, &store, console)?;
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
-    Report { summary, height, issues, holds }.print(args.common.json, console)
+    Report { summary, height, issues, skipped, holds }.print(args.common.json, console)
 }
 
 /// The members and studies that the ledger knows.
@@ -312,6 +327,12 @@ impl Finding<'_> {
             Issue::NarrowedConsent => console.text(
                 "the patient's later, narrower consent replaces the broader one",
                 "该患者较晚签署、范围较窄的同意已取代范围较宽的同意",
+            ),
+            Issue::CollectionLimits => console.text(
+                "MII Broad Consent recorded for health research. It applies to all of the \
+                 patient's rows, so register only data that the form lets you collect",
+                "已将 MII 泛知情同意记录为同意健康研究。它适用于该患者的全部记录，\
+                 因此请只登记表单允许收集的数据",
             ),
             Issue::MissingPages => console.text(
                 "this is one page of a search, and others are missing",

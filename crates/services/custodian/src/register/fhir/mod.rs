@@ -3,6 +3,11 @@
 //! Permissions are read narrowly and denials widely. A code has its narrowest meaning in a
 //! permission and its widest in a denial. A restriction that has no equivalent here invalidates a
 //! permission, and widens a denial. Of several dates, a permission has the earliest.
+//!
+//! A form is recorded whole or not at all: its denial without its permission would turn a signed
+//! consent into an objection.
+
+mod mii;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -43,6 +48,7 @@ struct Provision {
     purpose: Vec<Coding>,
     class: Vec<Coding>,
     actor: Vec<Actor>,
+    code: Vec<Concept>,
     modifier_extension: Vec<Extension>,
     provision: Vec<Provision>,
     #[serde(flatten)]
@@ -97,6 +103,34 @@ struct Extension {
     value: String,
 }
 
+/// What one Consent resource comes to: all of its decisions, or one faulty row.
+struct Form {
+    rows: Vec<Row>,
+    /// Whether it denies something, even if that is not recorded.
+    refuses: bool,
+    /// Whether it also limits which data the hospital may collect for its datasets.
+    limits_collection: bool,
+}
+
+impl Form {
+    fn whole(mut rows: Vec<Row>) -> Self {
+        let refuses = rows
+            .iter()
+            .any(|row| matches!(row, Row::Valid(_, it) if it.kind.effect() == Effect::Deny));
+        let unreadable = rows.iter().position(|row| matches!(row, Row::Unreadable(_)));
+        let skipped = rows.iter().position(|row| matches!(row, Row::Skipped(_)));
+        if let Some(faulty) = unreadable.or(skipped) {
+            rows = vec![rows.swap_remove(faulty)];
+        }
+        Self { rows, refuses, limits_collection: false }
+    }
+
+    /// A form that denies something, and has no equivalent in the register.
+    fn unsupported() -> Self {
+        Self { refuses: true, ..Self::whole(vec![Row::Skipped("provision")]) }
+    }
+}
+
 const COMMERCE: &str = "urn:medveil:commerce";
 const STUDY: &str = "urn:medveil:study";
 
@@ -145,8 +179,8 @@ pub(super) fn read(
                     continue;
                 }
                 Some("Consent") => read_consent(resource, number + 1, defaults, sink)?,
-                Some(_) => {}
-                None => {
+                Some(_) if !contains_consent(&resource) => {}
+                _ => {
                     let origin = Origin { number: number + 1, ..Origin::default() };
                     sink(origin, Row::Unreadable("resourceType"))?;
                 }
@@ -173,13 +207,26 @@ fn read_consent(
         true => (consent.opts_out() || consent.provision.is_refusal()).then_some(Effect::Deny),
         false => Some(Effect::Permit),
     };
-    let origin = Origin { effect, ..Fields { patient, date, ..Fields::default() }.origin(number) };
-    let rows = match is_draft {
-        true => Ok(vec![Row::Skipped("status")]),
-        false => rows(&consent, resource, defaults),
+    let form = match is_draft {
+        true => Ok(Form::whole(vec![Row::Skipped("status")])),
+        false => read_form(&consent, resource, defaults),
     };
-    let rows = rows.unwrap_or_else(|field| vec![Row::Unreadable(field)]);
-    rows.into_iter().try_for_each(|row| sink(origin, row))
+    let Form { rows, refuses, limits_collection } =
+        form.unwrap_or_else(|field| Form::whole(vec![Row::Unreadable(field)]));
+    let effect = if refuses { Some(Effect::Deny) } else { effect };
+    let origin = Fields { patient, date, ..Fields::default() }.origin(number);
+    rows.into_iter().try_for_each(|row| sink(Origin { effect, limits_collection, ..origin }, row))
+}
+
+/// Whether another resource has a Consent inside, which would be skipped with it.
+fn contains_consent(value: &Value) -> bool {
+    match value {
+        Value::Object(members) => {
+            value["resourceType"] == "Consent" || members.values().any(contains_consent)
+        }
+        Value::Array(items) => items.iter().any(contains_consent),
+        _ => false,
+    }
 }
 
 /// Replaces references to the `fullUrl` of a bundle's Patient by that patient's id.
@@ -201,11 +248,11 @@ fn resolve_patients(bundle: &mut Value) {
     }
 }
 
-fn rows(
+fn read_form(
     consent: &Consent,
     mut resource: Value,
     defaults: &Defaults,
-) -> Result<Vec<Row>, &'static str> {
+) -> Result<Form, &'static str> {
     // Without the digest of a paper form, the resource is the form. Servers change `meta`.
     resource.as_object_mut().and_then(|members| members.remove("meta"));
     resource.sort_all_objects();
@@ -221,7 +268,7 @@ fn rows(
     // Such a form is about care, but may still forbid a use of data.
     let is_about_care = consent.is_about_care();
     if is_about_care && !consent.provision.denies_a_purpose() {
-        return Ok(vec![Row::Skipped("scope")]);
+        return Ok(Form::whole(vec![Row::Skipped("scope")]));
     }
     if !consent.modifier_extension.is_empty() {
         return Err("modifierExtension");
@@ -232,6 +279,9 @@ fn rows(
         digest: extension(&consent.extension, "urn:medveil:consent-form").unwrap_or(&digest),
         ..Fields::default()
     };
+    if mii::is_broad_consent(consent) {
+        return Ok(mii::read(consent, fields, defaults));
+    }
     let (root, rule) = (&consent.provision, &consent.policy_rule);
     let opts_in = rule.has("OPTIN") || rule.has("OPTINR");
     let opts_out = consent.opts_out();
@@ -268,6 +318,12 @@ fn rows(
             stack.push(([&[inner], &chain[..]].concat(), inner.r#type.ok_or("provision.type")?));
         }
     }
+    // A denial of some records or persons would be widened until it cancels the permission.
+    let permits = decisions.iter().any(|(_, kind)| kind.effect() == Effect::Permit);
+    let mut provisions = decisions.iter().flat_map(|(chain, _)| chain.first());
+    if permits && provisions.any(|provision| provision.is_unsupported_exclusion()) {
+        return Ok(Form::unsupported());
+    }
     // An exception lifts only the objection of its own day, so its whole form has one date.
     let exceptions = decisions.iter().filter(|(_, kind)| *kind == DecisionKind::Exception);
     let form_date =
@@ -276,7 +332,7 @@ fn rows(
         let date = form_date.unwrap_or_else(|| consent.date(chain, kind.effect(), defaults));
         consent.row(chain, *kind, Fields { date, ..fields }, defaults)
     });
-    Ok(rows.collect())
+    Ok(Form::whole(rows.collect()))
 }
 
 impl Consent {
@@ -350,8 +406,19 @@ impl Consent {
 
 impl Provision {
     fn is_restricted(&self) -> bool {
+        self.names_uses() || !self.is_supported()
+    }
+
+    fn names_uses(&self) -> bool {
         self.purpose.len() + self.class.len() + self.actor.len() + self.modifier_extension.len() > 0
-            || !self.is_supported()
+    }
+
+    /// Whether it denies no purpose of its own, but data or recipients that cannot be named here.
+    fn is_unsupported_exclusion(&self) -> bool {
+        let is_understood = self.is_supported()
+            && self.class.iter().all(|class| class.local("data-class").is_some())
+            && self.actor.iter().all(|actor| actor.recipient().is_some());
+        self.r#type == Some(Effect::Deny) && self.purpose.is_empty() && !is_understood
     }
 
     fn denies_a_purpose(&self) -> bool {
@@ -374,8 +441,13 @@ impl Provision {
         self.r#type == Some(Effect::Permit) && self.provision.is_empty()
     }
 
+    fn has_unknown_elements(&self) -> bool {
+        self.other.keys().any(|name| name != "id" && name != "extension")
+    }
+
     fn is_supported(&self) -> bool {
-        self.other.keys().all(|name| name == "id" || name == "extension")
+        self.code.is_empty()
+            && !self.has_unknown_elements()
             && self
                 .modifier_extension
                 .iter()
@@ -400,24 +472,23 @@ impl Coding {
     /// See <https://hl7.org/fhir/R4/v3/ActReason/cs.html> for the codes and their children.
     fn purposes(&self, effect: Effect) -> Option<Vec<&str>> {
         use Purpose::*;
-        let (narrow, wide): (Purpose, &[Purpose]) = match self.code.as_str() {
+        let (narrow, wide): (&[Purpose], &[Purpose]) = match self.code.as_str() {
             // It includes research on origin and ancestry, and the development of methods.
-            "HRESCH" => (HealthResearch, &[GeneralResearch]),
-            "CLINTRCH" => (ClinicalTrial, &[ClinicalTrial, DrugDevelopment]),
-            "TREAT" => (ClinicalCare, &[ClinicalCare, ClinicalTrial, HealthSurveillance]),
-            "ETREAT" => (EmergencyCare, &[EmergencyCare]),
-            "PUBHLTH" => (PublicHealth, &[PublicHealth]),
-            "HOPERAT" => (Operations, &[Operations, Insurance, Oversight]),
-            "HQUALIMP" => (QualityControl, &[QualityControl]),
+            "HRESCH" => (&[HealthResearch], &[GeneralResearch]),
+            "CLINTRCH" => (&[ClinicalTrial], &[ClinicalTrial, DrugDevelopment]),
+            "TREAT" => (&[ClinicalCare], &[ClinicalCare, ClinicalTrial, HealthSurveillance]),
+            "ETREAT" => (&[EmergencyCare], &[EmergencyCare]),
+            "PUBHLTH" => (&[PublicHealth], &[PublicHealth]),
+            "HPAYMT" => (&[BasicInsurance, Claims], &[Insurance]),
+            "HOPERAT" => (&[Operations], &[Operations, Insurance, Oversight]),
+            "HQUALIMP" => (&[QualityControl], &[QualityControl]),
             code => {
                 let duo = Purpose::ALL.iter().find(|purpose| purpose.duo() == Some(code));
                 return Some(vec![duo.map(|purpose| purpose.name()).or(self.local("purpose"))?]);
             }
         };
-        Some(match effect {
-            Effect::Permit => vec![narrow.name()],
-            Effect::Deny => wide.iter().map(|purpose| purpose.name()).collect(),
-        })
+        let purposes = if effect == Effect::Permit { narrow } else { wide };
+        Some(purposes.iter().map(|purpose| purpose.name()).collect())
     }
 }
 
