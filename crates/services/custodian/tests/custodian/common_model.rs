@@ -4,11 +4,14 @@ use std::fs;
 
 use medveil_custodian::audit::Fault;
 use medveil_custodian::common_model::stated_shares;
+use medveil_custodian::trace::Confidence;
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
+use medveil_omop::{PoolOptions, Site, pool};
 
 use crate::challenge::{audited, caught};
+use crate::traces::{findings, job};
 use crate::world::*;
 
 const MAPPING: &str = "version = 1
@@ -69,6 +72,22 @@ fn a_release_has_the_models_tables_of_consenting_patients_and_passes_its_audit()
     assert!(results.contains(",5.05,mmol/L,101 mg/dL,") && !results.contains("P00"), "{results}");
     assert!(read("coverage.toml").contains("unmapped-percent = 50"));
     assert_eq!(audited(&world, request, 100).findings, []);
+}
+
+#[test]
+fn pooled_measurements_lead_to_their_release() {
+    let world = hospital("labs").consenting(1..=15);
+    let request = world.granted();
+    turn(&world);
+    let site = Site::open("north", &world.release_folder(request, 1), &job()).unwrap();
+    let out = tempfile::tempdir().unwrap();
+    pool(vec![site], &PoolOptions::default(), out.path(), &job()).unwrap();
+    let rows = fs::read(out.path().join("measurement.csv")).unwrap();
+    let found = findings(&world, "found.csv", &rows).remove(0);
+    assert_eq!(
+        (found.request, found.pseudonyms, found.confidence),
+        (request, 15, Confidence::Certain)
+    );
 }
 
 #[test]

@@ -383,7 +383,7 @@ fn row(id: &str, decision: &str, days: u64) -> String {
 }
 
 /// A hospital with twenty registered patients and no decisions.
-fn hospital() -> World {
+pub fn hospital() -> World {
     let world = World::new(20);
     world.chain().adopt_newest_rules();
     world.keeper().turn().unwrap();
@@ -398,14 +398,14 @@ fn enrol_as(world: &mut World, number: u8, id: &str) {
     world.handles.insert(number, invited.handle);
 }
 
-fn release(world: &World, mode: ConsentMode) -> RequestId {
+pub fn release(world: &World, mode: ConsentMode) -> RequestId {
     let request = world.request("research", |terms| terms.consent = mode);
     world.keeper().turn().unwrap();
     request
 }
 
 /// The causes of the holds, after checking that the release waits for them and health says so.
-fn causes(world: &World, request: RequestId) -> Vec<HoldCause> {
+pub fn causes(world: &World, request: RequestId) -> Vec<HoldCause> {
     let mut keeper = world.keeper();
     assert_eq!(keeper.turn().unwrap().waiting.len(), 1);
     let holds = keeper.store().holds().unwrap();
@@ -421,9 +421,13 @@ fn record(world: &World, rows: &str) -> Issues {
 }
 
 /// Imports a file as the command does. The error has the issues of a rejected import.
-fn import(world: &World, name: &str, text: &str) -> Result<Issues, Issues> {
+pub fn import(world: &World, name: &str, text: &str) -> Result<Issues, Issues> {
     let path = world.home.path().join(name);
     std::fs::write(&path, text).unwrap();
+    import_files(world, &[&path])
+}
+
+pub fn import_files(world: &World, paths: &[&std::path::Path]) -> Result<Issues, Issues> {
     let now_ms = world.chain().now_ms();
     let mut defaults = Defaults::new(world.book.chain(), now_ms);
     (defaults.form, defaults.digest) = (Some("v1".into()), Some(Digest([2; 32])));
@@ -439,7 +443,10 @@ fn import(world: &World, name: &str, text: &str) -> Result<Issues, Issues> {
     let recorder =
         Recorder::open(&world.settings(), &world.book, world.book.organisation()).unwrap();
     let mut import = Import::begin(&recorder, keeper.store(), &defaults, &names).unwrap();
-    if import.read(&path, &job).is_err() || import.has_unreadable_rows() {
+    if paths.iter().any(|path| import.read(path, &job).is_err())
+        || import.skipped_parts().any(|part| part.is_suspect)
+        || import.has_unreadable_rows()
+    {
         return Err(import.reject().unwrap());
     }
     let summary = import.store(false).unwrap();

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
+use medveil_custodian::trace::Confidence;
 use medveil_custodian::*;
 use medveil_deid_core::code::resident_id::compose;
 use medveil_ledger::action::*;
@@ -218,6 +219,14 @@ fn two_hospitals_release_one_pseudonym_for_a_patient_with_a_member_down_and_one_
         serde_json::from_slice::<serde_json::Value>(&report).unwrap()["linkage"],
         serde_json::json!({ "by_id": 23, "by_name": 1, "unidentified": 1 })
     );
+
+    // Leaked rows lead to one recipient only if the study has no other.
+    let leak = String::from_iter(here.iter().map(|row| row.join(",") + "\n"));
+    let mut found = crate::traces::findings(&one, "found.csv", leak.as_bytes()).remove(0);
+    found.settle([found.recipient, organisation("another")].into());
+    assert_eq!(found.confidence, Confidence::Shared);
+    found.settle([found.recipient].into());
+    assert_eq!(found.confidence, Confidence::Certain);
 
     // The auditor needs no member, and no quota.
     one.chain().apply_action(&key(1), StudyClose { study });

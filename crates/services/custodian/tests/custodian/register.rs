@@ -27,7 +27,7 @@ const HEADER: &str = "patient,decision,date,purpose,study\n";
 const NOW_MS: u64 = 1_767_225_600_000;
 const CHAIN: ChainId = ChainId([1; 32]);
 
-fn parse(text: &str) -> Result<Vec<Row>, RegisterError> {
+pub fn parse(text: &str) -> Result<Vec<Row>, RegisterError> {
     let file = tempfile::Builder::new().suffix(".csv").tempfile().unwrap();
     std::fs::write(&file, text).unwrap();
     let mut defaults = Defaults::new(CHAIN, NOW_MS);
@@ -49,7 +49,7 @@ fn parse(text: &str) -> Result<Vec<Row>, RegisterError> {
 }
 
 /// The answer of a file's valid rows for genetic research in the study `hospital-1/a`.
-fn decide(text: &str) -> Answer {
+pub fn decide(text: &str) -> Answer {
     let valid = |row| if let Row::Valid(_, decision) = row { Some(decision) } else { None };
     let decisions: Vec<_> = parse(text).unwrap().into_iter().filter_map(valid).collect();
     let recipient = organisation("hospital-1");

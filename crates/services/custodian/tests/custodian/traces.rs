@@ -1,6 +1,7 @@
 //! Leaked rows lead to their release, also after its destruction.
 
 use std::num::NonZeroUsize;
+use std::sync::atomic::AtomicBool;
 
 use medveil_custodian::trace::{Confidence, Finding, Leak, trace};
 use medveil_ledger::action::DestructionOrder;
@@ -15,15 +16,23 @@ use crate::world::*;
 pub fn findings(world: &World, name: &str, content: &[u8]) -> Vec<Finding> {
     let path = world.home.path().join(name);
     std::fs::write(&path, content).unwrap();
-    let job = medveil_table::Job {
+    trace(&world.settings().folder, &read_leak(&path)).unwrap().findings
+}
+
+pub fn read_leak(path: &std::path::Path) -> Leak {
+    Leak::read(path, &job()).unwrap()
+}
+
+pub fn job() -> medveil_table::Job<'static> {
+    static NEVER: AtomicBool = AtomicBool::new(false);
+    medveil_table::Job {
         threads: NonZeroUsize::MIN,
         memory: 1 << 24,
         max_record: 1 << 20,
         hints: Default::default(),
-        cancelled: &false.into(),
+        cancelled: &NEVER,
         progress: &|_| (),
-    };
-    trace(&world.settings().folder, &Leak::read(&path, &job).unwrap()).unwrap().findings
+    }
 }
 
 fn text(rows: &[Vec<String>], delimiter: &str) -> String {
