@@ -175,7 +175,6 @@ impl Template {
                     DataClass::VitalSigns,
                 ]),
                 commercial: true,
-                on_withdrawal: OnWithdrawal::Destroy,
                 min_cohort: 100,
                 price: Price {
                     fen: 1_000_000,

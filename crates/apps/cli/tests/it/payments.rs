@@ -113,6 +113,7 @@ fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash()
     first("datasets", &|_| true);
     // They are of one sex, so that the risk is low. The last has a wallet, and does not agree.
     let numbers = [2, 4, 6, 8, 10, 12, 14];
+    let mut consents = Vec::new();
     let handles = numbers.map(|number| {
         let invite = format!("patient invite --record P{number:04} --dir {folder}");
         let invited = ok(0, &format!("{invite} --code-out {number}.txt"));
@@ -121,7 +122,7 @@ fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash()
         home.ok(&words(&enrol));
         if number < 14 {
             let grant = "consent grant --permit actuarial --recipient insurer --commerce included";
-            ok(0, &format!("{grant} --account {number}.key"));
+            consents.push(ok(0, &format!("{grant} --account {number}.key"))["consent"].take());
         }
         invited["patient"].as_str().unwrap().to_owned()
     });
@@ -166,6 +167,14 @@ fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash()
         assert_eq!(vouchers.matches(&format!("{voucher},{amount}")).count(), 1, "{vouchers}");
         assert!(payroll.contains(&format!("{voucher},\"P{number:04}\",{amount}")));
     }
+
+    // A withdrawal corrects the delivery. One fen, the fee for an access, is enough to fetch it.
+    ok(0, &format!("consent withdraw {} --account 2.key", consents[0].as_str().unwrap()));
+    first("events?kind=deletion.ordered", &|_| true);
+    ok(CLEARER, "tariff receive hospital-1/licence 0.01 --payer insurer-1 --reference in-2");
+    let corrected = ok(INSURER, "release fetch hospital-1/licence --out data");
+    assert_eq!(corrected["delivery"]["patients"]["withdrawn"], 1, "{corrected}");
+    ok(INSURER, "project attest hospital-1/licence --delivery 2");
 }
 
 #[test]

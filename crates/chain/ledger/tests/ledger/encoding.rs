@@ -18,7 +18,7 @@ use medveil_ledger::state::parameters::Parameter;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::template::Template;
-use medveil_ledger::terms::Sandbox;
+use medveil_ledger::terms::{OnWithdrawal, Sandbox};
 use medveil_ledger::vocabulary::*;
 use medveil_ledger::*;
 use proptest::prelude::*;
@@ -120,6 +120,7 @@ fn life_actions(chain: &Chain) -> Vec<Action> {
     let provisions = Provisions::new(vec![provision, denial]).unwrap();
     let mut terms =
         Template::InsuranceLicence.terms(&scene::particulars(chain, "hospital-1", [dataset]));
+    terms.on_withdrawal = OnWithdrawal::Destroy;
     terms.study = Some(StudyId([0x19; 32]));
     terms.sandbox = Some(Sandbox { participants: 3, records: 1000, until_ms: terms.term.until_ms });
     let mut ask = scene::ask(contract, [dataset]);
