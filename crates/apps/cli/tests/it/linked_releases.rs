@@ -129,4 +129,22 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
     home.ok(&["verify", "own/receipt.json", "--raw", "1.csv", "--key", "own.key"]);
     let spent = ok(1, &format!("study show {STUDY}"))["spent"].take();
     assert_eq!(spent, json!({ "hospital-1": 40, "hospital-2": 80 }));
+
+    one_command_attests_the_fetched_deletions_of_all_hospitals(&trial);
+}
+
+fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial) {
+    let ok = |member, line: &str| trial.ok(member, &words(line));
+    for (member, row) in [(0, 0), (1, 39)] {
+        let record = &trial.network.home.column(&format!("{member}.csv"), "patient_id")[row];
+        let form = format!("--form v1 --form-of approval.txt --dir {}", trial.network.dir(member));
+        ok(member, &format!("consent record objection --record {record} {form}"));
+    }
+    both(trial, "events?kind=deletion.ordered");
+    let attest = "project attest hospital-1/pooled --delivery 9";
+    let early = trial.run(RESEARCHER, &words(attest));
+    assert!(early.code == Some(1) && early.stderr.contains("still open"), "{}", early.all());
+    ok(RESEARCHER, "release fetch hospital-1/pooled --out pooled");
+    assert_eq!(ok(RESEARCHER, attest)["open"], json!([]));
+    both(trial, "events?kind=deletion.attested");
 }

@@ -52,6 +52,7 @@ pub mod output;
 pub mod patient;
 mod previews;
 pub mod project;
+mod project_attest;
 pub mod proof;
 pub mod references;
 pub mod register;

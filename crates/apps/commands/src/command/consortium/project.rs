@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, Subcommand};
 use medveil_client::Client;
-use medveil_ledger::action::{
-    DeliveryAttest, ProjectOrder, ProjectRenew, ProjectSchedule, ProjectSetTeam,
-};
+use medveil_ledger::action::{ProjectOrder, ProjectRenew, ProjectSchedule, ProjectSetTeam};
 use medveil_ledger::state::project::{Deliveries, Project};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus};
@@ -101,9 +99,10 @@ pub enum ProjectCommand {
         /// The release's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
         release: IdOrContract<ReleaseId>,
-        /// The number of the last delivery that you have applied
+        /// The number of the last delivery that you have applied [default: the last that your
+        /// organisation has fetched from each hospital]
         #[arg(long, value_name = "N")]
-        delivery: u64,
+        delivery: Option<u64>,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
@@ -165,12 +164,7 @@ pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
         ProjectCommand::Renew { target, approve } => renew(target, *approve, console),
         ProjectCommand::Attest { release, delivery, common } => {
             let signer = Signer::new(&common.sign, console)?;
-            let release = release.released(&signer, console)?;
-            let said = console.say(
-                format!("attested the deletions up to delivery {delivery}"),
-                format!("已确认完成截至第 {delivery} 次交付的删除"),
-            );
-            signer.tell(DeliveryAttest { release, number: *delivery }, &said, common.json, console)
+            super::project_attest::run(&signer, *release, *delivery, common.json, console)
         }
     }
 }

@@ -79,14 +79,6 @@ impl IdOrContract<ReleaseId> {
             all => Ok(Releases::Several(id, all.iter().map(|part| part.dataset).collect())),
         }
     }
-
-    /// The only release of the signer's granted request.
-    pub(super) fn released(self, signer: &Signer, console: &Console) -> Result<ReleaseId, Failure> {
-        match self.releases(signer, console)? {
-            Releases::One(id) => Ok(id),
-            Releases::Several(..) => Err(no_single_release(console)),
-        }
-    }
 }
 
 /// What an id or a contract stands for.

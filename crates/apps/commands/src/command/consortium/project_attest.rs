@@ -1,0 +1,94 @@
+//! `medveil project attest`: confirms the deletions of one release, or of a whole pooled study.
+//!
+//! Each hospital numbers its own deliveries. One number therefore cannot say what a recipient has
+//! applied, and a delivery is covered only once the recipient has fetched it.
+
+use medveil_ledger::action::DeliveryAttest;
+use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::Request;
+use medveil_ledger::{ObjectRef, ReleaseId, RequestId};
+use medveil_protocol::{Event, List, Record, paths};
+use serde_json::{Value, json};
+
+use super::output::get;
+use super::project::deliveries;
+use super::request_lookup::IdOrContract;
+use crate::console::Console;
+use crate::failure::Failure;
+use crate::signer::{Signer, done};
+
+pub(super) fn run(
+    signer: &Signer,
+    target: IdOrContract<ReleaseId>,
+    delivery: Option<u64>,
+    as_json: bool,
+    console: &Console,
+) -> Result<(), Failure> {
+    let releases = releases(signer, target, console)?;
+    if let (&[release], Some(number)) = (releases.as_slice(), delivery) {
+        let said = confirmation(number, console);
+        return signer.tell(DeliveryAttest { release, number }, &said, as_json, console);
+    }
+    let (client, mut attested, mut open) = (signer.client(), Vec::new(), Vec::new());
+    for release in releases {
+        let Some(found) = deliveries(client, release, console)? else { continue };
+        let posted: Record<Release> = get(client, &paths::release(release), console)?;
+        let owner = posted.value.organisation;
+        let number = last_fetched(signer, release, console)?.min(delivery.unwrap_or(u64::MAX));
+        if found.deletions.keys().any(|ordered| *ordered <= number) {
+            let receipt = signer.act(DeliveryAttest { release, number }, console)?;
+            if !as_json {
+                let said = format!("{owner}: {}", confirmation(number, console));
+                done(&receipt, Value::Null, &said, false, console)?;
+            }
+            attested.push(json!({
+                "release": release, "owner": owner, "delivery": number, "transaction": receipt.json,
+            }));
+        }
+        if let Some(later) = found.deletions.keys().rfind(|ordered| **ordered > number) {
+            console.note(console.say(
+                format!("{owner}: delivery {later} is still open; fetch it, delete, then attest"),
+                format!("{owner}：第 {later} 次交付的删除尚未确认；请先获取该交付并完成删除"),
+            ));
+            open.push(json!({ "release": release, "owner": owner, "delivery": later }));
+        }
+    }
+    if attested.is_empty() {
+        let text = console.text(
+            "no deletion is open in the deliveries that you have applied",
+            "已处理的交付中没有待确认的删除",
+        );
+        return Err(Failure::Refused(text.to_owned()));
+    }
+    if as_json { console.json(&json!({ "attested": attested, "open": open })) } else { Ok(()) }
+}
+
+/// The named release, or that of each dataset of the signer's project.
+fn releases(
+    signer: &Signer,
+    target: IdOrContract<ReleaseId>,
+    console: &Console,
+) -> Result<Vec<ReleaseId>, Failure> {
+    let contract = match target {
+        IdOrContract::Id(release) => return Ok(vec![release]),
+        IdOrContract::Contract(contract) => contract,
+    };
+    let id = IdOrContract::<RequestId>::Contract(contract).granted(signer, console)?;
+    let request: Record<Request> = get(signer.client(), &paths::request(id), console)?;
+    Ok(request.value.ask.datasets.iter().map(|dataset| ReleaseId::derive(id, *dataset)).collect())
+}
+
+/// The number of the last delivery that its recipient has fetched; 0 if there is none.
+fn last_fetched(signer: &Signer, release: ReleaseId, console: &Console) -> Result<u64, Failure> {
+    let accesses = paths::events().with("kind", "access.granted");
+    let path = accesses.with("about", ObjectRef::release(release)).with("limit", 1);
+    let newest = get::<List<Event>>(signer.client(), &path, console)?.items.pop();
+    Ok(newest.and_then(|access| access.facts.number("version")).unwrap_or(0))
+}
+
+fn confirmation(number: u64, console: &Console) -> String {
+    console.say(
+        format!("attested the deletions up to delivery {number}"),
+        format!("已确认完成截至第 {number} 次交付的删除"),
+    )
+}
