@@ -23,7 +23,7 @@ macro_rules! acts {
 }
 
 acts! {
-    /// Somebody asked for the data of one patient.
+    /// Somebody asked for the data of one patient, or opened a referral.
     LookUp = "look-up";
     /// The same, and the patient had not agreed or is another hospital's.
     RefusedLookUp = "refused-look-up";

@@ -9,6 +9,7 @@ use medveil_ledger::{
     action::{
         AccessRequest, AuditNotarise, CustodyRequestKey, JobSubmit, ReleasePost, RequestSubmit,
     },
+    extension::Extension,
     state::request::{Ask, Subject},
     state::trail::{Reason, Step},
 };
@@ -139,6 +140,15 @@ impl Memory {
                     }
                 };
                 vec![about(act(kind), ask)]
+            }
+            // The patient's hospital signs an opening, but the viewer is the one who looks.
+            ("care.opened", Some(action)) => {
+                let Some(Extension::CareOpen(opening)) = action.extension() else {
+                    return Vec::new();
+                };
+                let look_up = Act { account: Some(opening.viewer), ..act(ActKind::LookUp) };
+                // Rules ignore the contract's revision.
+                member(event, "member", about(look_up, &opening.ask(0)))
             }
             ("request.refused", _) if is_reason(event, &["decision.committee"]) => {
                 self.of_request(event.object.id, ActKind::Refusal, at, time_ms)

@@ -6,7 +6,7 @@ use medveil_alerts::{Alert, Entry, Place, Rules, Watch, lost_shard, reason_diges
 use medveil_ledger::{
     AccessId, AccountId, Action, ContractId, CustodyId, DatasetId, Digest, Event, Fact, ObjectRef,
     OrganisationId, ReleaseId, RequestId, Slug,
-    action::{AccessRequest, RequestSubmit},
+    action::{AccessRequest, CareOpen, RequestSubmit},
     bounded::BoundedSet,
     refusal::fact,
     state::request::{Ask, Subject},
@@ -66,6 +66,24 @@ fn look_up(time_ms: u64, by: u8, patient: u8) -> Deed {
     (time_ms, submitted, Some(submit(Purpose::NoRestriction, subject)))
 }
 
+/// The node of member 9 shows a patient's records to an account.
+fn referral(time_ms: u64, viewer: u8, patient: u8) -> Deed {
+    let opening = CareOpen {
+        referral: Digest([patient; 32]),
+        contract: ContractId([3; 32]),
+        datasets: BoundedSet::new([DATASET]).unwrap(),
+        patient: account(patient),
+        viewer: account(viewer),
+        purpose: Purpose::Referral,
+        classes: BoundedSet::new([DataClass::Conditions]).unwrap(),
+        on_paper: true,
+        summary: false,
+    };
+    let facts = vec![fact("member", organisation(viewer))];
+    let opened = event("care.opened", 9, ObjectRef::external(opening.referral), facts);
+    (time_ms, opened, Some(opening.into()))
+}
+
 fn refused(time_ms: u64, by: u8, purpose: Purpose) -> Deed {
     let facts = vec![fact("action", "request.submit"), fact("reason", "decision.purpose")];
     let object = ObjectRef::transaction(Digest([by; 32]));
@@ -104,6 +122,26 @@ fn an_account_that_looks_patients_up_one_by_one_is_named_with_its_events() {
     assert_eq!(alerts[0].about, ObjectRef::account(account(1)));
     assert_eq!((alerts[0].found, alerts[0].total, alerts[0].events.len()), (12, 14, 14));
     assert_eq!(alerts[0].events[13], Place { height: 14, index: 0 });
+}
+
+#[test]
+fn opened_referrals_add_to_the_look_ups_of_their_viewer_across_a_restart() {
+    let mut before = Watch::new(Rules::built_in());
+    let requests: Vec<Deed> = (100..106).map(|patient| look_up(0, 1, patient)).collect();
+    assert!(watch(&mut before, 1, &requests).is_empty());
+    let mut after = Watch::load(Rules::built_in(), &before.save()).unwrap();
+    let referrals: Vec<Deed> = (106..112).map(|patient| referral(MINUTE, 1, patient)).collect();
+    let alerts = watch(&mut after, 7, &referrals);
+    assert_eq!(rules(&alerts), ["one-by-one"]);
+    assert_eq!((alerts[0].about, alerts[0].found), (ObjectRef::account(account(1)), 12));
+}
+
+#[test]
+fn referrals_count_for_their_patient_and_not_for_the_node_that_shows_them() {
+    let busy_day: Vec<Deed> = (10..40).map(|doctor| referral(0, doctor, 100 + doctor)).collect();
+    assert!(found(&busy_day).is_empty());
+    let curious: Vec<Deed> = (10..17).map(|doctor| referral(0, doctor, 100)).collect();
+    assert_eq!(rules(&found(&curious)), ["celebrity"]);
 }
 
 #[test]
