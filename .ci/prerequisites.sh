@@ -21,6 +21,10 @@ provide() {
     dciodvfy) have dciodvfy || debian dicom3tools ;;
     DCMTK) have dcmqrscp || debian dcmtk ;;
     nginx) have nginx || debian nginx ;;
+    aiosmtpd)
+      { have openssl && /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null; } ||
+        debian openssl python3-aiosmtpd
+      ;;
     "OpenSSL with SM2")
       { have openssl || debian openssl; } && [[ $(openssl ecparam -list_curves) == *SM2* ]]
       ;;

@@ -8,8 +8,11 @@ use axum::{
     http::Uri,
     response::Response,
 };
-use medveil_incidents::Case;
-use medveil_ledger::{Digest, ObjectRef, ReleaseId, state::release::Release};
+use medveil_incidents::{Case, is_referral_notice};
+use medveil_ledger::{
+    AccountId, Digest, ObjectRef, ReleaseId,
+    state::{account::Account, release::Release},
+};
 use medveil_node::{
     cases::Rejection,
     index::{EventFilter, Page},
@@ -21,6 +24,7 @@ use crate::{
     app::App,
     body,
     custody::on_disk,
+    payments::named,
     problem::Problem,
     query::{Params, hex_id},
     reply,
@@ -117,6 +121,39 @@ pub(crate) async fn patients(
     let account = session.account;
     tracing::info!(%account, release = %id, version, "a list of affected patients was read");
     Ok(reply::json(&patients))
+}
+
+/// Names a patient whose referral an incident affects, on the same terms as [`patients`].
+pub(crate) async fn record_number(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let handle: AccountId = hex_id(&id)?;
+    let patient = find::<Account>(&app, &handle).await?;
+    let hospital = patient.ok_or_else(|| Problem::of("object.not_found"))?.organisation;
+    let session = signed_in(reader)?;
+    require_administrator(&app, &session, hospital).await?;
+    let filter = EventFilter {
+        kind: Some("audit.notarised".to_owned()),
+        organisation: Some(hospital),
+        object: Some(ObjectRef::account(handle)),
+        ..EventFilter::default()
+    };
+    let newest = Page { before: None, limit: 500 };
+    let notes = app.index(move |index| index.event_list(&filter, newest)).await?;
+    let mut details = notes.iter().filter_map(|row| named(&row.event, "details"));
+    if !details.any(|(details, _)| is_referral_notice(details)) {
+        return Err(Problem::of("case.not_notified"));
+    }
+    let node = app.node().clone();
+    let Some(number) = on_disk(move || node.record_number(handle)).await? else {
+        return Err(Problem::of("object.not_found").detail("only the hospital's node knows it"));
+    };
+    tracing::info!(account = %session.account, "an affected patient's record number was read");
+    Ok(reply::json(&number))
 }
 
 async fn stored(app: &App, session: &Session, id: Digest) -> Result<Option<CaseFile>, Problem> {

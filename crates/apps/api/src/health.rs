@@ -26,6 +26,7 @@ pub(crate) async fn ready(State(app): State<App>) -> Response {
         let mut warnings: Vec<_> = app.node().warnings().await.iter().map(warning).collect();
         warnings.extend(degraded.iter().map(|loss| described(loss.name(), loss.words())));
         warnings.extend(app.node().backlog_warning().map(|(code, text)| described(code, text)));
+        warnings.extend(app.node().undelivered().iter().map(|it| described(it.name(), it.words())));
         return reply::json(&build!(Readiness { status: status.to_owned(), warnings }));
     }
     let details: Vec<String> = reasons.iter().map(|reason| reason.words().en).collect();

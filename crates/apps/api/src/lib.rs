@@ -27,7 +27,7 @@
 //! | `reply`, `problem`, `proof` | answers in JSON, errors, and evidence |
 //! | `lookup`, `block_times` | records by version or height, for the endpoints below; their times |
 //! | `objects`, `patients`, `budgets`, `destructions` | endpoints that read the state |
-//! | `key_requests`, `audits`, `state` | more endpoints that read the state |
+//! | `key_requests`, `audits`, `state`, `duties` | more endpoints that read the state |
 //! | `payments`, `sandboxes`, `exports` | tariffs, settlements, earnings; sandboxes; data abroad |
 //! | `blocks`, `transactions`, `events`, `decisions` | endpoints that read blocks |
 //! | `jobs` | federated queries, and their sealed answers |
@@ -70,6 +70,7 @@ mod decisions;
 mod destructions;
 mod documents;
 mod downloads;
+mod duties;
 mod endpoints;
 mod entity_tag;
 mod event_queries;

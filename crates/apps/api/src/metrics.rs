@@ -76,7 +76,8 @@ async fn node(app: &App, registry: &mut Registry) {
         _ => 0,
     });
     gauge("validators_away", "Validators that are offline or far behind", away.sum());
-    let count = warnings.len() as u64 + u64::from(app.node().backlog_warning().is_some());
+    let count = (warnings.len() + app.node().undelivered().len()) as u64
+        + u64::from(app.node().backlog_warning().is_some());
     gauge("warnings", "Active warnings, as listed by /readyz", count);
     if let Some(status) = app.node().engine().status().await {
         gauge("height", "Height of the chain", status.tip.map_or(0, |tip| tip.height));

@@ -168,7 +168,11 @@ fn parse(body: &[u8]) -> Result<Person, Problem> {
     let person = serde_json::from_slice(body).ok().filter(|person: &Person| {
         person.name.iter().chain(&person.login).all(|text| Person::is_valid_text(text))
     });
-    person.ok_or_else(|| invalid("a name or login has 1 to 200 characters"))
+    let person = person.ok_or_else(|| invalid("a name or login has 1 to 200 characters"))?;
+    if !person.email.as_deref().is_none_or(Person::is_valid_email) {
+        return Err(invalid("invalid e-mail address"));
+    }
+    Ok(person)
 }
 
 async fn store(

@@ -18,7 +18,16 @@ pub(crate) struct Todo {
 const VISIBLE_ITEMS: usize = 5;
 
 pub(crate) fn section(look: &Look, heading: &str, todos: &[Todo]) -> Markup {
-    let (first, rest) = todos.split_at(todos.len().min(VISIBLE_ITEMS));
+    folded_after(VISIBLE_ITEMS, look, heading, todos)
+}
+
+/// A section of which nothing may be overlooked.
+pub(crate) fn unfolded(look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+    folded_after(todos.len(), look, heading, todos)
+}
+
+fn folded_after(visible: usize, look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+    let (first, rest) = todos.split_at(todos.len().min(visible));
     html! {
         section .todos {
             h2 { (heading) " " span .mark { (todos.len()) } }

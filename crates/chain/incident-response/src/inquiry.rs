@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_evidence::{Subject, Value as Record};
-use medveil_incidents::{Affected, Case, Dossier, Records};
+use medveil_incidents::{Case, Dossier, Impact, Records};
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::state::proposal::Proposal;
 use medveil_ledger::state::release::Release;
@@ -65,7 +65,7 @@ impl<'a, A: Api> Inquiry<'a, A> {
         incident: Option<IncidentId>,
         case: Option<&Case>,
         safe_from: Option<u64>,
-    ) -> Result<(ObjectRef, Affected), A::Error> {
+    ) -> Result<(ObjectRef, Impact), A::Error> {
         (self.dossier.incident, self.dossier.case) = (incident, case.cloned());
         let mut about = None;
         if let Some(id) = incident {
@@ -82,26 +82,22 @@ impl<'a, A: Api> Inquiry<'a, A> {
             .ok_or_else(|| refused(self.api, "there is no such incident", "该事件不存在"))?;
         let since = case.and_then(|case| case.since_ms);
         self.follow(focus, since, safe_from.unwrap_or(u64::MAX))?;
-        let affected = Affected::of(focus, &self.records, self.dossier.incomplete);
-        let recipients = affected.releases.iter().map(|exposure| exposure.recipient);
-        let named = affected.owners().into_iter().chain(recipients);
+        let affected = Impact::find(focus, &self.records, self.dossier.incomplete);
+        let recipients = affected.data.releases.iter().map(|exposure| exposure.recipient);
+        let viewers = affected.referrals.iter().map(|opened| opened.recipient);
+        let named = affected.owners().into_iter().chain(recipients).chain(viewers);
         self.name(named.chain(case.map(|case| case.organisation)).collect())?;
         Ok((focus, affected))
     }
 
     fn follow(&mut self, focus: ObjectRef, since: Option<u64>, until: u64) -> Result<(), A::Error> {
         let from = since.unwrap_or(0);
-        if matches!(
-            focus.kind,
-            ObjectKind::Account | ObjectKind::Organisation | ObjectKind::Contract
-        ) {
-            self.care_views(&format!("about={focus}&from={from}"), until)?;
-        }
         match (focus.kind, focus.as_organisation()) {
             (ObjectKind::Account, _) => {
                 let id = AccountId(focus.id);
                 self.prove(format!("accounts/{id}"))?;
                 self.uses(&format!("account={id}&from={from}"), until)?;
+                self.referrals(focus, from, until)?;
                 let acts =
                     self.list::<Event>(&format!("events?account={id}&from={from}"), false)?;
                 note(&mut self.past, acts.iter().filter(|event| event.height <= until));
@@ -109,6 +105,7 @@ impl<'a, A: Api> Inquiry<'a, A> {
             (_, Some(name)) => {
                 // Whenever it got them, it may have had its copies still.
                 self.uses(&format!("organisation={name}"), until)?;
+                self.referrals(focus, 0, until)?;
                 for item in self.list::<medveil_protocol::Record<Release>>(
                     &format!("releases?organisation={name}"),
                     true,
@@ -129,6 +126,7 @@ impl<'a, A: Api> Inquiry<'a, A> {
             }
             (ObjectKind::Contract, _) => {
                 self.prove(format!("contracts/{}", hex::encode(focus.id)))?;
+                self.referrals(focus, from, until)?;
                 let path = format!("events?kind=request.submitted&about={focus}");
                 for request in self.list::<Event>(&path, true)? {
                     self.accesses(&format!("about={}&from={from}", request.object), until)?;
@@ -140,12 +138,21 @@ impl<'a, A: Api> Inquiry<'a, A> {
         Ok(())
     }
 
-    /// Care views have no release to count, so they join the time line and leave the count open.
-    fn care_views(&mut self, filter: &str, until: u64) -> Result<(), A::Error> {
-        let mut events = self.list::<Event>(&format!("events?kind=care.opened&{filter}"), false)?;
-        events.retain(|event| event.height <= until);
-        self.dossier.incomplete |= !events.is_empty();
-        note(&mut self.past, &events);
+    /// The openings of referrals that mention an object, with the accounts on both sides.
+    fn referrals(&mut self, about: ObjectRef, from_ms: u64, until: u64) -> Result<(), A::Error> {
+        let mut seen = BTreeSet::new();
+        let path = format!("events?kind=care.opened&about={about}&from={from_ms}");
+        let events = self.list::<Event>(&path, true)?;
+        for event in events.iter().rev().filter(|event| event.height <= until) {
+            note(&mut self.past, [event]);
+            let viewer = event.facts.text("viewer");
+            // One opening proves that the viewer saw the patient.
+            if seen.insert((event.object, viewer)) {
+                self.need(format!("transactions/{}", text(event.transaction)))?;
+                self.need(format!("accounts/{}", text(event.actor)))?;
+                self.need(format!("accounts/{}", text(viewer)))?;
+            }
+        }
         Ok(())
     }
 
@@ -222,9 +229,9 @@ impl<'a, A: Api> Inquiry<'a, A> {
     }
 
     /// Adds the transactions of the time line, with the accounts that signed them.
-    pub fn tell(&mut self, focus: ObjectRef, affected: &Affected) -> Result<(), A::Error> {
+    pub fn tell(&mut self, focus: ObjectRef, affected: &Impact) -> Result<(), A::Error> {
         let mut past = BTreeSet::from([format!("object={focus}")]);
-        for exposure in affected.releases.iter().take(MAX_HISTORIES) {
+        for exposure in affected.data.releases.iter().take(MAX_HISTORIES) {
             past.insert(format!("about={}", ObjectRef::release(exposure.release)));
             past.insert(format!("object={}", ObjectRef::contract(exposure.contract)));
             let request = self.records.release(exposure.release).map(|release| release.request);
@@ -259,17 +266,16 @@ impl<'a, A: Api> Inquiry<'a, A> {
             let events = self.list::<Event>(&format!("events?{filter}"), false)?;
             note(&mut self.response, &events);
         }
-        let (mut all, mut shown) = (BTreeSet::new(), BTreeSet::new());
+        let mut all = BTreeSet::new();
         let mut wanted = Vec::from_iter(incident.map(|id| id.to_string()));
         for acts in [&self.past, &self.response] {
             all.extend(acts.values().cloned());
             wanted.extend(acts.values().skip(acts.len().saturating_sub(MAX_ACTS)).cloned());
         }
         for id in wanted {
-            if !shown.contains(&id) && self.prove(format!("transactions/{id}"))? {
-                shown.insert(id);
-            }
+            self.prove(format!("transactions/{id}"))?;
         }
+        let shown = self.records.acts().map(|act| act.id.to_string()).collect();
         self.dossier.left_out = all.difference(&shown).count() as u64;
         let signers: BTreeSet<_> = self.records.acts().map(|act| act.body.account).collect();
         for id in signers {

@@ -16,6 +16,11 @@ impl PatientList {
         }
     }
 
+    /// Adds a patient whose referral was opened.
+    pub fn add_referred(&mut self, patient: String, handle: AccountId) {
+        self.0.entry(patient).or_default().0 = Some(handle);
+    }
+
     pub fn count(&self) -> usize {
         self.0.len()
     }

@@ -1,6 +1,6 @@
 //! The steps that follow from who is affected: new data keys, and notices to patients.
 
-use medveil_incidents::{Affected, Case, Emergency, Progress, Remedy, Step};
+use medveil_incidents::{Case, Emergency, Impact, Progress, Remedy, Step, referral_notice};
 use medveil_ledger::action::{CustodyRetire, IncidentNotify};
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::custody::Custody;
@@ -18,11 +18,11 @@ impl<F: Frontend> Response<F> {
     ///
     /// # Errors
     /// The node cannot be asked.
-    pub fn reseal(&mut self, case: &Case, affected: &Affected) -> Result<(), F::Error> {
+    pub fn reseal(&mut self, case: &Case, affected: &Impact) -> Result<(), F::Error> {
         if case.emergency != Emergency::StolenKey {
             return Ok(());
         }
-        for exposure in &affected.releases {
+        for exposure in &affected.data.releases {
             let release = self.get::<Record<Release>>(&format!("releases/{}", exposure.release))?;
             let object = ObjectRef::release(exposure.release);
             let is_ended =
@@ -34,7 +34,7 @@ impl<F: Frontend> Response<F> {
                 _ => {}
             }
         }
-        for (id, owner) in &affected.objects {
+        for (id, owner) in &affected.data.objects {
             if self
                 .find::<Record<Destruction>>(&format!("destructions/{}", ObjectRef::custody(*id)))?
                 .is_none()
@@ -100,12 +100,13 @@ impl<F: Frontend> Response<F> {
     ///
     /// # Errors
     /// The node cannot be asked.
-    pub fn notify(&mut self, affected: &Affected) -> Result<(), F::Error> {
+    pub fn notify(&mut self, affected: &Impact) -> Result<(), F::Error> {
         let Some(incident) = self.incident else { return Ok(()) };
         let (own, about) = (self.organisation, ObjectRef::incident(incident));
         let affected = affected.of_owner(own);
-        let mut releases: Vec<_> = affected.releases.iter().map(|it| Some(it.release)).collect();
-        if !affected.datasets.is_empty() || !affected.objects.is_empty() {
+        let mut releases: Vec<_> =
+            affected.data.releases.iter().map(|it| Some(it.release)).collect();
+        if !affected.data.datasets.is_empty() || !affected.data.objects.is_empty() {
             releases.push(None);
         }
         let given = self.recent::<Event>(&format!(
@@ -117,6 +118,18 @@ impl<F: Frontend> Response<F> {
                 self.steps.push(Step::new(Remedy::Notify, object, Progress::Before));
             } else {
                 self.take_later(Remedy::Notify, object, IncidentNotify { incident, release })?;
+            }
+        }
+        for patient in affected.referred_patients() {
+            let notice = referral_notice(incident, patient);
+            let object = notice.object;
+            let given = self.recent::<Event>(&format!(
+                "events?kind=audit.notarised&organisation={own}&object={object}"
+            ))?;
+            if given.iter().any(|event| event.facts.parse("details") == Some(notice.details)) {
+                self.steps.push(Step::new(Remedy::Notify, object, Progress::Before));
+            } else {
+                self.take(Remedy::Notify, object, notice)?;
             }
         }
         Ok(())

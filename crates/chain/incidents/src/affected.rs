@@ -55,7 +55,7 @@ pub struct HeldDataset {
     pub records: u64,
 }
 
-/// All that an incident affects.
+/// The stored data that an incident affects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Affected {
     pub releases: Vec<Exposure>,
@@ -169,14 +169,7 @@ impl Affected {
 
     /// The number of patients in words.
     pub fn patients(&self) -> Words {
-        match (self.at_least(), self.at_most()) {
-            (least, Some(most)) if least == most => words(least.to_string(), least.to_string()),
-            (least, Some(most)) => {
-                words(format!("{least} to {most}"), format!("{least} 至 {most}"))
-            }
-            (0, None) => words("not known", "尚不明确"),
-            (least, None) => words(format!("at least {least}"), format!("至少 {least}")),
-        }
+        patient_range(self.at_least(), self.at_most())
     }
 
     /// The records of all releases and datasets together.
@@ -188,11 +181,7 @@ impl Affected {
 
     /// The classes of data in the releases, in words.
     pub fn classes(&self) -> Words {
-        let classes: BTreeSet<DataClass> =
-            self.releases.iter().flat_map(|release| release.classes.iter().copied()).collect();
-        let en: Vec<_> = classes.iter().map(|class| plain(*class)).collect();
-        let zh: Vec<_> = classes.iter().map(|class| class.chinese()).collect();
-        words(en.join(", "), zh.join("、"))
+        class_names(self.releases.iter().flat_map(|release| &release.classes))
     }
 
     /// The highest posted risk of re-identification; `None` if data may name people outright.
@@ -229,6 +218,24 @@ impl Exposure {
         }
         Some(exposure)
     }
+}
+
+/// The bounds of a number of patients in words.
+pub(crate) fn patient_range(least: u64, most: Option<u64>) -> Words {
+    match most {
+        Some(most) if least == most => words(least.to_string(), least.to_string()),
+        Some(most) => words(format!("{least} to {most}"), format!("{least} 至 {most}")),
+        None if least == 0 => words("not known", "尚不明确"),
+        None => words(format!("at least {least}"), format!("至少 {least}")),
+    }
+}
+
+/// Classes of data in words, each once.
+pub(crate) fn class_names<'a>(classes: impl Iterator<Item = &'a DataClass>) -> Words {
+    let classes: BTreeSet<DataClass> = classes.copied().collect();
+    let en: Vec<_> = classes.iter().map(|class| plain(*class)).collect();
+    let zh: Vec<_> = classes.iter().map(|class| class.chinese()).collect();
+    words(en.join(", "), zh.join("、"))
 }
 
 /// Parts per million as a percentage, rounded up to a tenth.

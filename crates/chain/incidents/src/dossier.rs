@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::affected::Affected;
 use crate::case::Case;
+use crate::impact::Impact;
 use crate::page;
 use crate::records::{Act, Records};
 
@@ -17,7 +18,7 @@ pub(crate) const DOSSIER: &str = "data:application/vnd.medveil.dossier+json;base
 pub(crate) const EXHIBIT: &str = "data:application/vnd.medveil.evidence;base64,";
 
 /// The version of the page. It changes with every change of the page's words.
-const PAGE: u32 = 2;
+const PAGE: u32 = 3;
 
 /// All that a report is made of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,7 +50,7 @@ pub struct Checked {
     pub readings: Vec<Reading>,
     /// The same by object.
     pub records: Records,
-    /// The affected releases, datasets and patients.
+    /// The affected releases, datasets and patients. It is `incomplete` if referrals were opened.
     pub affected: Affected,
     /// The transaction that put the digest of the case on the ledger.
     pub stated: Option<Act>,
@@ -159,17 +160,32 @@ impl Dossier {
             Some(id) => Some(records.incident(id).ok_or(DossierError::NoIncident {})?),
             None => None,
         };
-        let (focus, stated) = match (&self.case, incident) {
+        let stated = match (&self.case, incident) {
             (Some(case), _) if case.drill || incident.is_some() => {
                 case.check().map_err(|_| DossierError::Damaged {})?;
                 let stated = records.acts().find(|act| states(act, case, self.incident, &records));
-                (case.object, Some(stated.ok_or(DossierError::NotStated {})?.clone()))
+                Some(stated.ok_or(DossierError::NotStated {})?.clone())
             }
-            (None, Some(incident)) => (Dossier::focus(incident.object, &records), None),
+            (None, Some(_)) => None,
             _ => return Err(DossierError::NoIncident {}),
         };
-        let affected = Affected::of(focus, &records, self.incomplete);
+        let affected = self.impact(&records).into();
         Ok(Checked { dossier: self, readings, records, affected, stated })
+    }
+
+    fn impact(&self, records: &Records) -> Impact {
+        let incident = self.incident.and_then(|id| records.incident(id));
+        let reported = incident.map(|incident| Dossier::focus(incident.object, records));
+        match self.case.as_ref().map(|case| case.object).or(reported) {
+            Some(focus) if self.counts_referrals() => Impact::find(focus, records, self.incomplete),
+            Some(focus) => Affected::of(focus, records, self.incomplete).into(),
+            None => Impact::default(),
+        }
+    }
+
+    /// Before version 3, a page had referrals only in its time line.
+    pub(crate) fn counts_referrals(&self) -> bool {
+        self.page >= 3
     }
 
     /// The object whose audit log tells of an incident about this one: of an access, its release.
@@ -195,6 +211,12 @@ impl Checked {
     /// The report, as one page of HTML in both languages.
     pub fn page(&self) -> String {
         page::write(self)
+    }
+
+    /// The affected data together with the referrals that were opened.
+    #[doc(hidden)]
+    pub fn impact(&self) -> Impact {
+        self.dossier.impact(&self.records)
     }
 
     /// Whether it is the report of a drill.

@@ -8,6 +8,7 @@ use medveil_words::Text;
 use serde::{Deserialize, Serialize};
 
 use crate::affected::Affected;
+use crate::impact::Impact;
 use crate::time::{DAY_MS, HOUR_MS, date};
 
 /// The laws of a place.
@@ -88,21 +89,28 @@ const UNSECURED: Text = Text::new(
 
 /// The duties under these laws, for an incident that was discovered at this time.
 pub fn duties(laws: &[Law], discovered_ms: u64, affected: &Affected) -> Vec<Duty> {
-    let mut duties = Vec::new();
-    let is_critical = laws.contains(&Law::CnCritical);
-    if is_critical || laws.contains(&Law::Cn) {
-        duties.extend(china(is_critical, discovered_ms, affected));
-    }
-    if laws.contains(&Law::Eu) {
-        duties.extend(europe(discovered_ms));
-    }
-    if laws.contains(&Law::Us) {
-        duties.extend(america(discovered_ms, affected));
-    }
-    duties
+    Impact::from(affected.clone()).duties(laws, discovered_ms)
 }
 
-fn china(is_critical: bool, discovered_ms: u64, affected: &Affected) -> [Duty; 5] {
+impl Impact {
+    /// See [`duties`].
+    pub fn duties(&self, laws: &[Law], discovered_ms: u64) -> Vec<Duty> {
+        let mut duties = Vec::new();
+        let is_critical = laws.contains(&Law::CnCritical);
+        if is_critical || laws.contains(&Law::Cn) {
+            duties.extend(china(is_critical, discovered_ms, self));
+        }
+        if laws.contains(&Law::Eu) {
+            duties.extend(europe(discovered_ms));
+        }
+        if laws.contains(&Law::Us) {
+            duties.extend(america(discovered_ms, self));
+        }
+        duties
+    }
+}
+
+fn china(is_critical: bool, discovered_ms: u64, affected: &Impact) -> [Duty; 5] {
     let pipl = Text::new("PIPL Art. 57", "《个人信息保护法》第 57 条");
     let graded = match affected.at_least() >= RELATIVELY_MAJOR {
         true => Text::new(
@@ -233,7 +241,7 @@ fn europe(discovered_ms: u64) -> [Duty; 3] {
     ]
 }
 
-fn america(discovered_ms: u64, affected: &Affected) -> Vec<Duty> {
+fn america(discovered_ms: u64, affected: &Impact) -> Vec<Duty> {
     let duty = |source, addressee, whom, condition| Duty {
         source: Text::new(source, source),
         addressee,

@@ -30,6 +30,7 @@
 //! | `case` | the kinds of emergencies, and what people state about one |
 //! | `records` | the proven records and transactions |
 //! | `affected` | the releases, datasets and patients that are affected |
+//! | `referrals`, `impact` | the referrals that were opened; both together |
 //! | `step` | the steps of a response, and how far each has come |
 //! | `law` | duties to notify, with their deadlines |
 //! | `notice` | drafts of notices |
@@ -41,10 +42,12 @@ mod affected;
 mod case;
 mod dossier;
 mod drill;
+mod impact;
 mod law;
 mod notice;
 mod page;
 mod records;
+mod referrals;
 mod score;
 mod step;
 mod time;
@@ -53,9 +56,13 @@ pub use affected::{Affected, Exposure, HeldDataset};
 pub use case::{Case, CaseError, DRILL, Emergency, Holder, sha256};
 pub use dossier::{Checked, Dossier, DossierError};
 pub use drill::{Drill, DrillError, Limits};
+#[doc(hidden)]
+pub use impact::Impact;
 pub use law::{Addressee, Duty, Law, duties};
 pub use notice::{Notice, notices};
 pub use records::{Act, Records};
+#[doc(hidden)]
+pub use referrals::{OpenedReferrals, is_referral_notice, referral_notice};
 pub use score::{Check, Criterion, Score};
 pub use step::{Progress, Remedy, Step};
 pub use time::moment;

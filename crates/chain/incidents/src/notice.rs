@@ -2,11 +2,12 @@
 //! 45 CFR 164.404(c) ask for. Facts that only people know are left open, in square brackets.
 
 use medveil_ledger::{IncidentId, OrganisationId};
-use medveil_words::{Language, words};
+use medveil_words::{Language, Words, words};
 
 use crate::affected::{Affected, percent};
 use crate::case::{Case, DRILL};
-use crate::law::{Addressee, duties};
+use crate::impact::Impact;
+use crate::law::Addressee;
 use crate::records::Records;
 use crate::step::{Remedy, Step};
 use crate::time::moment;
@@ -31,38 +32,51 @@ pub fn notices(
     steps: &[Step],
     records: &Records,
 ) -> Vec<Notice> {
-    let mut wanted = Vec::new();
-    for owner in affected.owners() {
-        wanted.extend([(owner, Addressee::Regulator), (owner, Addressee::Patients)]);
-        if owner != case.organisation {
-            wanted.push((owner, Addressee::Owner));
+    Impact::from(affected.clone()).notices(case, incident, steps, records)
+}
+
+impl Impact {
+    /// See [`notices`].
+    pub fn notices(
+        &self,
+        case: &Case,
+        incident: Option<IncidentId>,
+        steps: &[Step],
+        records: &Records,
+    ) -> Vec<Notice> {
+        let mut wanted = Vec::new();
+        for owner in self.owners() {
+            wanted.extend([(owner, Addressee::Regulator), (owner, Addressee::Patients)]);
+            if owner != case.organisation {
+                wanted.push((owner, Addressee::Owner));
+            }
         }
-    }
-    if wanted.is_empty() {
-        wanted.push((case.organisation, Addressee::Regulator));
-    }
-    let mut notices = Vec::new();
-    for (owner, addressee) in wanted {
-        let affected = &affected.of_owner(owner);
-        let (sender, to) = match addressee {
-            Addressee::Regulator => (owner, "regulator".to_owned()),
-            Addressee::Patients => (owner, "patients".to_owned()),
-            Addressee::Owner => (case.organisation, format!("member-{owner}")),
-        };
-        for (language, tag) in [(Language::En, "en"), (Language::Zh, "zh")] {
-            let draft =
-                Draft { case, incident, affected, steps, records, sender, addressee, language };
-            let file = case.file(&format!("{sender}-to-{to}.{tag}.txt"));
-            notices.push(Notice { file, addressee, text: draft.write() });
+        if wanted.is_empty() {
+            wanted.push((case.organisation, Addressee::Regulator));
         }
+        let mut notices = Vec::new();
+        for (owner, addressee) in wanted {
+            let affected = &self.of_owner(owner);
+            let (sender, to) = match addressee {
+                Addressee::Regulator => (owner, "regulator".to_owned()),
+                Addressee::Patients => (owner, "patients".to_owned()),
+                Addressee::Owner => (case.organisation, format!("member-{owner}")),
+            };
+            for (language, tag) in [(Language::En, "en"), (Language::Zh, "zh")] {
+                let draft =
+                    Draft { case, incident, affected, steps, records, sender, addressee, language };
+                let file = case.file(&format!("{sender}-to-{to}.{tag}.txt"));
+                notices.push(Notice { file, addressee, text: draft.write() });
+            }
+        }
+        notices
     }
-    notices
 }
 
 struct Draft<'a> {
     case: &'a Case,
     incident: Option<IncidentId>,
-    affected: &'a Affected,
+    affected: &'a Impact,
     steps: &'a [Step],
     records: &'a Records,
     sender: OrganisationId,
@@ -120,7 +134,7 @@ impl Draft<'_> {
              to the line.",
             "草稿，不构成法律意见。请核对内容，补全 [方括号] 部分，并删除横线及以上内容。",
         )];
-        let duties = duties(&self.case.laws, self.case.discovered_ms, self.affected);
+        let duties = self.affected.duties(&self.case.laws, self.case.discovered_ms);
         for duty in duties.iter().filter(|duty| duty.addressee == self.addressee) {
             let [source, whom, when, condition] =
                 [duty.source, duty.whom, duty.when, duty.condition]
@@ -171,8 +185,8 @@ impl Draft<'_> {
     }
 
     fn which_data(&self) -> Vec<String> {
-        let affected = self.affected;
-        if affected.is_nothing() {
+        let Impact { data: affected, referrals } = self.affected;
+        if self.affected.is_nothing() {
             return vec![self.say(
                 "The ledger shows no access to patients' data through this incident.",
                 "账本未显示有患者数据因本事件被访问。",
@@ -184,6 +198,13 @@ impl Draft<'_> {
             lines.push(self.say(
                 format!("Data that were prepared for sharing: {}.", classes.en),
                 format!("为共享而制作的数据：{}。", classes.zh),
+            ));
+        }
+        if !referrals.is_empty() {
+            let Words { en, zh } = self.affected.referred_classes();
+            lines.push(self.say(
+                format!("Records that were shown in a referral, not de-identified: {en}."),
+                format!("转诊或会诊时调阅的病历（未去标识化）：{zh}。"),
             ));
         }
         if !affected.datasets.is_empty() || !affected.objects.is_empty() {
@@ -199,11 +220,24 @@ impl Draft<'_> {
         if self.is_for_patients() {
             return lines;
         }
-        let (patients, records) = (affected.patients(), affected.records());
+        let patients = self.affected.patients();
+        // The ledger does not know how many records a referral has shown.
+        let records = match (affected.records(), referrals.is_empty()) {
+            (records, true) => records.to_string(),
+            (0, false) => self.say("not known", "尚不明确"),
+            (records, false) => self.say(format!("at least {records}"), format!("至少 {records}")),
+        };
         lines.push(self.say(
             format!("Patients: {}. Records: {records}.", patients.en),
             format!("患者人数：{}。记录数：{records}。", patients.zh),
         ));
+        for opened in referrals {
+            let (count, recipient) = (opened.patients.len(), self.records.name(opened.recipient));
+            lines.push(self.say(
+                format!("- patients whose referrals were opened at {recipient}: {count}"),
+                format!("- 被{recipient}调阅转诊病历的患者：{count} 名"),
+            ));
+        }
         for exposure in &affected.releases {
             let (release, recipient) = (exposure.release, self.records.name(exposure.recipient));
             lines.push(self.say(

@@ -17,7 +17,6 @@ use serde_json::Value;
 use crate::affected::percent;
 use crate::case::{Case, DRILL, sha256};
 use crate::dossier::{Checked, DOSSIER, EXHIBIT};
-use crate::law::duties;
 use crate::records::Act;
 use crate::time::{clock, moment};
 
@@ -175,7 +174,7 @@ fn head(checked: &Checked, incident: Option<&Incident>) -> Markup {
             } }
         }
         dl .cards {
-            (fact("Patients", "患者人数", words(&affected.patients())))
+            (fact("Patients", "患者人数", words(&checked.impact().patients())))
             (fact("Releases", "发布", html! { (affected.releases.len()) }))
             (fact("Signed acts", "已签署的行为", html! { (records.acts().count()) }))
             (fact("Exhibits", "证据", html! { (readings.len()) }))
@@ -211,7 +210,8 @@ fn statement(checked: &Checked, case: &Case) -> Markup {
 }
 
 fn affected(checked: &Checked) -> Markup {
-    let Checked { affected, records, .. } = checked;
+    let (impact, records) = (checked.impact(), &checked.records);
+    let affected = &impact.data;
     let columns = [
         Text::new("Data", "数据"),
         Text::new("Owner", "数据方"),
@@ -243,6 +243,15 @@ fn affected(checked: &Checked) -> Markup {
             }
             td { (see(records.exhibit(Subject::Release(exposure.release)))) }
         } }
+        @for opened in &impact.referrals { tr {
+            td { (say("referrals", "转诊病历")) }
+            td { (name(opened.owner.as_str())) }
+            td { (name(opened.recipient.as_str())) }
+            td { (opened.patients.len()) }
+            td { (say("not on the ledger", "账本未记载")) }
+            td { (say("not de-identified", "未去标识化")) }
+            td { (see(Some(opened.exhibit))) }
+        } }
         @for held in &affected.datasets { tr {
             td { (say("dataset ", "数据集 ")) (name(held.label.as_str())) }
             td { (name(held.owner.as_str())) }
@@ -257,13 +266,13 @@ fn affected(checked: &Checked) -> Markup {
     };
     html! { section {
         h2 { (say("Data that are affected", "受影响的数据")) }
-        @if affected.is_nothing() {
+        @if impact.is_nothing() {
             p {
                 (say(
                     "No exhibit shows an access to patients' data.", "没有证据显示患者数据被访问。"
                 ))
             }
-        } @else if !affected.owners().is_empty() {
+        } @else if !impact.owners().is_empty() {
             (table(&columns, rows))
         }
         @if !affected.releases.is_empty() {
@@ -278,12 +287,29 @@ fn affected(checked: &Checked) -> Markup {
                 "各项数字由数据方签署。患者是谁、哪些人同时出现在多份发布中，只有数据方知道。",
             )) }
         }
-        @if affected.incomplete { ul .warnings { li { (say(
-            "A part of the trail could not be read, or the time line has referrals that were \
-             opened: more may be affected.",
-            "部分审计记录未能读取，或时间线中有转诊调阅：可能还有其他数据受到影响。",
-        )) } } }
+        @if !impact.referrals.is_empty() {
+            p {
+                (say("Classes of data that referrals showed: ", "转诊调阅的数据类别："))
+                (words(&impact.referred_classes())) (say(".", "。"))
+            }
+        }
+        @if affected.incomplete { ul .warnings { li { (incomplete(checked)) } } }
     } }
+}
+
+/// Says that more may be affected, as the report's version does.
+fn incomplete(checked: &Checked) -> Markup {
+    if checked.dossier.counts_referrals() {
+        return say(
+            "A part of the trail could not be read: more may be affected.",
+            "部分审计记录未能读取：可能还有其他数据受到影响。",
+        );
+    }
+    say(
+        "A part of the trail could not be read, or the time line has referrals that were \
+         opened: more may be affected.",
+        "部分审计记录未能读取，或时间线中有转诊调阅：可能还有其他数据受到影响。",
+    )
 }
 
 /// The fields of an action that tell what it is about.
@@ -420,7 +446,7 @@ fn signers(checked: &Checked) -> Markup {
 fn notices(checked: &Checked, case: &Case) -> Markup {
     let columns =
         [Text::new("Law", "依据"), Text::new("To whom", "通知对象"), Text::new("When", "时限")];
-    let rows = html! { @for duty in duties(&case.laws, case.discovered_ms, &checked.affected) { tr {
+    let rows = html! { @for duty in checked.impact().duties(&case.laws, case.discovered_ms) { tr {
         td { (text(duty.source)) }
         td { (text(duty.whom)) small { (text(duty.condition)) } }
         td { (text(duty.when)) @if let Some(due) = duty.due_ms { small { (words(&moment(due))) } } }

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_evidence::{At, History, Period, Reading, Statement, Subject, Until, Value};
-use medveil_ledger::action::IncidentReport;
+use medveil_ledger::action::{CareOpen, IncidentReport};
 use medveil_ledger::bounded::BoundedSet;
 use medveil_ledger::role::{Capacity, Role};
 use medveil_ledger::state::access::Access;
@@ -324,6 +324,61 @@ fn a_report_has_only_the_statement_whose_digest_is_on_the_ledger() {
     assert_eq!(dossier(later, &case()).unwrap_err(), DossierError::NotStated {});
     let drill = Case { drill: true, ..case() };
     assert_eq!(dossier(case(), &drill).unwrap_err(), DossierError::NotStated {});
+}
+
+/// The thief opens the referrals of two patients of hospital 3, one of them twice. A colleague
+/// opens that of a third.
+fn referrals() -> Vec<Statement> {
+    let (node, signer) = (AccountId([3; 32]), SigningKey::ed25519([1; 32]).public());
+    let accounts = [(node, 3), (THIEF, 9), (OTHER, 9)].map(|(id, hospital)| {
+        let account = Account::new(member(hospital), Capacity::Staff, KeySet::of(signer));
+        history(Subject::Account(id), [Value::Account(Box::new(account))])
+    });
+    let opening = |((viewer, patient), index)| {
+        let action = CareOpen {
+            referral: Digest([patient; 32]),
+            contract: ContractId([8; 32]),
+            datasets: BoundedSet::new([DatasetId([3; 32])]).unwrap(),
+            patient: AccountId([patient; 32]),
+            viewer,
+            purpose: Purpose::Referral,
+            classes: BoundedSet::new([DataClass::Medications]).unwrap(),
+            on_paper: false,
+            summary: false,
+        };
+        let (chain, action) = (ChainId([0; 32]), action.into());
+        let body = Body { chain, account: node, signer, nonce: 0, expires: 9, action };
+        let (body, outcome) = (Some(Box::new(body)), Some(Outcome::Applied));
+        Statement::Transaction { index, id: Digest([patient; 32]), body, outcome }
+    };
+    let views = [(THIEF, 21), (THIEF, 22), (THIEF, 21), (OTHER, 23)];
+    views.into_iter().zip(1..).map(opening).chain(accounts).collect()
+}
+
+#[test]
+fn each_referred_patient_counts_once_and_their_hospital_writes_to_them() {
+    let records = records(referrals());
+    let patients = |focus| Impact::find(focus, &records, false).patients().en;
+    assert_eq!(patients(ObjectRef::account(THIEF)), "2");
+    assert_eq!(patients(ObjectRef::organisation(member(9))), "3");
+    assert_eq!(patients(ObjectRef::contract(ContractId([8; 32]))), "3");
+    assert_eq!(patients(ObjectRef::organisation(member(8))), "0");
+    let drafts = Impact::find(case().object, &records, false).notices(&case(), None, &[], &records);
+    let letter = drafts.iter().find(|draft| draft.file == "hospital-3-to-patients.en.txt").unwrap();
+    for part in ["not de-identified: medication.", "may show who the patients are"] {
+        assert!(letter.text.contains(part), "{}", letter.text);
+    }
+}
+
+#[test]
+fn a_report_counts_referrals_unless_an_earlier_version_wrote_it() {
+    let Checked { mut dossier, mut readings, .. } = dossier(case(), &case()).unwrap();
+    readings.push(reading(referrals()));
+    let checked = dossier.clone().with(readings.clone()).unwrap();
+    assert!(checked.page().contains("100 to 142") && checked.affected.incomplete);
+    dossier.page = 2;
+    let page = dossier.with(readings).unwrap().page();
+    assert!(page.contains("100 to 140") && !page.contains("referrals"));
 }
 
 #[test]

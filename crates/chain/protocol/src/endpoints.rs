@@ -200,6 +200,11 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "the patients of a version (default 1), for the owner's administrators after notifying them"
         "某版本（默认第 1 版）的患者名单，仅限数据方管理员在通知患者后读取",
         Op::json::<BTreeMap<String, Option<medveil_ledger::AccountId>>>().with(&["version"]);
+    record_number(id): Watch GET "/api/v1/patients/{id}/record-number" => cases::record_number,
+        "a referred patient's record number, for the hospital's administrators after notifying them"
+        "转诊患者的病案号，仅限本院管理员在通知患者后读取", Op::json::<String>();
+    duties(): Member GET "/api/v1/duties" => duties::list,
+        "your open duties, with a session" "本人的待办事项（须登录）", Op::list::<Duty>(&[]);
     backups(): Watch GET "/api/v1/backups" => backups::list,
         "recent backups, for the node's own member" "本节点的近期备份", Op::list::<Backup>(&[]);
     staff(): Member GET "/api/v1/staff" => staff::list_in_session,

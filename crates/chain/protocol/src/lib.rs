@@ -28,7 +28,7 @@
 //! | `contract`, [`front_desk`] | titles and plans of contracts; paper forms and invitations |
 //! | [`card`], `case`, `backup` | members' public keys; incident statements; the backup history |
 //! | `care` | referral codes, and a doctor's view of one patient |
-//! | `job_review` | answers that await output checking |
+//! | `job_review`, `duty` | answers that await output checking; what waits for a person |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | [`custody`] | the custody interface, its messages and request signatures |
 //! | [`document`], `catalogue`, `application` | what the ledger binds by salted digests |
@@ -51,6 +51,7 @@ mod catalogue;
 mod contract;
 pub mod custody;
 pub mod document;
+mod duty;
 mod endpoints;
 pub mod enrolment;
 mod event;
@@ -91,6 +92,8 @@ pub use case::{CaseFile, CaseRevision};
 pub use catalogue::{CatalogueEntry, Description, UnmappedShare, Variable, Years};
 pub use contract::{ContractPlan, ContractTitle};
 pub use custody::{Committee, Partials};
+#[doc(hidden)]
+pub use duty::{Duty, DutyKind};
 pub use event::Event;
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
 pub use list::List;

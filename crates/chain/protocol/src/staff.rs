@@ -11,6 +11,9 @@ messages! {
         pub name: Option<String>,
         /// The person's identifier at the organisation's OpenID Connect provider.
         pub login: Option<String>,
+        /// The address to which this node sends the person's duties.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub email: Option<String>,
     }
 
     /// An account that is not a patient's.
@@ -35,5 +38,18 @@ impl Person {
         (1..=200).contains(&text.chars().count())
             && text.trim() == text
             && !text.contains(char::is_control)
+    }
+
+    /// Whether a text is one plain e-mail address: dot-atoms around an `@` (RFC 5322, 3.4.1).
+    #[doc(hidden)]
+    pub fn is_valid_email(text: &str) -> bool {
+        let is_dot_atom = |part: &str, marks: &str| {
+            let is_allowed = |sign: char| sign.is_ascii_alphanumeric() || marks.contains(sign);
+            part.split('.').all(|atom| !atom.is_empty() && atom.chars().all(is_allowed))
+        };
+        text.len() <= 254
+            && text.split_once('@').is_some_and(|(user, domain)| {
+                is_dot_atom(user, "!#$%&'*+-/=?^_`{|}~") && is_dot_atom(domain, "-")
+            })
     }
 }

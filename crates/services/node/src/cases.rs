@@ -7,7 +7,9 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
+use medveil_custodian::register::{RegisterError, patient_with_handle};
 use medveil_custodian::store::StoreError;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, Digest, OrganisationId, ReleaseId};
 use medveil_protocol::{CaseFile, CaseRevision, build};
 
@@ -44,6 +46,16 @@ impl Node {
     ) -> Result<BTreeMap<String, Option<AccountId>>, StoreError> {
         let Some(folder) = self.custodian_folder() else { return Ok(BTreeMap::new()) };
         medveil_custodian::release_patients(folder, release, version)
+    }
+
+    /// The hospital's id of the patient with a handle, in the form of [`Node::release_patients`].
+    ///
+    /// # Errors
+    /// [`RegisterError`] if the custodian's database cannot be read.
+    #[doc(hidden)]
+    pub fn record_number(&self, handle: AccountId) -> Result<Option<String>, RegisterError> {
+        let Some(folder) = self.custodian_folder() else { return Ok(None) };
+        Ok(patient_with_handle(folder, handle)?.map(|id| identity(&id).into_owned()))
     }
 }
 

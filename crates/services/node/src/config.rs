@@ -14,7 +14,8 @@ use medveil_vault::store::{self, Connection};
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::{
-    alerts::AlertSettings,
+    alerts::{AlertSection, AlertSettings},
+    notifications::MailSettings,
     refusal::{Refusal, parse_toml},
 };
 
@@ -340,6 +341,16 @@ pub(crate) fn api_section(path: &Path) -> Result<Option<ApiSection>, Refusal> {
     Ok(sections.api)
 }
 
+/// Reads `[alerts.mail]` from a settings file.
+pub(crate) fn mail_section(path: &Path) -> Result<Option<MailSettings>, Refusal> {
+    #[derive(Deserialize)]
+    struct Sections {
+        alerts: Option<AlertSection>,
+    }
+    let sections: Sections = parse_toml(&read_text(path)?, &path.display().to_string())?;
+    Ok(sections.alerts.and_then(|alerts| alerts.mail))
+}
+
 /// Reads a file that an operator may have edited, in any encoding.
 pub(crate) fn read_text(path: &Path) -> Result<String, Refusal> {
     let text = medveil_deid_core::input::read_text(path, medveil_deid_core::input::MAX_TEXT_BYTES);
@@ -437,7 +448,16 @@ open = false
 # [alerts]
 #   watch = true
 #   rules = "alerts.toml"                     # relative to this folder
-#   webhook = "https://example.cn/alerts"     # new alerts are posted there as JSON
+#   webhook = "https://example.cn/alerts"     # new alerts and duties are posted there as JSON
+
+# E-mail to people who have a duty, such as a deletion or a vote. It is always sent over TLS.
+# 通过邮件通知待办事项（如删除、表决），始终使用 TLS。
+# [alerts.mail]
+#   server = "smtp.example.cn"
+#   tls = "starttls"                          # port 587; or "implicit", port 465
+#   from = "Medveil <medveil@example.cn>"
+#   login = {{ user = "medveil", password-file = "keys/mail.password" }}  # mode 0600
+#   node-url = "https://medveil.example.cn"   # for the links in messages
 
 [log]
 # format = "text"                  # "text" for people, "json" for programs

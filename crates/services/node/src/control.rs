@@ -129,9 +129,10 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
                 let unready = unready.iter().map(|it| Reason::new(it.name(), it.words()));
                 let warnings = node.warnings().await;
                 let warnings = warnings.iter().map(|it| Reason::new(it.name(), it.words()));
-                let degraded = node.degraded();
+                let (degraded, undelivered) = (node.degraded(), node.undelivered());
                 let warnings = warnings
                     .chain(degraded.iter().map(|loss| Reason::new(loss.name(), loss.words())))
+                    .chain(undelivered.iter().map(|it| Reason::new(it.name(), it.words())))
                     .chain(node.backlog_warning().map(|(code, text)| Reason::new(code, text)));
                 Response::Status {
                     report: report.into(),

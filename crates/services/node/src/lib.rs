@@ -38,6 +38,7 @@
 //! | [`OperatorToken`] | how local programs prove themselves to the HTTP API |
 //! | [`cases`], `backup_history`, `json_file` | incident statements; past backups; their files |
 //! | [`alerts`] | early warning of misuse |
+//! | `duties`, `notifications` | what waits for people; telling them by e-mail and webhook |
 //! | [`agent`] | the node's account, which acts on the ledger |
 //! | [`services`], [`custody`], [`custodian`] | the services that use the account |
 //! | [`delivery`] | whether the releases of a grant are made, wait or have failed |
@@ -64,6 +65,8 @@ mod degraded;
 pub mod delivery;
 mod disk_check;
 pub mod documents;
+#[doc(hidden)]
+pub mod duties;
 mod files;
 pub mod folder;
 pub mod index;
@@ -73,6 +76,7 @@ pub mod marker;
 mod mutex;
 pub mod network;
 pub mod node;
+mod notifications;
 pub mod oidc;
 pub mod read;
 pub mod readiness;
@@ -99,6 +103,8 @@ pub use keys::KeyFile;
 pub use medveil_protocol::OperatorToken;
 pub use network::Members;
 pub use node::{Config, Node, StartError};
+#[doc(hidden)]
+pub use notifications::Undelivered;
 pub use readiness::Unready;
 pub use refusal::Refusal;
 pub use rules::{OwnPacing, Rules};

@@ -19,6 +19,7 @@ use medveil_protocol::register::RegisterEntry;
 
 use crate::{
     Alerts, Rules, Unready,
+    duties::Agenda,
     index::{Follower, Index, IndexError},
     oidc::OidcSettings,
     readiness::Watch,
@@ -118,6 +119,7 @@ pub struct Node {
     watch: Arc<Watch>,
     openings: Arc<OnceLock<PathBuf>>,
     alerts: Arc<OnceLock<Alerts>>,
+    agenda: Arc<Agenda>,
     staff: Arc<Directory>,
     data: Arc<PathBuf>,
     oidc: Option<Arc<OidcSettings>>,
@@ -182,6 +184,7 @@ impl Node {
             watch,
             openings,
             alerts,
+            agenda: Arc::default(),
             staff,
             data: Arc::new(config.data),
             oidc,
@@ -200,6 +203,10 @@ impl Node {
     /// The holders of accounts.
     pub fn staff(&self) -> Arc<Directory> {
         self.staff.clone()
+    }
+
+    pub(crate) fn agenda(&self) -> &Agenda {
+        &self.agenda
     }
 
     pub(crate) fn data(&self) -> &std::path::Path {

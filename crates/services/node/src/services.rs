@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use tokio::task::{AbortHandle, JoinHandle};
 
-use crate::{Agent, Alerts, Custody, Node, Opened, Refusal, Stores, custodian};
+use crate::{
+    Agent, Alerts, Custody, Node, Opened, Refusal, Stores, custodian, notifications::Channels,
+};
 
 /// The time limit for a service to end.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -16,6 +18,8 @@ pub struct Services {
     custody: Option<Custody>,
     alerts: Option<Alerts>,
     tasks: Vec<Watched>,
+    /// These can be cancelled at any point.
+    notifiers: Vec<Watched>,
 }
 
 /// The task of a service, and another one that waits for its end.
@@ -46,15 +50,24 @@ impl Watched {
 }
 
 impl Services {
-    /// Starts early warning, and the services for the folder's account with its open stores.
-    /// Without an account, there are none of these. Call it within a tokio runtime.
+    /// Starts early warning, notifications, and the services for the folder's account with its open
+    /// stores. Without an account, there are none of these. Call it within a tokio runtime.
     ///
     /// # Errors
     /// [`Refusal`] for the fault that prevents a service from starting.
     pub fn start(opened: &Opened, stores: Stores, node: &Node) -> Result<Self, Refusal> {
+        let watched = |tasks: Vec<(&'static str, JoinHandle<()>)>| -> Vec<Watched> {
+            let watch = |(name, task)| {
+                let node = node.clone();
+                Watched::new(name, task, move || node.monitor().note_ended(name))
+            };
+            tasks.into_iter().map(watch).collect()
+        };
+        let channels = Channels::open(opened, node)?;
         let alerts = Alerts::start(opened, node)?;
         let (Some(agent), Some(shards)) = (opened.agent(node), stores.shards) else {
-            return Ok(Self { alerts, ..Self::default() });
+            let notifiers = watched(channels.start(node, None));
+            return Ok(Self { alerts, notifiers, ..Self::default() });
         };
         let mut releases = opened.releases();
         releases.buckets = stores.buckets;
@@ -65,11 +78,8 @@ impl Services {
         tasks.push(("acting key", tokio::spawn(crate::agent::rotation::run(agent.clone()))));
         let folder = opened.folder.clone();
         tasks.push(("releases", custodian::start(folder, releases, &agent, &custody)));
-        let watched = tasks.into_iter().map(|(name, task)| {
-            let node = node.clone();
-            Watched::new(name, task, move || node.monitor().note_ended(name))
-        });
-        Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks: watched.collect() })
+        let (tasks, notifiers) = (watched(tasks), watched(channels.start(node, Some(&custody))));
+        Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks, notifiers })
     }
 
     /// The account with which the node acts, if it has one.
@@ -84,6 +94,10 @@ impl Services {
 
     /// Ends all services and waits for them. After that, the node can be stopped.
     pub async fn stop(self) {
+        for Watched { task, watcher, .. } in self.notifiers {
+            task.abort();
+            let _ = watcher.await;
+        }
         if let Some(agent) = &self.agent {
             agent.close();
         }

@@ -26,7 +26,7 @@ use rustix::process::{Resource, getrlimit};
 use tracing::{debug, warn};
 
 use crate::{
-    Index,
+    Index, Undelivered,
     clock::now_ms,
     index::{ObjectFilter, Page, Times},
     read::{ReadError, latest_of},
@@ -196,6 +196,8 @@ struct MonitorState {
     sources: Vec<Source>,
     unrecovered: Unrecovered,
     backlog: Backlog,
+    /// The warning of each channel whose notifications wait.
+    undelivered: BTreeMap<&'static str, Undelivered>,
 }
 
 /// The free space on a disk over the last days.
@@ -266,6 +268,7 @@ impl Monitor {
             sources: Vec::new(),
             unrecovered: Unrecovered::default(),
             backlog: Backlog::default(),
+            undelivered: BTreeMap::new(),
         };
         Self { monitored, started: Instant::now(), seen: Mutex::new(seen) }
     }
@@ -381,6 +384,22 @@ impl Monitor {
 
     pub(crate) fn set_backlog(&self, backlog: Backlog) {
         self.seen().backlog = backlog;
+    }
+
+    /// The member whose node this is.
+    pub(crate) fn organisation(&self) -> Option<OrganisationId> {
+        self.monitored.organisation
+    }
+
+    pub(crate) fn undelivered(&self) -> Vec<Undelivered> {
+        self.seen().undelivered.values().cloned().collect()
+    }
+
+    pub(crate) fn set_undelivered(&self, channel: &'static str, warning: Option<Undelivered>) {
+        match warning {
+            Some(warning) => self.seen().undelivered.insert(channel, warning),
+            None => self.seen().undelivered.remove(channel),
+        };
     }
 
     /// Notes that a service has ended by a fault.

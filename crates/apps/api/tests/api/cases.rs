@@ -58,6 +58,10 @@ fn administrators_name_staff_for_colleagues_and_regulators_only() {
     let path = format!("/api/v1/staff/{}", private_actor(24).id);
     let name = |role| ask(role, &path, Some(json!({ "name": "Night desk" }))).status;
     assert_eq!(["steward", "regulator", "administrator"].map(name), [403, 403, 200]);
+    for email in ["night", "a@example.org, b@example.org", "a@example.org\r\nBcc: b@example.org"] {
+        let answer = ask("administrator", &path, Some(json!({ "email": email })));
+        answer.problem(400, "request.malformed");
+    }
     let unopened = medveil_ledger::AccountId([9; 32]);
     let early = Some(json!({ "name": "Day desk" }));
     assert_eq!(ask("administrator", &format!("/api/v1/staff/{unopened}"), early).status, 200);

@@ -15,6 +15,7 @@ mod beacon;
 mod beside_nginx;
 mod cases;
 mod description;
+mod duties;
 mod enrolment;
 mod explorer;
 mod fhir;

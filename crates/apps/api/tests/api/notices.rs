@@ -1,5 +1,6 @@
 //! A hospital's notices of incidents, as its patients see them.
 
+use medveil_incidents::referral_notice;
 use medveil_ledger::{
     AccountId, ConsentId, Digest, IncidentId, ObjectRef, SigningKey, action::*,
     state::incident::IncidentCause,
@@ -39,6 +40,16 @@ fn a_notice_reaches_who_may_be_in_the_release_and_nobody_else() {
     let report = IncidentReport { cause, object, details: Digest([1; 32]) };
     let incident = IncidentId(id_of(&server.act(hospital, report)).0);
     assert!(!is_warned(server, withdrew), "the hospital decides when it gives notice");
+
+    let referred = &life.patients[1];
+    let number = format!("/api/v1/patients/{}/record-number", referred.id);
+    server.act(&life.researcher, referral_notice(incident, referred.id));
+    assert!(!is_warned(server, referred), "only the patient's hospital gives notice");
+    assert_eq!(page(server, hospital, &number).0, 409);
+    server.act(hospital, referral_notice(incident, referred.id));
+    assert!(is_warned(server, referred) && !is_warned(server, withdrew));
+    assert_eq!(page(server, &life.researcher, &number).0, 403);
+
     server.act(hospital, IncidentNotify { incident, release: Some(life.release) });
     assert!(is_warned(server, withdrew) && !is_warned(server, &never_consented));
     server.act(hospital, IncidentNotify { incident, release: None });

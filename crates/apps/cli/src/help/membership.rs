@@ -64,6 +64,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("capacity", "staff、administrator 或 custodian [默认：staff]"),
             ("name", "姓名，同事和监管机构可见；留空则删除"),
             ("login", "单点登录所用的标识；留空则删除"),
+            ("email", "接收本节点待办通知的邮箱；留空则删除"),
             GENESIS,
         ],
     ),

@@ -24,14 +24,6 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/requests/waiting", get(page))
 }
 
-/// The items for the home page.
-pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
-    let actor = Actor::find(visit, "").await?;
-    let mut all = Vec::from_iter(waiting(visit, actor.as_ref()).await?.into_iter().flatten());
-    all.sort_by_key(|todo| std::cmp::Reverse(todo.time_ms));
-    Ok(all)
-}
-
 async fn waiting(visit: &Visit, actor: Option<&Actor>) -> Result<[Vec<Todo>; 3], Fault> {
     let Some(actor) = actor else { return Ok(Default::default()) };
     futures::try_join!(

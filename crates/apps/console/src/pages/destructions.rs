@@ -7,14 +7,13 @@ use medveil_ledger::{
     action::DestructionAttest,
     state::{destruction::Destruction, release::Release, request::Request},
 };
-use medveil_protocol::{Committee, List, Record};
+use medveil_protocol::{Committee, Record};
 
 use crate::{
     Console,
     actor::Actor,
     parts::{self, Tone},
     signing::{self, Asked, unreadable},
-    todo::Todo,
     visit::{Fault, Visit, part},
 };
 
@@ -22,27 +21,6 @@ pub(super) fn routes() -> Router<Console> {
     Router::new()
         .route("/destructions/{kind}/{id}", get(order))
         .route("/destructions/{kind}/{id}/confirm", get(confirm))
-}
-
-/// Those of the newest 50 orders that wait for the visitor's organisation as the recipient.
-pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
-    let Some(actor) = Actor::find(visit, "").await? else { return Ok(Vec::new()) };
-    let mut todos = Vec::new();
-    for order in visit.get::<List<Record<Destruction>>>("destructions?limit=50").await?.items {
-        if !order.value.attested.contains_key(&actor.organisation)
-            && let Ok(object) = order.id.parse()
-            && recipient(visit, object).await? == Some(actor.organisation)
-        {
-            todos.push(Todo {
-                title: parts::name("release", &hex::encode(object.id)),
-                detail: html! { (visit.say("Due ", "截止 ")) (parts::time(order.value.due_ms)) },
-                href: format!("/destructions/{object}"),
-                state: parts::mark(Tone::Bad, visit.say("destroy your copies", "待销毁")),
-                time_ms: None,
-            });
-        }
-    }
-    Ok(todos)
 }
 
 async fn recipient(visit: &Visit, object: ObjectRef) -> Result<Option<OrganisationId>, Fault> {

@@ -17,27 +17,11 @@ use crate::{
     names::Names,
     parts::{self, Tone},
     signing::{self, Asked},
-    todo::Todo,
     visit::{Fault, Look, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
     Router::new().route("/exports", get(overview)).route("/exports/{id}/review", get(review))
-}
-
-/// The filings that no regulator has reviewed yet.
-pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
-    let is_new = |filing: &Record<Filing>| {
-        !matches!(filing.value.review, Review::Confirmed | Review::Revoked)
-    };
-    let todo = |filing: Record<Filing>| Todo {
-        title: parts::name("organisation", &filing.value.exporter),
-        detail: html! { (route(visit, filing.value.route)) },
-        href: format!("/exports/{}/review", part(&filing.id)),
-        state: parts::mark(Tone::Waiting, visit.say("to review", "待审核")),
-        time_ms: filing.time_ms,
-    };
-    Ok(visit.all("exports", is_new).await?.into_iter().map(todo).collect())
 }
 
 fn route(look: &Look, route: Route) -> String {

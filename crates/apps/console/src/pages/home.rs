@@ -21,7 +21,7 @@ pub(super) fn routes() -> Router<Console> {
 /// A heading, and the request for its items.
 type Section<'a> = (&'static str, BoxFuture<'a, Result<Vec<Todo>, Fault>>);
 
-/// The sections for the visitor's roles, the most urgent first.
+/// The sections for the visitor's roles that follow the duties, the most urgent first.
 fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
     let mut sections = Vec::new();
     let mut add = |roles: &[&str], en, zh, todos: BoxFuture<'a, Result<Vec<Todo>, Fault>>| {
@@ -33,18 +33,7 @@ fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
     let watch = &["regulator", "operator"];
     add(watch, "Alerts", "预警", Box::pin(super::alerts::todos(visit)));
     add(watch, "Recent incidents", "近期安全事件", Box::pin(super::incidents::todos(visit)));
-    add(watch, "Awaiting your vote", "待表决议案", Box::pin(super::proposals::todos(visit)));
     add(&["operator"], "Your node", "节点运维", Box::pin(super::status::todos(visit)));
-    add(
-        &["researcher"],
-        "Data to destroy",
-        "待销毁数据",
-        Box::pin(super::destructions::todos(visit)),
-    );
-
-    // Decisions of data owners and committees.
-    let approvals = Box::pin(super::approvals::todos(visit));
-    add(&["steward", "committee"], "Waiting for your decision", "待您审批", approvals);
 
     // Research.
     add(
@@ -53,9 +42,6 @@ fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
         "我的申请",
         Box::pin(super::progress::todos(visit)),
     );
-
-    // Compliance.
-    add(&["regulator"], "Cross-border filings", "出境材料", Box::pin(super::exports::todos(visit)));
     sections
 }
 
@@ -80,19 +66,23 @@ async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
             html! {}
         }
     };
-    let (results, overview) = futures::join!(join_all(requests), overview);
+    let (duties, results, overview) =
+        futures::join!(Box::pin(super::duties::todos(visit)), join_all(requests), overview);
+    let duties = section(visit, visit.say("Your duties", "我的待办"), duties, todo::unfolded);
     let results = headings.into_iter().zip(results);
-    let sections: Vec<Markup> =
-        results.filter_map(|(heading, todos)| section(visit, heading, todos)).collect();
+    let sections: Vec<Markup> = results
+        .filter_map(|(heading, todos)| section(visit, heading, todos, todo::section))
+        .collect();
     let (role, title) = (menu::main_role(visit), visit.say("Your work", "我的工作台"));
     visit.page(title).body(html! {
         p .kicker {
             (parts::name("organisation", &organisation)) " · " (words::session_role(visit, role))
         }
         h1 { (title) }
+        @if let Some(duties) = &duties { (duties) }
         // Watching the flows is a regulator's work. A hospital's staff have other tasks first.
         @if role == "regulator" { (overview) }
-        @if sections.is_empty() && role != "regulator" {
+        @if duties.is_none() && sections.is_empty() && role != "regulator" {
             p .empty { (visit.say("Nothing needs your attention.", "暂无待办事项。")) }
         }
         @for section in &sections { (section) }
@@ -107,9 +97,14 @@ async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
 }
 
 /// A section that fails says so: an empty page would claim that nothing is waiting.
-fn section(look: &Look, heading: &str, todos: Result<Vec<Todo>, Fault>) -> Option<Markup> {
+fn section(
+    look: &Look,
+    heading: &str,
+    todos: Result<Vec<Todo>, Fault>,
+    render: fn(&Look, &str, &[Todo]) -> Markup,
+) -> Option<Markup> {
     match todos {
-        Ok(todos) => (!todos.is_empty()).then(|| todo::section(look, heading, &todos)),
+        Ok(todos) => (!todos.is_empty()).then(|| render(look, heading, &todos)),
         Err(fault) if matches!(fault.problem.status, 403 | 404) => None,
         Err(_) => Some(html! {
             p .notice {

@@ -21,6 +21,7 @@ mod destructions;
 mod details;
 mod dossier;
 mod downloads;
+mod duties;
 mod electorate;
 mod evidence;
 mod exports;

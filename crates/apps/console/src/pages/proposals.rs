@@ -22,7 +22,6 @@ use crate::{
     names::Names,
     parts::{self, Tone},
     signing::{self, Asked, unreadable},
-    todo::Todo,
     visit::{Fault, Look, Visit, part},
 };
 
@@ -39,27 +38,6 @@ pub(super) async fn open(visit: &Visit) -> Result<Vec<Record<Proposal>>, Fault> 
     let mut all = visit.get::<List<Record<Proposal>>>("proposals?limit=200").await?.items;
     all.retain(|proposal| proposal.value.status(height) == "open");
     Ok(all)
-}
-
-/// The proposals on which the visitor's organisation has yet to vote.
-pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
-    let (mut open, mut todos) = (open(visit).await?, Vec::new());
-    let voter = Electorate::find(visit).await?.voter(visit, "governance.vote").await?;
-    open.retain(|proposal| lacks(&proposal.value, Some(&voter)));
-    for Record { id, value, .. } in open {
-        let deadline = block_time::deadline(visit, value.expires).await?;
-        todos.push(Todo {
-            title: changes::title(visit, &value.measure),
-            detail: html! {
-                (parts::name("organisation", &value.organisation))
-                (visit.say(" · closes ", " · 截止：")) (deadline)
-            },
-            href: format!("/proposals/{id}"),
-            state: outcome(visit, "open"),
-            time_ms: None,
-        });
-    }
-    Ok(todos)
 }
 
 /// A label for the status of a proposal.

@@ -147,7 +147,7 @@ async fn add(visit: Visit, form: Form) -> Result<Response, Fault> {
         checked.refuse("key", visit.say("This key already has an account.", "该密钥已有账户。"));
         return list_page(&visit, &checked).await;
     }
-    let person = build!(Person { name: Some(name.clone()), login: None });
+    let person = build!(Person { name: Some(name.clone()), login: None, email: None });
     visit.post::<Empty>(format!("staff/{id}"), person).await?;
     let capacity =
         form.chosen("capacity", &CAPACITIES, Capacity::name).pop().unwrap_or(Capacity::Staff);
@@ -177,10 +177,11 @@ async fn edit(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
 
 async fn edit_page(visit: Visit, id: &str, checked: &Checked<'_>) -> Result<Response, Fault> {
     let Some(entry) = find(&visit, id).await? else { return Ok(not_found(visit).await) };
-    let Person { name, login, .. } = &entry.person;
+    let Person { name, login, email, .. } = &entry.person;
     let fields = [
         ("name", visit.say("Full name", "姓名"), name),
         ("login", visit.say("Single sign-on login", "单点登录账号"), login),
+        ("email", visit.say("E-mail address for duties", "接收待办通知的邮箱"), email),
     ];
     let title = visit.say("Edit a colleague", "编辑员工信息");
     Ok(visit.page(title).status(if checked.is_wrong() { 422 } else { 200 }).body(html! {
@@ -199,8 +200,13 @@ async fn edit_page(visit: Visit, id: &str, checked: &Checked<'_>) -> Result<Resp
 async fn save(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
     let mut checked = Checked::new(&form);
     let [name, login] = ["name", "login"].map(|field| text(&visit, &mut checked, field));
+    let email = Some(form.get("email").to_owned()).filter(|email| !email.is_empty());
+    if !email.as_deref().is_none_or(Person::is_valid_email) {
+        checked
+            .refuse("email", visit.say("Enter one e-mail address.", "请填写一个有效的邮箱地址。"));
+    }
     if !checked.is_wrong() {
-        let person = build!(Person { name, login });
+        let person = build!(Person { name, login, email });
         match visit.post::<Empty>(format!("staff/{}", part(&id)), person).await {
             Err(fault) if fault.problem.status == 400 => {
                 let wrong = visit.say(

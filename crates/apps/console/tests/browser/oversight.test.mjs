@@ -183,6 +183,8 @@ task(21, "a leak is handled from the report to the notices", async ({ actAs, say
   assert.ok(patients > 0 && list.trim().split("\n").length > patients);
 
   const recipient = await actAs("researcher");
+  const heading = recipient.page.getByRole("main").getByRole("heading", { level: 2 }).first();
+  assert.match(await heading.innerText(), say(/^Your duties/, /^我的待办/));
   await recipient.within(["destroy your copies", "待销毁"]).click(label);
   await recipient.click(["Confirm destruction", "确认已销毁"]);
   await recipient.sign();
@@ -227,8 +229,10 @@ task("22b", "an operator adds, renames and removes a colleague", async ({ actAs,
   const file = await addColleague(operator, unique);
   await operator.within(unique).click(["Edit", "编辑"]);
   await operator.fill(["Full name", "姓名"], name);
+  await operator.fill(["E-mail address for duties", "接收待办通知的邮箱"], `${unique}@example.org`);
   await operator.click(["Save", "保存"]);
   assert.ok(opensAnAccount(file));
+  assert.ok(run("account list", file).stdout.includes(`${unique}@example.org`));
   await operator.within(name).click(["Close", "注销"]);
   await operator.sign();
   await operator.within(name).see(["closed", "已注销"]);

@@ -9,7 +9,7 @@ use medveil_commands::command::consortium::emergency::responder::{Mode, Responde
 use medveil_commands::command::consortium::output::get;
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
-use medveil_incidents::{Affected, Case, Criterion, Emergency, Progress, Remedy, Step};
+use medveil_incidents::{Case, Criterion, Emergency, Impact, Progress, Remedy, Step};
 use medveil_ledger::action::{ContractSetStanding, GovernanceVote};
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::{Digest, ObjectRef};
@@ -52,10 +52,10 @@ pub(super) fn play(play: &mut Play<'_>) -> Result<(), Failure> {
     let owner = stage.folder(OWNER);
     let findings = first.follow_up(&case, &stage.genesis, Some(&owner))?;
     let affected = &findings.affected;
-    let is_planted = affected.releases.iter().map(|found| found.release).eq([planted.release]);
+    let is_planted = affected.data.releases.iter().map(|found| found.release).eq([planted.release]);
     // The custodian also names the patients whose records the plan has suppressed.
     let is_named = (1..=findings.listed.unwrap_or(0) as u64).contains(&affected.at_least());
-    play.judge(Criterion::Found, is_planted && is_named && !affected.incomplete);
+    play.judge(Criterion::Found, is_planted && is_named && !affected.data.incomplete);
     play.judge_notices(&findings)?;
 
     let is_finished = loop {
@@ -111,7 +111,7 @@ fn protect(
     stage: &mut Stage<'_>,
     case: &Case,
     first: &Responder<'_>,
-    affected: &Affected,
+    affected: &Impact,
 ) -> Result<bool, Failure> {
     let papers = Papers::new(play.papers.folder().join("owner"));
     let mut owner = Responder::new(stage.administrator(OWNER)?, Mode::Real, &papers, play.console)?;

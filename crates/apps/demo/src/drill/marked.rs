@@ -39,7 +39,7 @@ pub(super) fn play(play: &mut Play<'_>, object: &str, args: &RunArgs) -> Result<
         print_steps(steps, true, console)?;
     }
     let findings = responder.follow_up(&case, &genesis, args.dir.as_deref())?;
-    play.judge(Criterion::Readable, !findings.affected.incomplete);
+    play.judge(Criterion::Readable, !findings.affected.data.incomplete);
     play.judge_notices(&findings)?;
     if let Some(count) = findings.listed {
         console.note(

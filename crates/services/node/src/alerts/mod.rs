@@ -17,8 +17,9 @@
 //! | `settings` | the section `[alerts]` of `node.toml` |
 //! | `store` | the database |
 //! | `follower` | the thread that reads blocks |
-//! | `webhook` | the thread that posts alerts |
+//! | `webhook`, `client` | the thread that posts alerts; its requests |
 
+mod client;
 mod follower;
 mod settings;
 mod store;
@@ -37,6 +38,8 @@ use medveil_alerts::Rules;
 use medveil_ledger::{Digest, OrganisationId, role::Role};
 use tokio::sync::watch;
 
+pub(crate) use client::WebhookClient;
+pub(crate) use settings::AlertSection;
 pub use settings::{AlertSettings, Webhook};
 pub use store::{AlertCounts, AlertFilter, AlertRow, AlertStatus, Decision, StoreError};
 

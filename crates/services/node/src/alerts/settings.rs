@@ -9,19 +9,35 @@ use std::{
 use medveil_alerts::{Rules, RulesFault};
 use serde::{Deserialize, Deserializer, de::Error as _};
 
-use crate::refusal::Refusal;
+use crate::{notifications::MailSettings, refusal::Refusal};
 
 /// The settings of early warning. Without the section, regulators' nodes watch with the built-in
 /// rules, and others do not watch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+#[serde(from = "AlertSection")]
 pub struct AlertSettings {
     /// Whether the node watches.
     pub watch: Option<bool>,
     /// The file with the member's own rules. A relative path starts at the member's folder.
     pub rules: Option<PathBuf>,
-    /// The address to which new alerts are posted.
+    /// The address to which new alerts and duties are posted.
     pub webhook: Option<Webhook>,
+}
+
+/// All of `[alerts]`. Other crates construct [`AlertSettings`], so it cannot gain fields.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct AlertSection {
+    watch: Option<bool>,
+    rules: Option<PathBuf>,
+    webhook: Option<Webhook>,
+    pub(crate) mail: Option<MailSettings>,
+}
+
+impl From<AlertSection> for AlertSettings {
+    fn from(AlertSection { watch, rules, webhook, .. }: AlertSection) -> Self {
+        Self { watch, rules, webhook }
+    }
 }
 
 impl AlertSettings {

@@ -14,13 +14,7 @@ use medveil_ledger::ChainId;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-use super::{AlertRow, Shared, StoreError, Webhook, lock};
-
-/// The time limit for a post.
-const TIMEOUT: Duration = Duration::from_secs(20);
-
-/// The time limit for a connection.
-const CONNECT: Duration = Duration::from_secs(5);
+use super::{AlertRow, Shared, StoreError, Webhook, WebhookClient, lock};
 
 /// The pause after the first failure. It doubles with each further one, up to the longest.
 const INITIAL_BACKOFF: Duration = Duration::from_secs(5);
@@ -36,9 +30,9 @@ pub(super) fn start(
     stop: watch::Receiver<bool>,
 ) -> std::io::Result<thread::JoinHandle<()>> {
     thread::Builder::new().name("medveil-webhook".into()).spawn(move || {
-        let agent = agent(&webhook);
+        let client = WebhookClient::new(webhook);
         while !*stop.borrow() {
-            let pause = match post_next(&agent, &webhook, chain, &shared) {
+            let pause = match post_next(&client, chain, &shared) {
                 Ok(pause) => pause,
                 Err(error) => {
                     tracing::error!(%error, "alert delivery will be retried");
@@ -50,37 +44,15 @@ pub(super) fn start(
     })
 }
 
-fn agent(webhook: &Webhook) -> ureq::Agent {
-    let config = ureq::Agent::config_builder()
-        .http_status_as_error(false)
-        // The address says where alerts go, and nothing else does.
-        .max_redirects(0)
-        .proxy(None)
-        .timeout_connect(Some(CONNECT))
-        .timeout_global(Some(TIMEOUT));
-    let config = if webhook.has_tls() { config.tls_config(medveil_tls::https()) } else { config };
-    config.build().into()
-}
-
 /// Posts the oldest alert that waits. Returns how long to pause; `None` if nothing waits.
 fn post_next(
-    agent: &ureq::Agent,
-    webhook: &Webhook,
+    client: &WebhookClient,
     chain: ChainId,
     shared: &Shared,
 ) -> Result<Option<Duration>, StoreError> {
     let Some((row, failed)) = lock(&shared.store).next_post()? else { return Ok(None) };
-    let body = message(&row, chain, shared).to_string();
     // The lock is free while the other side takes its time.
-    let request = agent.post(webhook.address()).header("content-type", "application/json");
-    let fault = match request.send(body) {
-        Ok(answer) if answer.status().is_success() => None,
-        Ok(answer) => Some(format!("it answers {}", answer.status().as_u16())),
-        // Messages of other errors may contain the address.
-        Err(ureq::Error::Timeout(_)) => Some("the request timed out".to_owned()),
-        Err(ureq::Error::Io(error)) => Some(error.kind().to_string()),
-        Err(_) => Some("it cannot be reached".to_owned()),
-    };
+    let fault = client.post(&message(&row, chain, shared)).err().map(|failure| failure.cause.en);
     let attempts = fault.as_ref().map(|_| failed + 1).filter(|attempts| *attempts < ATTEMPTS);
     lock(&shared.store).posted(row.number, attempts)?;
     let Some(fault) = fault else { return Ok(Some(Duration::ZERO)) };

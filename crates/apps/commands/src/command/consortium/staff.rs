@@ -34,6 +34,9 @@ pub struct AddArgs {
     /// The person's identifier for single sign-on; an empty one erases it
     #[arg(long, value_parser = parse_text)]
     login: Option<String>,
+    /// The address to which this node sends the person's duties; an empty one erases it
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_email)]
+    email: Option<String>,
     #[command(flatten)]
     common: TransactionArgs,
 }
@@ -72,8 +75,10 @@ pub(super) fn add(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     let mut person = known.map(|known| known.person.clone()).unwrap_or_default();
     person.name = updated(&args.name, person.name);
     person.login = updated(&args.login, person.login);
-    let is_named = args.name.is_some() || args.login.is_some();
-    let only_erases = is_named && args.name.iter().chain(&args.login).all(String::is_empty);
+    person.email = updated(&args.email, person.email);
+    let given = [&args.name, &args.login, &args.email];
+    let is_named = given.iter().any(|text| text.is_some());
+    let only_erases = is_named && given.into_iter().flatten().all(String::is_empty);
     let refuse = |en, zh| Err(Failure::Refused(console.text(en, zh).to_owned()));
     if known.is_some_and(|known| known.capacity != capacity || !is_open(known) && !only_erases) {
         return refuse(
@@ -93,8 +98,8 @@ pub(super) fn add(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     if is_named {
         client.set_person(account, &person).map_err(|error| {
             console.note(console.text(
-                "the account exists, but its name and login were not saved",
-                "账户已存在，但姓名和登录名未能保存",
+                "the account exists, but its holder's details were not saved",
+                "账户已存在，但持有人信息未能保存",
             ));
             error.failure(console)
         })?;
@@ -203,6 +208,12 @@ fn parse_text(text: &str) -> Result<String, &'static str> {
     (text.is_empty() || Person::is_valid_text(text))
         .then(|| text.to_owned())
         .ok_or("expected at most 200 characters, without control characters or outer spaces")
+}
+
+fn parse_email(text: &str) -> Result<String, &'static str> {
+    (text.is_empty() || Person::is_valid_email(text))
+        .then(|| text.to_owned())
+        .ok_or("expected one address, such as anna@example.org")
 }
 
 const CAPACITIES: &[Capacity] = &[Capacity::Staff, Capacity::Administrator, Capacity::Custodian];

@@ -2,7 +2,7 @@
 
 use axum::{extract::Path, http::HeaderMap, response::Response};
 use maud::{Markup, html};
-use medveil_incidents::{Addressee, Affected, Notice, Remedy};
+use medveil_incidents::{Addressee, Impact, Notice, Remedy};
 use medveil_protocol::CaseRevision;
 use medveil_response::PatientList;
 
@@ -56,7 +56,7 @@ pub(super) fn notices(look: &Look, stored: &Stored, plan: &Plan, findings: &Find
         };
         Some(vec![html! { (title) }, parts::optional_link("organisation", owner), links])
     };
-    let is_owner = !findings.affected.of_owner(stored.case.organisation).releases.is_empty();
+    let is_owner = findings.affected.of_owner(stored.case.organisation).has_patient_list();
     html! {
         (parts::table(look, columns[0].0, &columns, findings.notices.iter().filter_map(row)))
         p .note { (look.say(
@@ -71,7 +71,7 @@ pub(super) fn notices(look: &Look, stored: &Stored, plan: &Plan, findings: &Find
                 "It contains hospital patient ids. Patients without a handle need the letter.",
                 "名单含院内患者编号，请妥善保管。handle 列为空的患者须另行书面告知。"
             )) }
-        } @else if !findings.affected.releases.is_empty() {
+        } @else if findings.affected.has_patient_list() {
             p .note { (look.say(
                 "Only the hospital knows who the patients are. Its administrator can download the \
                  list after notifying them.",
@@ -132,9 +132,12 @@ pub(super) async fn download(
     Ok(file(content.into_bytes(), "application/octet-stream", name))
 }
 
-async fn patients(visit: &Visit, affected: Affected) -> Result<String, Fault> {
+async fn patients(visit: &Visit, affected: Impact) -> Result<String, Fault> {
     let mut list = PatientList::default();
-    for exposure in affected.releases {
+    for handle in affected.referred_patients() {
+        list.add_referred(visit.get(format!("patients/{handle}/record-number")).await?, handle);
+    }
+    for exposure in affected.data.releases {
         for version in exposure.versions.into_keys() {
             let path = format!("releases/{}/patients?version={version}", exposure.release);
             list.add(exposure.release, visit.get(path).await?);

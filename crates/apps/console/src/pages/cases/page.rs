@@ -2,7 +2,7 @@
 
 use axum::{extract::Path, http::HeaderMap, response::Response};
 use maud::{Markup, html};
-use medveil_incidents::{Affected, Case, Remedy, duties};
+use medveil_incidents::{Case, Impact, Remedy};
 use medveil_protocol::internal::now_ms;
 
 use super::{Stored, files, plan::Depth, steps::checklist};
@@ -54,7 +54,7 @@ pub(super) async fn show(
     }))
 }
 
-fn affected(look: &Look, affected: &Affected) -> Markup {
+fn affected(look: &Look, affected: &Impact) -> Markup {
     if affected.is_nothing() {
         let text = look
             .say("The audit log shows no access to patient data.", "未发现访问患者数据的记录。");
@@ -72,14 +72,18 @@ fn affected(look: &Look, affected: &Affected) -> Markup {
         vec![data, owner, recipient, html! { (parts::optional_number(records)) }]
     };
     let mut rows = Vec::new();
-    for it in &affected.releases {
+    for it in &affected.data.releases {
         let release = parts::link("release", &it.release);
         rows.push(row(release, it.owner, Some(it.recipient), Some(it.records)));
     }
-    for it in &affected.datasets {
+    for opened in &affected.referrals {
+        let referrals = html! { (look.say("Referrals", "转诊病历")) };
+        rows.push(row(referrals, opened.owner, Some(opened.recipient), None));
+    }
+    for it in &affected.data.datasets {
         rows.push(row(parts::link("dataset", &it.dataset), it.owner, None, Some(it.records)));
     }
-    for (id, owner) in &affected.objects {
+    for (id, owner) in &affected.data.objects {
         rows.push(row(parts::link("custody", id), *owner, None, None));
     }
     html! {
@@ -87,24 +91,23 @@ fn affected(look: &Look, affected: &Affected) -> Markup {
             (look.say("Patients affected: ", "涉及患者人数："))
             strong { (look.text(&affected.patients())) }
         }
-        @if affected.incomplete {
+        @if affected.data.incomplete {
             p .notice { (look.say(
-                "More may be affected: the audit log is too long, you cannot read all of it, or \
-                 referrals were opened.",
-                "实际范围可能更大：审计日志过长、您无权查看全部记录，或有转诊病历被调阅。"
+                "More may be affected: the audit log is too long, or you cannot read all of it.",
+                "实际范围可能更大：审计日志过长，或您无权查看全部记录。"
             )) }
         }
         (parts::table(look, look.say("Affected data", "涉及的数据"), &columns, rows))
     }
 }
 
-fn deadlines(look: &Look, case: &Case, affected: &Affected) -> Markup {
+fn deadlines(look: &Look, case: &Case, affected: &Impact) -> Markup {
     let columns = [
         (look.say("Notify", "通知对象"), false),
         (look.say("When", "时限"), false),
         (look.say("Legal basis", "法律依据"), false),
     ];
-    let rows = duties(&case.laws, case.discovered_ms, affected).into_iter().map(|duty| {
+    let rows = affected.duties(&case.laws, case.discovered_ms).into_iter().map(|duty| {
         let when = html! {
             @if let Some(due) = duty.due_ms {
                 strong { (parts::time(due)) } " "

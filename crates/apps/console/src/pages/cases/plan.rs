@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use medveil_incidents::{Affected, Case, Notice, Progress, Remedy, Step, notices};
+use medveil_incidents::{Case, Impact, Notice, Progress, Remedy, Step};
 use medveil_ledger::{
     AccountId, Action, Genesis, IncidentId, ObjectRef, OrganisationId, PublicKey, Suite,
 };
@@ -41,7 +41,7 @@ pub(super) struct Plan {
 
 #[derive(Default)]
 pub(super) struct Findings {
-    pub(super) affected: Affected,
+    pub(super) affected: Impact,
     pub(super) notices: Vec<Notice>,
     pub(super) report: String,
 }
@@ -89,7 +89,7 @@ fn inquire(response: &mut Response<Browser>, case: &Case, depth: Depth) -> Resul
     let genesis = browser.genesis()?;
     let mut inquiry = Inquiry::new(browser, &genesis, browser.visit.language);
     let (focus, affected) = inquiry.find(incident, Some(case), response.safe_from)?;
-    let notices = notices(case, incident, &affected, &response.steps, &inquiry.records);
+    let notices = affected.notices(case, incident, &response.steps, &inquiry.records);
     let mut report = String::new();
     if depth == Depth::Report {
         inquiry.tell(focus, &affected)?;

@@ -140,7 +140,7 @@ fn verdict(look: &Look, health: &Health) -> Markup {
     html! { p { (parts::mark(tone, text)) } }
 }
 
-/// The node's warnings and overdue backups, for its own operators.
+/// The node's overdue backups and the warnings that are not duties, for its own operators.
 pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
     let Some(history) = backups::history(visit).await? else { return Ok(Vec::new()) };
     let todo = |title: &str, href: &str| Todo {
@@ -151,7 +151,9 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
         time_ms: None,
     };
     let mut todos = Vec::new();
-    for notice in visit.health().await.1 {
+    let mut notices = visit.health().await.1;
+    notices.retain(|notice| medveil_protocol::DutyKind::for_warning(&notice.reason).is_none());
+    for notice in notices {
         let (text, page) = checks::describe(visit, &notice);
         todos.push(todo(text, page.unwrap_or("/node")));
     }

@@ -1,10 +1,12 @@
 //! The hospital's notices of incidents that may affect the patient.
 //!
-//! A notice names a release, never a patient. It is shown unless no version includes the patient.
+//! A notice about a release names no patient. It is shown unless no version includes the patient.
+//! One about a referral is an entry in the patient's own audit log.
 
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use medveil_incidents::is_referral_notice;
 use medveil_ledger::state::{
     release::Release,
     request::{Request, Subject},
@@ -33,7 +35,7 @@ pub(super) async fn section(
     let path = format!("events?kind=incident.notified&organisation={hospital}&limit={NEWEST}");
     let list = visit.get::<List<Event>>(path).await?;
     let look = &**visit;
-    let (mut seen, mut notices) = (BTreeSet::new(), Vec::new());
+    let (mut seen, mut notices) = (BTreeSet::new(), referrals(visit, patient).await?);
     for event in &list.items {
         let release = event.facts.text("release");
         if !seen.insert((event.object, release)) {
@@ -70,6 +72,26 @@ pub(super) async fn section(
             }
         }
     })
+}
+
+/// The notices about the patient's referrals.
+async fn referrals(visit: &Visit, patient: &Patient) -> Result<Vec<Markup>, Fault> {
+    let (hospital, handle) = (part(&patient.hospital), patient.handle);
+    let path =
+        format!("events?kind=audit.notarised&organisation={hospital}&object=account/{handle}");
+    let is_notice = |event: &Event| event.facts.parse("details").is_some_and(is_referral_notice);
+    let notice = |event: Event| {
+        html! { p {
+            strong { (parts::time(event.time_ms)) } " "
+            (visit.say(
+                "Your records were opened in a referral or consultation, and may have reached \
+                 someone who should not see them.",
+                "您的病历曾在转诊或会诊中被调阅，可能已被无权查看的人获知。"
+            ))
+            " " (super::proof(visit, &format!("events/{}", event.id.replacen(':', "/", 1))))
+        } }
+    };
+    Ok(visit.all(&path, is_notice).await?.into_iter().map(notice).collect())
 }
 
 /// Describes the patient's data in a release; `None` if it has none.

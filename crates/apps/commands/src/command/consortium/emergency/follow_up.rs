@@ -2,8 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use medveil_custodian::register::patient_with_handle;
 use medveil_custodian::release_patients;
-use medveil_incidents::{Affected, Case, Exposure, notices};
+use medveil_deid_core::cell::identity;
+use medveil_incidents::{Case, Exposure, Impact};
 use medveil_ledger::Genesis;
 use medveil_node::Folder;
 use medveil_response::{Inquiry, PatientList};
@@ -16,8 +18,8 @@ use crate::node_failure::unusable;
 
 /// The result of an inquiry.
 pub struct Findings {
-    /// The affected releases and datasets.
-    pub affected: Affected,
+    /// The affected releases, datasets and referrals.
+    pub affected: Impact,
     /// The number of patients that the custodian has named.
     pub listed: Option<usize>,
     /// The number of notices that were drafted.
@@ -47,8 +49,7 @@ impl Responder<'_> {
         if self.frontend.signing.mode == Mode::Look {
             return Ok(findings);
         }
-        let drafts =
-            notices(case, self.incident, &findings.affected, &self.steps, &inquiry.records);
+        let drafts = findings.affected.notices(case, self.incident, &self.steps, &inquiry.records);
         (findings.drafted, findings.files) = (drafts.len(), papers.draft(&drafts)?);
         if self.incident.is_some() || case.drill {
             inquiry.tell(focus, &findings.affected)?;
@@ -77,11 +78,11 @@ impl Responder<'_> {
     }
 }
 
-/// The patients that a member's custodian picked for the affected releases: their number, and a
+/// The patients of a member who are in the affected releases and referrals: their number, and a
 /// table with their ids in the hospital and their handles.
 fn patients(
     member: &Path,
-    affected: &Affected,
+    affected: &Impact,
     console: &Console,
 ) -> Result<(usize, String), Failure> {
     let settings = Folder::new(member).settings().map_err(|refusal| unusable(&refusal, console))?;
@@ -91,7 +92,15 @@ fn patients(
             fail(member, console.text("its node has made no releases", "该节点未生成过发布包"))
         })?;
     let mut list = PatientList::default();
-    for Exposure { release, versions, .. } in affected.of_owner(settings.organisation).releases {
+    let own = affected.of_owner(settings.organisation);
+    for handle in own.referred_patients() {
+        let patient = patient_with_handle(&folder, handle).map_err(|error| fail(&folder, error))?;
+        let missing = console.text("has no record number for", "没有此患者账号的病案号：");
+        let patient =
+            patient.ok_or_else(|| fail(&folder, format!("{missing} account/{handle}")))?;
+        list.add_referred(identity(&patient).into_owned(), handle);
+    }
+    for Exposure { release, versions, .. } in own.data.releases {
         for version in versions.into_keys() {
             let patients = release_patients(&folder, release, version)
                 .map_err(|error| fail(&folder, error))?;

@@ -17,9 +17,7 @@ use std::path::{Path, PathBuf};
 use chrono::DateTime;
 use clap::Args;
 use medveil_client::Client;
-use medveil_incidents::{
-    Affected, Case, Duty, Emergency, Holder, Law, Progress, Step, duties, moment,
-};
+use medveil_incidents::{Case, Duty, Emergency, Holder, Impact, Law, Progress, Step, moment};
 use medveil_ledger::{ChainId, Digest, Genesis, ObjectRef, OrganisationId};
 use medveil_node::{AccountKey, clock};
 use medveil_protocol::paths;
@@ -137,7 +135,7 @@ pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
     if args.notify {
         responder.notify(&findings.affected)?;
     }
-    let duties = duties(&case.laws, case.discovered_ms, &findings.affected);
+    let duties = findings.affected.duties(&case.laws, case.discovered_ms);
     if args.json {
         console.json(&json!({
             "emergency": case.emergency, "object": object, "incident": responder.incident,
@@ -282,7 +280,7 @@ pub fn print_steps(steps: &[Step], is_drill: bool, console: &Console) -> Result<
 }
 
 /// Prints who and what is affected.
-pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Failure> {
+pub fn print_affected(affected: &Impact, console: &Console) -> Result<(), Failure> {
     if affected.is_nothing() {
         return console.print(console.text(
             "\nThe ledger shows no access to patients' data.",
@@ -294,7 +292,7 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
         format!("\nAffected patients: {}", patients.en),
         format!("\n受影响的患者人数：{}", patients.zh),
     ))?;
-    for exposure in &affected.releases {
+    for exposure in &affected.data.releases {
         let (release, owner, recipient) = (exposure.release, exposure.owner, exposure.recipient);
         for (version, patients) in &exposure.versions {
             console.print(console.say(
@@ -309,19 +307,26 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
             ))?;
         }
     }
-    for dataset in &affected.datasets {
+    for opened in &affected.referrals {
+        let (owner, recipient) = (opened.owner, opened.recipient);
+        let patients = console.count(opened.patients.len(), ["patient", "patients", "名患者"]);
+        console.print(console.say(
+            format!("  referrals: {patients} of {owner}, opened at {recipient}"),
+            format!("  转诊病历：{owner} 的 {patients}，调阅方 {recipient}"),
+        ))?;
+    }
+    for dataset in &affected.data.datasets {
         let records = console.count(dataset.records, ["record", "records", "条记录"]);
         console.print(format_args!("  {}/{}: {records}", dataset.owner, dataset.label))?;
     }
-    for (object, owner) in &affected.objects {
+    for (object, owner) in &affected.data.objects {
         console.print(format_args!("  custody/{object}: {owner}"))?;
     }
-    if affected.incomplete {
+    if affected.data.incomplete {
         console.print(console.text(
-            "  More may be affected: the audit log is too long, this account cannot read all of \
-             it, or referrals were opened (`care.opened` in the time line).",
-            "  可能还有其他数据受影响：审计记录过长、该账户无权全部读取，\
-             或有转诊病历被调阅（见时间线中的 `care.opened`）。",
+            "  More may be affected: the audit log is too long, or this account cannot read all \
+             of it.",
+            "  可能还有其他数据受影响：审计记录过长，或该账户无权全部读取。",
         ))?;
     }
     Ok(())
@@ -370,7 +375,7 @@ fn print_files(
     for file in &findings.files {
         console.print(format_args!("  {}", file.display()))?;
     }
-    if findings.listed.is_none() && !findings.affected.releases.is_empty() {
+    if findings.listed.is_none() && findings.affected.has_patient_list() {
         console.print(console.text(
             "Only an owner knows who its patients are: it runs this command with --dir.",
             "只有数据方知道患者是谁：请数据方加 --dir 运行本命令。",

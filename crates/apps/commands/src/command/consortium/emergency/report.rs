@@ -119,7 +119,7 @@ fn summary(checked: &Checked) -> Value {
         "holds": true, "kind": "incident-report", "drill": checked.is_drill(), "incident": incident,
         "liable": incident.and_then(|id| checked.records.incident(id)).map(|found| found.liable),
         "exhibits": checked.readings.len(), "acts": checked.records.acts().count(),
-        "left_out": checked.dossier.left_out, "affected": checked.affected,
+        "left_out": checked.dossier.left_out, "affected": checked.impact(),
     })
 }
 

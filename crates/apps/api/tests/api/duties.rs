@@ -1,0 +1,99 @@
+//! The duties of each person, in the API and on the home page.
+
+use medveil_ledger::{
+    Digest, ObjectRef, OrganisationId, RequestId,
+    action::*,
+    measure::{AdmitOrganisation, ChangeParameters},
+    role::{Capacity, Role},
+    state::{
+        destruction::DestructionCause,
+        export::Route,
+        organisation::OrganisationName,
+        parameters::Parameter,
+        project::{PROJECT_RULES, PatientChanges},
+    },
+};
+
+use crate::{
+    access::token,
+    fixture::{Actor, Server, folder, key, private_actor},
+    life::{Life, ask, id_of, set, tip_ms},
+};
+
+#[test]
+fn a_duty_is_shown_to_those_who_must_act_until_one_of_them_has() {
+    let life = Life::on(Server::start_closed(folder("duties")));
+    let changes = [(Parameter::Rules, PROJECT_RULES)].into();
+    life.server
+        .act(&life.hospital, GovernancePropose { measure: ChangeParameters { changes }.into() });
+    votes_fall_to_the_committee(&life);
+    filings_fall_to_regulators(&life);
+    deletions_fall_to_the_team(&life);
+    life.server.stop();
+}
+
+/// Signs in, and returns a function that gives the kinds of the account's duties.
+fn duties(server: &Server, actor: &Actor) -> impl Fn() -> String {
+    let token = token(server, actor);
+    move || {
+        let list = server.elsewhere("GET", "/api/v1/duties", Some(&token), b"").json();
+        let items = list["items"].as_array().unwrap().iter();
+        items.map(|duty| duty["kind"].as_str().unwrap()).collect::<Vec<_>>().join(" ")
+    }
+}
+
+fn votes_fall_to_the_committee(life: &Life) {
+    let Life { server, hospital, researcher, .. } = life;
+    let (committee, applicant) = (duties(server, hospital), duties(server, researcher));
+    let asked = server.act(researcher, RequestSubmit { ask: ask(life.contract, life.dataset) });
+    server.act(researcher, ProjectRenew { project: life.request, approve: false });
+    assert_eq!([committee(), applicant()], ["renewal application", ""]);
+    server.act(hospital, RequestVote { request: RequestId(id_of(&asked).0), approve: false });
+    server.act(hospital, ProjectRenew { project: life.request, approve: true });
+    assert_eq!(committee(), "");
+}
+
+fn filings_fall_to_regulators(Life { server, hospital, .. }: &Life) {
+    let [exporter, recipient, organisation] =
+        ["hospital-1", "research-1", "regulator-1"].map(|name| OrganisationId::new(name).unwrap());
+    let measure = AdmitOrganisation {
+        organisation,
+        name: OrganisationName::new("Regulator").unwrap(),
+        role: Role::Regulator,
+        administrators: [key(22).public()].into(),
+        seat: None,
+    };
+    server.act(hospital, GovernancePropose { measure: measure.into() });
+    let (regulator, paper) = (private_actor(22), Digest([1; 32]));
+    let (route, until_ms) = (Route::StandardContract, tip_ms(server) + 86_400_000);
+    server.act(hospital, ExportFile { recipient, route, impact: paper, paper, until_ms });
+    let reviewer = duties(server, &regulator);
+    assert_eq!(reviewer(), "filing");
+    server.act(&regulator, ExportReview { exporter, recipient, version: 1, confirm: true });
+    assert_eq!(reviewer(), "");
+}
+
+fn deletions_fall_to_the_team(life: &Life) {
+    let Life { server, hospital, researcher, .. } = life;
+    server.act(researcher, AccountCreate { key: key(30).public(), capacity: Capacity::Staff });
+    let (colleague, release) = (private_actor(30), life.release);
+    let readers = [researcher, &colleague, hospital].map(|actor| duties(server, actor));
+    let all = || readers.each_ref().map(|duties| duties());
+    let patients = PatientChanges::new(0, 0, 1);
+    server.act(hospital, DeliveryDescribe { release, number: 1, patients, risk_ppm: 0 });
+    assert_eq!(all(), ["deletion", "", ""]);
+    server.act(researcher, ProjectSetTeam { project: life.request, team: set([colleague.id]) });
+    assert_eq!(all(), ["deletion", "deletion", ""]);
+
+    let home = server.elsewhere("GET", "/?lang=en", Some(&token(server, researcher)), b"");
+    let home = String::from_utf8(home.bytes).unwrap();
+    let first = home.split("<h2>").nth(1).unwrap();
+    assert!(first.starts_with("Your duties") && first.contains("Delete withdrawn"), "{first}");
+
+    server.act(&colleague, DeliveryAttest { release, number: 1 });
+    let object = ObjectRef::release(release);
+    server.act(hospital, DestructionOrder { object, cause: DestructionCause::Owner });
+    assert_eq!(all(), ["destruction", "destruction", ""]);
+    server.act(&colleague, DestructionAttest { object });
+    assert_eq!(all(), ["", "", ""]);
+}

@@ -1,0 +1,171 @@
+//! Tells people of their duties, by e-mail and through the webhook.
+//!
+//! ```text
+//!  open duties --> Channel::destinations --> Outbox --> Channel::send
+//!                                              |
+//!                               data/notified-CHANNEL.json
+//! ```
+//!
+//! There is no queue that could be lost. Every few seconds, each channel compares the open duties
+//! with what it has already sent, and sends the difference. A crash can only repeat a message.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `outbox` | which messages are due; reminders and retries |
+//! | `mail`, `letter`, `settings` | SMTP; the text of an e-mail; `[alerts.mail]` in `node.toml` |
+//! | `webhook` | duties as JSON |
+//! | `undelivered` | the warning while messages wait |
+
+mod letter;
+mod mail;
+mod outbox;
+mod settings;
+mod undelivered;
+mod webhook;
+
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeSet, error::Error, sync::Arc, time::Duration};
+
+use medveil_ledger::{AccountId, state::account::Account};
+use medveil_words::Words;
+use tokio::task::{JoinHandle, spawn_blocking};
+
+use crate::{
+    Custody, Node, Opened, Refusal, clock::now_ms, config::mail_section, duties::OpenDuty,
+};
+use mail::Mail;
+use outbox::{Addressed, Notification, Outbox};
+pub(crate) use settings::MailSettings;
+pub use undelivered::Undelivered;
+use webhook::DutyWebhook;
+
+/// The channels that a node's settings name.
+pub(crate) struct Channels(Vec<Arc<dyn Channel>>);
+
+/// A way to reach people.
+trait Channel: Send + Sync {
+    fn name(&self) -> &'static str;
+
+    /// Where a duty goes. The duties of one destination share a message.
+    fn destinations(&self, open: &OpenDuty, people: &[Subscriber]) -> BTreeSet<String>;
+
+    /// Sends one message. Blocks the thread.
+    fn send(&self, destination: &str, content: &[Notification]) -> Result<(), SendFailure>;
+
+    /// The warning that so many messages wait.
+    fn warning(&self, count: usize, cause: Words) -> Undelivered;
+}
+
+/// A person with an e-mail address in the staff directory.
+struct Subscriber {
+    id: AccountId,
+    account: Account,
+    email: String,
+}
+
+/// Why a message was not accepted.
+#[derive(Clone, Debug)]
+pub(crate) struct SendFailure {
+    /// It appears in `/readyz`, so it names no address.
+    pub(crate) cause: Words,
+    /// Whether other messages would fail too.
+    is_outage: bool,
+}
+
+impl SendFailure {
+    pub(crate) fn outage(cause: Words) -> Self {
+        Self { cause, is_outage: true }
+    }
+
+    pub(crate) fn rejection(cause: Words) -> Self {
+        Self { cause, is_outage: false }
+    }
+}
+
+impl Channels {
+    /// Reads the settings and the files that they name. It connects to nothing.
+    pub(crate) fn open(opened: &Opened, node: &Node) -> Result<Self, Refusal> {
+        let (own, folder) = (opened.settings.organisation, &opened.folder);
+        let mut channels: Vec<Arc<dyn Channel>> = Vec::new();
+        if let Some(settings) = mail_section(&folder.settings_file())? {
+            channels.push(Arc::new(Mail::new(settings, folder.root(), own)?));
+        }
+        if let Some(webhook) = opened.settings.alerts.webhook.clone() {
+            channels.push(Arc::new(DutyWebhook::new(webhook, node.rules().chain(), own)));
+        }
+        Ok(Self(channels))
+    }
+
+    /// Gives each channel a task, so that an outage of one does not delay the other.
+    pub(crate) fn start(
+        self,
+        node: &Node,
+        custody: Option<&Custody>,
+    ) -> Vec<(&'static str, JoinHandle<()>)> {
+        let start = |channel: Arc<dyn Channel>| {
+            (channel.name(), tokio::spawn(run(channel, node.clone(), custody.cloned())))
+        };
+        self.0.into_iter().map(start).collect()
+    }
+}
+
+async fn run(channel: Arc<dyn Channel>, node: Node, custody: Option<Custody>) {
+    let name = channel.name();
+    let mut outbox =
+        Outbox::open(node.data().join(format!("notified-{name}.json")), channel.clone());
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        // A node that is catching up would tell of duties that have long been done.
+        if !node.readiness().await.is_empty() {
+            continue;
+        }
+        let now_ms = now_ms();
+        let warning = match address(&*channel, &node, custody.as_ref()).await {
+            Ok(duties) => outbox.deliver(duties, now_ms).await,
+            Err(error) => {
+                tracing::warn!(channel = name, %error, "cannot list the duties to send");
+                continue;
+            }
+        };
+        node.monitor().set_undelivered(name, warning);
+    }
+}
+
+/// The open duties by their destinations.
+async fn address(
+    channel: &dyn Channel,
+    node: &Node,
+    custody: Option<&Custody>,
+) -> Result<Addressed, Box<dyn Error + Send + Sync>> {
+    let people = subscribers(node).await?;
+    // If a channel carried its own warning, the failure to send that would sustain it.
+    let own_warning = channel.warning(0, Words::default()).name();
+    let is_wanted = |open: &OpenDuty| {
+        open.duty.warning.as_ref().is_none_or(|warning| warning.reason != own_warning)
+            && !channel.destinations(open, &people).is_empty()
+    };
+    let mut addressed = Addressed::new();
+    for open in node.duties(custody, is_wanted).await? {
+        for destination in channel.destinations(&open, &people) {
+            addressed.entry(destination).or_default().push(open.duty.clone());
+        }
+    }
+    Ok(addressed)
+}
+
+async fn subscribers(node: &Node) -> Result<Vec<Subscriber>, Box<dyn Error + Send + Sync>> {
+    let directory = node.staff();
+    let people = spawn_blocking(move || directory.people()).await??;
+    let (ids, emails): (Vec<_>, Vec<_>) =
+        people.into_iter().filter_map(|(id, person)| Some((id, person.email?))).unzip();
+    let accounts = node.latest_of::<Account>(&ids).await?;
+    let entries = ids.into_iter().zip(emails).zip(accounts);
+    let subscribers = entries.filter_map(|((id, email), account)| {
+        Some(Subscriber { id, account: account?.value, email })
+    });
+    Ok(subscribers.collect())
+}
+
+const INTERVAL: Duration = Duration::from_secs(5);
