@@ -1,16 +1,11 @@
-//! The consents in force, as sentences; withdrawing and narrowing them.
+//! The consents in force, as sentences, and narrowing them.
 
-use axum::{
-    Router,
-    extract::Path,
-    response::Response,
-    routing::{get, post},
-};
+use axum::{Router, extract::Path, response::Response, routing::get};
 use chrono::Utc;
 use maud::{Markup, html};
 use medveil_ledger::{
     Text,
-    action::{ConsentNarrow, ConsentWithdraw},
+    action::ConsentNarrow,
     role::Role,
     state::consent::Consent,
     vocabulary::{
@@ -23,7 +18,7 @@ use medveil_protocol::Record;
 use medveil_ledger::state::consent::ConsentEffect;
 
 use super::{
-    Given, Patient, back,
+    Given, Patient,
     grants::{self, checkboxes},
     overruled,
     phrases::{self, Names, capital, sentence},
@@ -41,7 +36,6 @@ use crate::{
 pub(super) fn routes() -> Router<Console> {
     Router::new()
         .route("/consents/{id}", get(one))
-        .route("/wallet/{handle}/withdraw", post(withdraw).get(back))
         .route("/wallet/{handle}/consents/{number}", get(choose).post(narrow))
 }
 
@@ -153,47 +147,6 @@ fn is_permitting(given: &Given) -> bool {
 /// The sentences of a consent.
 pub(super) fn sentences(look: &Look, names: &Names, provisions: &[Provision]) -> Markup {
     html! { @for provision in provisions { p .sentence { (sentence(look, names, provision)) } } }
-}
-
-/// Asks for the signature that withdraws a consent.
-async fn withdraw(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<Response, Fault> {
-    let patient = Patient::find(&visit, &handle).await?;
-    let given = patient.consents.iter().find(|given| given.id == form.get("consent"));
-    let given = given.ok_or_else(|| unknown(&visit))?;
-    let names = Names::of(&visit).await?;
-    let mut provisions = given.consent.provisions.iter();
-    let forbids = provisions.any(|provision| provision.effect == Effect::Deny);
-    let look = &*visit;
-    let asked = Asked {
-        title: look.say("Confirm withdrawal", "确认撤回"),
-        words: html! {
-            (sentences(look, &names, &given.consent.provisions))
-            p { (look.say(
-                "This choice ends as soon as you sign. You need not give a reason. Finished \
-                 research results are not affected.",
-                "签署后上述内容立即失效，无需说明理由。已得出的研究结果不受影响。"
-            )) }
-            @if is_permitting(given) {
-                p { (look.say(
-                    "Some studies include every patient who has not objected. You can stop those \
-                     in the next step.",
-                    "部分研究默认纳入所有未拒绝的患者，您可在下一步一并停止。"
-                )) }
-            }
-            @if forbids {
-                p { strong { (look.say(
-                    "Your data may then be used for these purposes again.",
-                    "撤回后，您的数据可能重新用于上述用途。"
-                )) } }
-            }
-        },
-        signers: patient.signers(),
-        back: patient.path(),
-        // Without a denial, more can be permitted than before.
-        at_once: !forbids,
-    };
-    let consent = given.id.parse().map_err(|_| unreadable(&visit))?;
-    signing::ask(&visit, ConsentWithdraw { consent }, asked).await
 }
 
 /// The form with which a patient permits less.
@@ -347,7 +300,7 @@ fn narrowed(old: &[Provision], form: &Form, now_ms: u64) -> Option<Vec<Provision
     old.iter().enumerate().map(one).collect()
 }
 
-fn unknown(visit: &Visit) -> Fault {
+pub(super) fn unknown(visit: &Visit) -> Fault {
     const TITLE: Text = Text { en: "Consent not found", zh: "授权不存在" };
     visit.fault(Problem::new(404, "consent.unknown", TITLE))
 }

@@ -257,15 +257,14 @@ pub(super) async fn sign(
     let now_ms = provision.from_ms;
     let names = Names::of(&visit).await?;
     let look = &*visit;
-    let said = sentence(look, &names, &provision);
     let destination = super::referrals::destination(&provision);
-    let number = patient.value.consents.checked_add(1);
-    let provisions = Provisions::new(vec![provision]).map_err(|_| unreadable(&visit))?;
+    let action = action(&visit, &patient, &names, provision)?;
+    let provisions = &action.provisions;
     let asked = Asked {
         title: look.say("Confirm your choice", "确认您的选择"),
         words: html! {
-            (sentences(look, &names, &provisions))
-            (overruled::note(look, &patient, &provisions, now_ms))
+            (sentences(look, &names, provisions))
+            (overruled::note(look, &patient, provisions, now_ms))
             @if let Some(to) = destination {
                 p { (crate::pages::care::slip::identity_note(look, to.1)) }
                 (signing::continue_at(&(super::referrals::path(&patient, to) + "&signed=")))
@@ -280,14 +279,24 @@ pub(super) async fn sign(
         back: patient.path(),
         at_once: false,
     };
-    let action = ConsentGrant {
-        patient: patient.handle,
-        number: number.ok_or_else(|| unreadable(&visit))?,
-        provisions,
-        // The form that the patient was shown is this very sentence.
-        form: Digest::of("medveil/consent-form/1", &[said.as_bytes()]),
-    };
     signing::ask(&visit, action, asked).await
+}
+
+/// The action that gives a patient's next consent or objection.
+pub(super) fn action(
+    visit: &Visit,
+    patient: &Patient,
+    names: &Names,
+    provision: Provision,
+) -> Result<ConsentGrant, Fault> {
+    // The form that the patient is shown is this very sentence.
+    let said = sentence(visit, names, &provision);
+    Ok(ConsentGrant {
+        patient: patient.handle,
+        number: patient.value.consents.checked_add(1).ok_or_else(|| unreadable(visit))?,
+        provisions: Provisions::new(vec![provision]).map_err(|_| unreadable(visit))?,
+        form: Digest::of("medveil/consent-form/1", &[said.as_bytes()]),
+    })
 }
 
 /// The provision that a form describes.

@@ -7,7 +7,8 @@
 //! | `referrals` | codes for doctors at other hospitals; their views |
 //! | `cohorts`, `presence` | releases and queries; whether they include the patient |
 //! | `notices`, `earnings` | incident notices; payments |
-//! | `consents`, `grants` | withdrawing and narrowing consents; giving them |
+//! | `consents`, `grants` | listing and narrowing consents; giving them |
+//! | `withdrawal`, `outlook` | withdrawing a consent; the studies that this stops |
 //! | `opt_out` | stopping all sharing |
 //! | `recorded` | paper forms that the hospital has recorded |
 //! | `overruled` | consents that an objection overrides |
@@ -24,12 +25,14 @@ mod guardians;
 mod lost;
 mod notices;
 mod opt_out;
+mod outlook;
 mod overruled;
 pub(super) mod phrases;
 mod presence;
 pub(super) mod recorded;
 mod referrals;
 mod uses;
+mod withdrawal;
 
 pub(crate) use opt_out::offer_objection;
 
@@ -78,6 +81,7 @@ pub(super) fn routes() -> Router<Console> {
         opt_out::routes(),
         recorded::routes(),
         referrals::routes(),
+        withdrawal::routes(),
     ]
     .into_iter()
     .fold(wallet, Router::merge)

@@ -77,7 +77,7 @@ async fn stop(visit: Visit, Path(handle): Path<String>) -> Result<Response, Faul
 }
 
 /// Denies every purpose except the patient's own care.
-fn objection(from_ms: u64, until_ms: u64) -> Provision {
+pub(super) fn objection(from_ms: u64, until_ms: u64) -> Provision {
     let branches = Purpose::ALL.iter().copied().filter(|purpose| {
         purpose.parents() == [Purpose::NoRestriction] && *purpose != Purpose::ClinicalCare
     });

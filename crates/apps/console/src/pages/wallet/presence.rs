@@ -11,8 +11,8 @@ use medveil_ledger::{
         release::Release,
         request::{Request, RequestStatus},
     },
-    terms::ConsentMode,
-    vocabulary::{Effect, Provision, Provisions},
+    terms::{ConsentMode, Terms},
+    vocabulary::{Effect, Provision, Provisions, Use},
 };
 use medveil_protocol::Record;
 
@@ -109,14 +109,24 @@ pub(super) async fn presence(
         _ => from_ms + 1,
     };
     let used = asked.used(from_ms, until_ms);
-    let mode = &contract.value.terms.consent;
-    let recorded =
-        super::recorded::answer_at(patient, cohort_at, &used, contract.value.terms.study);
+    Ok(decide(patient, &consents, cohort_at, &used, &contract.value.terms))
+}
+
+/// The standing that these signed consents give, with the forms that were recorded by a height.
+pub(super) fn decide(
+    patient: &Patient,
+    consents: &[Consent],
+    height: u64,
+    used: &Use<'_>,
+    terms: &Terms,
+) -> Presence {
+    let mode = &terms.consent;
+    let recorded = super::recorded::answer_at(patient, height, used, terms.study);
     let stands = |consent: &&Consent| {
-        super::recorded::stands_at(patient, consent, cohort_at, &used, contract.value.terms.study)
+        super::recorded::stands_at(patient, consent, height, used, terms.study)
     };
     let by = consents.iter().find(stands);
-    Ok(match answer(&consents, &used) {
+    match answer(consents, used) {
         _ if matches!(mode, ConsentMode::Waiver { .. }) => Presence::Waived,
         Answer::Denied => Presence::Denied,
         _ if by.is_some() => Presence::Permitted(by.map(|by| by.number)),
@@ -125,7 +135,7 @@ pub(super) async fn presence(
         _ if recorded.is_none() => Presence::Unknown,
         _ if *mode == ConsentMode::OptOut => Presence::NotObjected,
         _ => Presence::NotPermitted,
-    })
+    }
 }
 
 /// Why the use was or was not allowed.
@@ -178,7 +188,7 @@ pub(super) async fn in_force(
 /// A consent at its widest. A sentence may name one study by a tag that only patient and hospital
 /// can read. A page must not say that the patient is in no release when such a study is the reason
 /// why they are. So such a permission counts for every study, and such a denial for none.
-fn widest(consent: Consent) -> Option<Consent> {
+pub(super) fn widest(consent: Consent) -> Option<Consent> {
     let provisions = consent.provisions.iter().cloned().filter_map(|provision| {
         let denies_one = provision.effect == Effect::Deny && provision.study.is_some();
         (!denies_one).then_some(Provision { study: None, ..provision })
@@ -192,7 +202,7 @@ mod tests {
     use medveil_ledger::{
         AccountId, Digest,
         role::Role,
-        vocabulary::{Commerce, DataClass, DataClasses, Purpose, Purposes, Recipients, Use},
+        vocabulary::{Commerce, DataClass, DataClasses, Purpose, Purposes, Recipients},
     };
 
     use super::*;
