@@ -52,7 +52,9 @@ pub fn birth_day(cell: &str, order: Option<Order>) -> Option<Date> {
     whole(&text).or_else(|| whole(Local::read(&text, order()?, 2029)?.plain()))
 }
 
-pub(crate) fn resident_id(cell: &str) -> Option<ResidentId> {
+/// The resident identity number in a cell, if it is valid and no filler.
+#[doc(hidden)]
+pub fn resident_id(cell: &str) -> Option<ResidentId> {
     let text = cell::identity(cell);
     let compact: String = text.chars().filter(|c| !matches!(c, ' ' | '-')).collect();
     // Fifteen ones are a valid number, and a common way to fill the field.
@@ -62,7 +64,8 @@ pub(crate) fn resident_id(cell: &str) -> Option<ResidentId> {
 
 /// A name without case, gaps and marks, in simplified characters. Words in other scripts are
 /// sorted, since hospitals differ in whether the surname comes first.
-fn plain_name(cell: &str) -> Option<String> {
+#[doc(hidden)]
+pub fn plain_name(cell: &str) -> Option<String> {
     let text = simplified(&cell::text(cell)).to_lowercase();
     if cell::is_missing(&text)
         || text.len() > LONGEST_NAME

@@ -26,19 +26,21 @@ use crate::audit::rerun::{Opened, rerun};
 use crate::classes::scope::Scope;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
 use crate::keys::ReleaseKeys;
 use crate::keys::suite;
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::linkage::identities::{self, Identity};
-use crate::linkage::study_of;
+use crate::linkage::{pins, study_of};
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{
     Attachments, Fate, IMAGE_BYTES, OpenedLinks, OpenedParent, OpenedRow, Openings, digest,
 };
 use crate::plans::by_record;
+use crate::project::continuation::earlier_figures;
 use crate::proven_file::ProvenFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -209,6 +211,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let register = self.open_register(release, posted, &patients.collect())?;
         let amendments = sides.amendments(&plan, &settings.patient, drawn())?;
         let identities = plan.links().then(|| sides.identities(drawn())).transpose()?;
+        let mut pins = std::mem::take(&mut sides.private.pins);
+        pins.retain(|number, _| identities.as_ref().is_some_and(|all| all.contains_key(number)));
         let identifying = identities.iter().flat_map(BTreeMap::values).flat_map(|it| &it.rows);
         let in_order = rows.iter().zip(&made_of).flat_map(|(row, origin)| [Some(*row), *origin]);
         let selection = self.selection_rows(posted, &sides, in_order.flatten())?;
@@ -261,7 +265,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             known: sides.private.known.take(),
         };
         let lookups = self.needed_lookups(&openings, posted, &plan, &mut sides)?;
-        Ok((openings, Attachments { lookups, parents, amendments, selection, register }))
+        Ok((openings, Attachments { pins, lookups, parents, amendments, selection, register }))
     }
 
     /// The lookups of the release's run that an auditor needs. Repeating the run on the opened rows
@@ -338,7 +342,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let drawn = [drawn.collect()];
         let height = posted.value.figures.cohort_at;
         let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
-        let consenting = self.consenting(&drawn, &grant, tip)?;
+        let mut consenting = self.consenting(&drawn, &grant, tip)?;
+        let release = ReleaseId::derive(posted.value.request, posted.value.dataset);
+        consenting.extend(self.store.members(release, posted.version)?);
         let sample = drawn[0].iter().flatten().filter(|patient| consenting.contains(*patient));
         let sample: Vec<&str> = sample.map(String::as_str).collect();
         let rows = deciding_rows(&selection, &sides.schema, &sides.patients, &sample);
@@ -402,11 +408,31 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let height = posted.value.figures.cohort_at;
         let (objectors, excluded_by_forms) = match self.grant_of(posted)? {
             Some(grant) => {
-                (self.other_objectors(&grant, height)?, self.excluded_by_forms(&grant, height)?)
+                (self.excluded_by_handles(posted, &grant)?, self.excluded_by_forms(&grant, height)?)
             }
             None => Default::default(),
         };
         Ok(Sides { source, schema, patients, output, private, objectors, excluded_by_forms })
+    }
+
+    /// The patients outside a version whom a further handle has kept out of it, or of an earlier
+    /// one. A link that was found after the selection says nothing against the patients inside.
+    fn excluded_by_handles(
+        &self,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+    ) -> Result<Objectors, JobError> {
+        let Release { request, dataset, figures, .. } = &posted.value;
+        let mut objectors = Objectors::new();
+        for figures in earlier_figures(&self.ledger, posted)?.iter().chain([figures]) {
+            objectors.extend(self.other_objectors(grant, figures.cohort_at)?);
+        }
+        if !objectors.is_empty() {
+            let members =
+                self.store.members(ReleaseId::derive(*request, *dataset), posted.version)?;
+            objectors.retain(|patient, _| !members.contains(patient));
+        }
+        Ok(objectors)
     }
 
     fn open_row(&self, sides: &Sides, row: u64) -> Result<OpenedRow, JobError> {
@@ -512,7 +538,9 @@ impl Sides {
             }
         }
         let files = self.source.iter().map(|side| &side.records).zip(&self.schema);
-        identities::of_source(files, &self.patients, &wanted)
+        let mut identities = identities::of_source(files, &self.patients, &wanted)?;
+        pins::apply(&self.private.pins, &mut identities);
+        Ok(identities)
     }
 
     /// The size of a row that is an image, raw and released; 0 for other rows.

@@ -21,9 +21,10 @@ use crate::classes::columns::topics;
 use crate::custodian::Custodian;
 use crate::error::{JobError, file_fault};
 use crate::interrupt::Interrupt;
-use crate::layout::SchemaFile;
+use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{Ledger, LedgerError, Reader, latest, version};
 use crate::reason::Reason;
+use crate::records::Records;
 use crate::settings::Settings;
 use crate::vault::Vault;
 use crate::versions::reading;
@@ -98,6 +99,12 @@ pub(crate) fn map(
         .into());
     }
     Ok((folder, mapped))
+}
+
+/// The patients in a folder of mapped tables.
+pub(crate) fn patient_numbers(mapped: &Path) -> Result<Vec<Option<String>>, Reason> {
+    let layout = Layout::of_source("csv (utf-8, comma, header)").expect("a mapping writes this");
+    Records::read(&mapped.join(PERSONS), PERSONS, layout)?.patients(medveil_omop::PERSON_ID)
 }
 
 /// The binding beside the files of a source, if they were mapped.

@@ -10,6 +10,7 @@
 //!
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
 //!  if the plan links: for each released patient, who it is and the members' proven answers
+//!  if a drawn patient keeps the pseudonym of an earlier identity: that identity
 //!  if the release was made with a list of known people: that list
 //!  if the check has amended the schema: those changes, and the drawn patients whose ages go
 //!  if an opened row names only a visit: the rows that lead to its patient
@@ -34,6 +35,7 @@ use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
 
 use crate::amendments::Amendments;
+use crate::linkage::pins::Pins;
 use crate::register::OpenedRegister;
 use crate::selection::evidence::Evidence;
 
@@ -189,6 +191,9 @@ const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
 const LOOKUPS: &[u8; 32] = b"medveil/openings/run-lookups/1\n\n";
 const PARENTS: &[u8; 32] = b"medveil/openings/parent-rows/1\n\n";
 
+/// The mark before pinned identities, which precede all else.
+const PINS: &[u8; 32] = b"medveil/openings/pinned-links/1\n";
+
 /// A row through which rows of another table reach their patient.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct OpenedParent {
@@ -208,6 +213,7 @@ impl Drop for OpenedParent {
 /// What is sealed together with [`Openings`].
 #[derive(Default)]
 pub(crate) struct Attachments {
+    pub(crate) pins: Pins,
     pub(crate) lookups: Lookups,
     pub(crate) parents: Vec<OpenedParent>,
     pub(crate) amendments: Amendments,
@@ -322,12 +328,14 @@ impl Openings {
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
         let mut rest = text.as_slice();
+        let pins = read_marked(PINS, &mut rest)?.unwrap_or_default();
         let lookups = read_marked::<String>(LOOKUPS, &mut rest)?;
         let lookups = lookups.as_deref().map(serde_json::from_str).transpose();
         let parents = read_marked(PARENTS, &mut rest)?.unwrap_or_default();
         let amendments = read_marked::<String>(AMENDMENTS, &mut rest)?;
         let amendments = amendments.as_deref().map(serde_json::from_str).transpose();
         let attachments = Attachments {
+            pins,
             lookups: lookups.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             parents,
             amendments: amendments.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
@@ -338,7 +346,8 @@ impl Openings {
     }
 
     fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
-        let Attachments { lookups, parents, amendments, selection, register } = attachments;
+        let Attachments { pins, lookups, parents, amendments, selection, register } = attachments;
+        let pins = marked(PINS, Some(pins).filter(|pins| !pins.is_empty()));
         let json = (!lookups.is_empty()).then(|| serde_json::json!(lookups).to_string());
         let lookups = marked(LOOKUPS, json.as_ref());
         let parents = marked(PARENTS, Some(parents).filter(|parents| !parents.is_empty()));
@@ -346,7 +355,8 @@ impl Openings {
         let amendments = marked(AMENDMENTS, json.as_ref());
         let selection = marked(SELECTION, selection.as_ref());
         let register = marked(REGISTER, Some(register).filter(|register| !register.is_empty()));
-        let parts = [&lookups[..], &parents, &amendments, &selection, &register, &self.encode()];
+        let parts =
+            [&pins[..], &lookups, &parents, &amendments, &selection, &register, &self.encode()];
         Zeroizing::new(parts.concat())
     }
 

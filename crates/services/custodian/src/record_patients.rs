@@ -73,6 +73,11 @@ impl RecordPatients {
         self.parents[file].get(record).map(|(file, record)| (file as usize, record.into()))
     }
 
+    /// Every patient once.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = &str> {
+        self.ids.iter().map(String::as_str)
+    }
+
     /// Every patient once, in the form of a single file's records.
     pub(crate) fn distinct(&self) -> [Vec<Option<String>>; 1] {
         [self.ids.iter().cloned().map(Some).collect()]

@@ -40,6 +40,7 @@ use crate::ledger::{Ledger, latest};
 use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
+use crate::project::continuation::mark_patient_index;
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -294,16 +295,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let everyone = includes_everyone(&grant.request, &grant.terms);
         let patients = Patients { of: &patients, members: &members, everyone };
         let source = (progress.dataset, &dataset);
+        let find_pins = || self.pins((id, version), progress, &dataset, &patients);
+        let pins = (plan.links() && !is_preview).then(find_pins).transpose()?.unwrap_or_default();
+        let spans_numbers = !pins.is_empty() || !self.store.respelt_ties()?.is_empty();
+        let engine = if spans_numbers { mark_patient_index(engine()) } else { engine() };
         let link = || {
             if is_preview {
                 return self.trial_codes(&dataset, &patients, &purpose, &grant.terms);
             }
-            self.linked_codes(source, &patients, &purpose, &grant.terms)
+            self.linked_codes(source, &patients, &purpose, &grant.terms, &pins)
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
         let mut made = run(&dataset, &patients, &purpose, identifiers, &folder, &self.settings)?;
         (made.private.known, made.private.amendments) = (known, amendments);
+        made.private.pins = pins;
         make_private(&folder)?;
         crate::common_model::state_in_release(&dataset.schema, &folder)?;
         if !is_preview {
@@ -342,7 +348,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             suppressed: made.suppressed,
             seed: keys.commitment(id, plan.head.suite),
             plan: grant.obligations.plan,
-            engine: keys.engine(engine()),
+            engine: keys.engine(engine),
             risk_ppm,
             utility_ppm: made.utility_ppm,
             epsilon: spent,

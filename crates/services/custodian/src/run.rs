@@ -26,6 +26,7 @@ use crate::classes::scope::Scope;
 use crate::error::JobError;
 use crate::keys::ReleaseKeys;
 use crate::layout::{Layout, SchemaFile};
+use crate::linkage::pins::Pins;
 use crate::linked_codes::Codes;
 use crate::models::{Facts, Models};
 use crate::omissions::{self, Omitted};
@@ -62,6 +63,9 @@ pub(crate) struct Private {
     /// What the run took from other records than the one at hand.
     #[serde(default, skip_serializing_if = "Lookups::is_empty")]
     pub(crate) lookups: Lookups,
+    /// The patients whose linked pseudonyms do not follow from this version of the source.
+    #[serde(default, skip_serializing_if = "Pins::is_empty")]
+    pub(crate) pins: Pins,
 }
 
 impl Private {

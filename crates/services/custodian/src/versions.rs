@@ -102,8 +102,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // The mark makes a source that was listed before parts were joined count as changed.
         let mark = if listing.has_parts() { " joined" } else { "" };
         let mapping = common_model::load(&self.settings.plans, label)?;
-        let stamps =
-            corrections.stamp() + &mapping.as_ref().map(Mapping::stamp).unwrap_or_default();
+        // So does this one for a source that was mapped before its merges were indexed.
+        let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " merges");
+        let stamps = corrections.stamp() + &mapped.unwrap_or_default();
         let listed = listing.to_text() + mark + &stamps;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
         let known = self.store.source(label)?;
@@ -188,6 +189,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             check()?;
             mapped = common_model::map((mapping, settings.label), input, &self.settings)?.0;
             check()?;
+            self.index_mapped_source(&sources, mapped.path())?;
             (input, sources) = (mapped.path(), live(mapped.path())?);
         }
         let source = &Conversion { dataset: settings, input, sources: &sources, scratch };

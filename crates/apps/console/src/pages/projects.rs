@@ -128,8 +128,9 @@ pub(super) async fn changes(visit: &Visit, release: &str, is_user: bool) -> Resu
         @if let Some(due_ms) = deletions.values().min() {
             p .notice {
                 (visit.say(
-                    "The recipient must delete the patients in delivery-withdrawn.lst by ",
-                    "接收方须删除 delivery-withdrawn.lst 所列患者，截止时间："
+                    "The recipient must delete this hospital's rows of the patients in \
+                     delivery-withdrawn.lst by ",
+                    "接收方须删除 delivery-withdrawn.lst 所列患者在该医院的记录，截止时间："
                 ))
                 (parts::time(*due_ms))
             }

@@ -112,7 +112,8 @@ pub fn judge(
             unproven = openings.generalised.iter().flat_map(columns).collect();
             let lookups = &audit.attachments.lookups;
             let recoded = lookups.recoded_formats().map(|format| (format, "demographics"));
-            for (file, column) in recoded.chain(lookups.substituted()) {
+            let pinned = (!audit.attachments.pins.is_empty()).then_some(("linkage", "pseudonyms"));
+            for (file, column) in recoded.chain(lookups.substituted()).chain(pinned) {
                 unproven.push(Unproven { file: file.to_owned(), column: column.to_owned() });
             }
         }
@@ -478,7 +479,8 @@ impl Audit<'_> {
         }
     }
 
-    /// Checks that each patient has one handle, and each handle one patient.
+    /// Checks that each patient has one handle, and that no handle admits two patients. It may
+    /// exclude several, since a person's refusal counts for all their record numbers.
     fn check_ties(&mut self, context: &Context<'_>, rows: &BTreeMap<(usize, u64), Row<'_>>) {
         let mut handle_of: BTreeMap<String, Option<(AccountId, Digest)>> = BTreeMap::new();
         let mut patient_of: BTreeMap<AccountId, String> = BTreeMap::new();
@@ -499,7 +501,7 @@ impl Audit<'_> {
                 continue;
             };
             let mut same = *handle_of.entry(patient.clone()).or_insert(tie) == tie;
-            if let Some((handle, _)) = tie {
+            if let Some((handle, _)) = tie.filter(|_| row.opened.fate != Fate::Outside) {
                 same &= *patient_of.entry(handle).or_insert_with(|| patient.clone()) == patient;
             }
             if !same {
@@ -587,8 +589,14 @@ impl Audit<'_> {
         rows: &BTreeMap<(usize, u64), Row<'_>>,
     ) -> Result<Codes, LedgerError> {
         let secrets = context.keys.study(self.case.challenge.release, context.plan.head.suite);
+        // Only an earlier delivery can have given a patient another identity than the source's.
+        let is_first = self.case.posted.version == 1 && self.case.first.is_none();
+        self.attachments.pins.retain(|_, input| input.is_none() || !is_first);
+        let pins = &self.attachments.pins;
         let proven = match study_of(&self.case.contract.terms) {
-            Ok(study) => proven_codes(self.ledger, context, rows.values(), (study, &secrets))?,
+            Ok(study) => {
+                proven_codes(self.ledger, context, rows.values(), (study, &secrets), pins)?
+            }
             Err(_) => BTreeMap::new(),
         };
         for row in rows.values().filter(|row| matches!(row.opened.fate, Fate::Released { .. })) {

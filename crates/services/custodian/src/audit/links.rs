@@ -17,6 +17,7 @@ use medveil_quorum::{Batch, Member, Tally};
 use super::context::{Context, Row};
 use crate::ledger::{LedgerError, Reader, version};
 use crate::linkage::identities::of_record;
+use crate::linkage::pins::{Pins, pinned};
 use crate::openings::{OpenedEvaluation, OpenedLink};
 
 /// The codes that are proven, by the hospital's numbers of the patients. `rows` are those drawn.
@@ -25,6 +26,7 @@ pub(super) fn proven_codes<'a>(
     context: &Context<'_>,
     rows: impl Iterator<Item = &'a Row<'a>>,
     (study, secrets): (Digest, &Secrets),
+    pins: &Pins,
 ) -> Result<BTreeMap<String, LinkedCode>, LedgerError> {
     let mut codes = BTreeMap::new();
     let Some(opened) = &context.openings.links else { return Ok(codes) };
@@ -35,7 +37,8 @@ pub(super) fn proven_codes<'a>(
     let mut by_batch: BTreeMap<Digest, Vec<(&str, Patient, &OpenedEvaluation)>> = BTreeMap::new();
     for link in &opened.links {
         let Some(drawn) = drawn.remove(&link.number) else { continue };
-        let Some(patient) = identity(context, link, &drawn) else { continue };
+        let patient = pinned(pins, &link.number).or_else(|| identity(context, link, &drawn));
+        let Some(patient) = patient else { continue };
         if patient.input().is_none() {
             codes.insert(link.number.clone(), unmatched_code(secrets, &link.number));
         } else if let Some(it) = &link.evaluation {

@@ -9,8 +9,8 @@
 //! - *Images.* An answer ends once it has [`IMAGE_BYTES`](crate::openings::IMAGE_BYTES) of images,
 //!   and [`Soundness`] counts the draws up to there. The names of released files are not proven.
 //! - *Patients.* Only the hospital knows which handle belongs to a patient. The auditor checks that
-//!   opened rows of one patient have one handle, and rows of two patients two. The statement that a
-//!   patient has no handle cannot be checked.
+//!   opened rows of one patient have one handle, and released rows of two patients two. It cannot
+//!   check that a patient has no handle, or which record numbers are one person's.
 //! - *Rules.* A correction of the software may change the result of a plan for the same data. So a
 //!   release made under other rules passes if this version reproduces it. If the result differs,
 //!   there is no verdict: [`AuditError::OtherRules`].
@@ -30,7 +30,8 @@
 //! - *Selections.* Criteria are repeated on the rows that the owner opens for each drawn patient.
 //!   That a patient has no further rows can only be refuted by a drawn one.
 //! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no
-//!   record says who a patient is can only be refuted by a drawn row.
+//!   record says who a patient is can only be refuted by a drawn row. That a patient keeps the
+//!   pseudonym of an identity since corrected is not proven, and [`Judgement::unproven`] says so.
 //!
 //! `context.rs` checks the proofs, `links.rs` those of linkage, `parents.rs` those of visits,
 //! `rerun.rs` applies the plan, `compare.rs` compares the values, and `judge.rs` reaches the

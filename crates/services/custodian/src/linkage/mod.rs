@@ -11,6 +11,7 @@
 
 mod evaluations;
 pub(crate) mod identities;
+pub(crate) mod pins;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +31,7 @@ use medveil_quorum::{Key, Member, Tally};
 
 use self::evaluations::{Evaluated, Evaluations};
 use self::identities::Identity;
+use self::pins::Pins;
 use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
@@ -59,9 +61,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         patients: &Patients<'_>,
         purpose: &Purpose<'_>,
         terms: &Terms,
+        pins: &Pins,
     ) -> Result<Codes, JobError> {
         let study = study_of(terms)?;
-        let identities = linkable(dataset, patients, purpose)?;
+        let mut identities = linkable(dataset, patients, purpose)?;
+        pins::apply(pins, &mut identities);
         let inputs: BTreeSet<&str> =
             identities.values().filter_map(|identity| identity.patient.input()).collect();
         let (_, key) = self.dataset(id)?;

@@ -21,6 +21,10 @@ use crate::vault::Vault;
 /// an engine, so their auditors abstain instead of finding a wrong key.
 const CONTINUED: &str = "continued-";
 
+/// Follows it, for the same reason, in a release that rests on the master patient index: one with
+/// pinned pseudonyms, or in which a handle may exclude several record numbers.
+const PATIENT_INDEX: &str = "mpi-";
+
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The keys of a request's release.
     pub(crate) fn release_keys(
@@ -125,9 +129,14 @@ pub(crate) fn mark(engine: Slug) -> Slug {
     Slug::new(&format!("{CONTINUED}{engine}")).expect("the name of the engine is short")
 }
 
-/// The name of the engine that made a release, without that mark.
+/// The engine's name for a release that rests on the patient index.
+pub(crate) fn mark_patient_index(engine: Slug) -> Slug {
+    Slug::new(&format!("{PATIENT_INDEX}{engine}")).expect("the name of the engine is short")
+}
+
+/// The name of the engine that made a release, without these marks.
 pub(crate) fn unmarked(engine: &Slug) -> &str {
-    engine.as_str().trim_start_matches(CONTINUED)
+    engine.as_str().trim_start_matches(CONTINUED).trim_start_matches(PATIENT_INDEX)
 }
 
 /// Different selections keep different pseudonyms, so that their cohorts cannot be joined.

@@ -15,6 +15,7 @@
 mod comparison;
 pub(crate) mod continuation;
 mod copy;
+mod deletions;
 mod note;
 mod pseudonyms;
 pub(crate) mod removals;
@@ -23,6 +24,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 pub use copy::{Updated, delivery_in, update};
+pub use deletions::{Deletion, DeletionScope, deletions};
 use medveil_ledger::action::DeliveryDescribe;
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::project::{Deliveries, PROJECT_RULES, PatientChanges, Project};
@@ -226,14 +228,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         );
         let risk_ppm = found.risk_ppm(figures.risk_ppm).max(known_ppm);
         let held_back = progress.held_back.clone();
-        let note = Note { release: id, number, risk_ppm, held_back, patients };
+        let deletion_scope = Some(DeletionScope::in_delivery(&folder));
+        let note = Note { release: id, number, risk_ppm, held_back, deletion_scope, patients };
         note.write(&folder, &earlier, &found).map_err(file_fault(&folder))?;
         let has_lost_records = found.has_lost_records;
         Ok(Some(Noted { before, risk_ppm, risk_before_ppm, has_lost_records }))
     }
 
     /// The delivery that the recipient has before this one, with its figures.
-    fn delivery_before(
+    pub(crate) fn delivery_before(
         &self,
         (id, number): (ReleaseId, u64),
         progress: &Progress,

@@ -11,6 +11,7 @@ use medveil_ledger::state::project::PatientChanges;
 use serde::{Deserialize, Serialize};
 
 use super::comparison::Comparison;
+use super::deletions::DeletionScope;
 
 pub(super) const NOTE: &str = "delivery.toml";
 const ADDED: &str = "delivery-added.lst";
@@ -29,6 +30,9 @@ pub struct Note {
     /// The code of the reason why the delivery lacks the new data that were ordered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub held_back: Option<String>,
+    /// The rows that the list of withdrawn patients concerns. Earlier versions do not state it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deletion_scope: Option<DeletionScope>,
     /// How it differs from the delivery before.
     pub patients: PatientChanges,
 }

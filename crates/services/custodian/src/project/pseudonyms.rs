@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
-use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 
 use crate::layout::{SchemaFile, parents};
 
@@ -20,13 +21,20 @@ pub(super) struct Pseudonyms<'a> {
     schema: &'a [SchemaFile],
     /// The dataset's patient column.
     named: &'a str,
+    /// A plan that links shows the patient column of every table.
+    plan: Option<&'a Plan>,
     /// For each key, the pseudonym that belongs to each of its released values.
     owners: HashMap<Option<String>, HashMap<String, String>>,
 }
 
 impl<'a> Pseudonyms<'a> {
     pub(super) fn new(schema: &'a [SchemaFile], named: &'a str) -> Self {
-        Self { schema, named, owners: HashMap::new() }
+        Self { schema, named, ..Self::default() }
+    }
+
+    /// For a recipient of a release under this plan.
+    pub(super) fn under(plan: &'a Plan) -> Self {
+        Self { plan: Some(plan), ..Self::default() }
     }
 
     /// The files, each after those through which it reaches its patients.
@@ -53,7 +61,8 @@ impl<'a> Pseudonyms<'a> {
         let read = |name: &str| if is_joinable(file, name) { read(name) } else { Ok(Vec::new()) };
         let (schema, named) = (self.schema, self.named);
         let Some(at) = self.position(file) else {
-            return file.patients.as_ref().map_or(Ok(Vec::new()), |own| read(&own.subject.column));
+            let stated = file.patients.as_ref().map(|own| own.subject.column.as_str());
+            return self.linked_column(file).or(stated).map_or(Ok(Vec::new()), read);
         };
         let found = match schema[at].through(named) {
             Some(link) => {
@@ -76,17 +85,27 @@ impl<'a> Pseudonyms<'a> {
         Ok(found)
     }
 
+    fn linked_column<'f>(&self, file: &'f FileReceipt) -> Option<&'f str> {
+        file.rules.iter().find_map(|applied| {
+            let rule = self.plan?.rules.get(applied.rule?.checked_sub(1)?)?;
+            rule.action.pseudonyms()?.linked.then(|| matched_column(applied))?
+        })
+    }
+
     fn position(&self, file: &FileReceipt) -> Option<usize> {
         self.schema.binary_search_by(|table| table.path.cmp(&file.path)).ok()
     }
 }
 
+fn matched_column(rule: &RuleReceipt) -> Option<&str> {
+    rule.matched.split_once(" -> ").map_or(&*rule.matched, |(_, rest)| rest).strip_prefix("column ")
+}
+
 /// Whether a column was released so that its values still tell patients or visits apart.
 fn is_joinable(file: &FileReceipt, name: &str) -> bool {
     file.rules.iter().any(|rule| {
-        let column = rule.matched.split_once(" -> ").map_or(&*rule.matched, |(_, rest)| rest);
         let change = Change::of(&rule.action);
-        column.strip_prefix("column ").is_some_and(|column| same_header(column, name))
+        matched_column(rule).is_some_and(|column| same_header(column, name))
             && (change == Change::Kept || change.is_token())
     })
 }

@@ -95,27 +95,29 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The patients who deny a use with a further handle, or with one that was issued under
-    /// another spelling of their id, each with that handle.
+    /// another spelling or number of theirs, each with that handle.
     pub(crate) fn other_objectors(
         &self,
         grant: &Grant,
         height: u64,
     ) -> Result<Objectors, JobError> {
-        let (mut objectors, mut ties) = (Objectors::new(), self.store.extra_ties()?);
-        ties.extend(self.store.respelt_ties()?);
-        if ties.is_empty() || matches!(grant.terms.consent, ConsentMode::Waiver { .. }) {
+        let (extra, respelt) = (self.store.extra_ties()?, self.store.respelt_ties()?);
+        let mut objectors = Objectors::new();
+        if extra.is_empty() && respelt.is_empty()
+            || matches!(grant.terms.consent, ConsentMode::Waiver { .. })
+        {
             return Ok(objectors);
         }
         let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
         let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
         let opt_out = Terms { consent: ConsentMode::OptOut, ..grant.terms.clone() };
-        // A handle objects if it would beat a consent on paper. Without a register there is no such
-        // consent to withdraw, and only a denial counts.
-        let rule = match rule.register(&self.ledger)? {
-            Some(_) => rule,
-            None => Eligibility { terms: &opt_out, ..rule },
-        };
-        for Tie { patient, handle, salt } in ties {
+        // A handle objects if it would beat a consent on paper. Without a register, a replaced
+        // handle has no such consent to withdraw, and only its denial counts.
+        let denials_only = Eligibility { terms: &opt_out, ..rule };
+        let for_extra = if rule.register(&self.ledger)?.is_some() { &rule } else { &denials_only };
+        let ties = (extra.into_iter().map(|tie| (tie, for_extra)))
+            .chain(respelt.into_iter().map(|tie| (tie, &rule)));
+        for (Tie { patient, handle, salt }, rule) in ties {
             if !rule.admits(&self.ledger, Some((handle, salt)), &Forms::only(Answer::Permitted))? {
                 objectors.insert(identity(&patient).into_owned(), (handle, salt));
             }

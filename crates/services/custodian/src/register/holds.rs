@@ -48,6 +48,9 @@ pub struct Hold {
     /// The words in a skipped part that may be ids.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub possible_ids: BTreeSet<String>,
+    /// The id under which the refusal was given, if `patient` may be the same person.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refuser: Option<String>,
 }
 
 /// The reason for a [`Hold`].
@@ -71,6 +74,8 @@ pub enum HoldCause {
     MissingPages,
     /// A sheet, a remark or a file beside the table was not read, and may name a patient.
     SkippedPart,
+    /// The patient may be the person who refused under another number.
+    PossibleDuplicate,
 }
 
 impl Hold {
@@ -87,13 +92,22 @@ impl Hold {
             row: None,
             field: None,
             possible_ids: BTreeSet::new(),
+            refuser: None,
         }
+    }
+
+    /// Whether the custodian's review raises and ends it, and not an import.
+    pub fn is_from_review(&self) -> bool {
+        matches!(self.cause, HoldCause::UnknownPatient | HoldCause::PossibleDuplicate)
     }
 
     /// Whether a dismissal lasts. A failed import must hold releases each time that it fails.
     fn stays_dismissed(&self) -> bool {
-        use HoldCause::{SkippedPart, SkippedRow, UnknownPatient, UnknownStudy};
-        matches!(self.cause, UnknownPatient | UnknownStudy | SkippedRow | SkippedPart)
+        use HoldCause::{PossibleDuplicate, SkippedPart, SkippedRow, UnknownPatient, UnknownStudy};
+        matches!(
+            self.cause,
+            UnknownPatient | UnknownStudy | SkippedRow | SkippedPart | PossibleDuplicate
+        )
     }
 }
 
@@ -104,9 +118,30 @@ impl Store {
     /// [`StoreError`].
     #[doc(hidden)]
     pub fn holds(&self) -> Result<Vec<Hold>, StoreError> {
-        let sql = "SELECT body FROM hold WHERE NOT dismissed ORDER BY rowid";
+        self.select_holds(false)
+    }
+
+    /// The pairs of numbers that a steward has found to be two people's, in both orders.
+    pub(crate) fn strangers(&self) -> Result<BTreeSet<[String; 2]>, StoreError> {
+        let dismissed = self.select_holds(true)?.into_iter();
+        let pairs = dismissed.filter_map(|hold| hold.patient.zip(hold.refuser));
+        Ok(pairs.flat_map(|(one, other)| [[one.clone(), other.clone()], [other, one]]).collect())
+    }
+
+    /// Confirms that a possible duplicate is the person who refused. The custodian then applies the
+    /// refusal, and ends the hold.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn confirm_duplicate(&self, patient: &str, refuser: &str) -> Result<(), StoreError> {
+        self.change_holds(|_| self.merge_records(patient, refuser))
+    }
+
+    fn select_holds(&self, are_dismissed: bool) -> Result<Vec<Hold>, StoreError> {
+        let sql = "SELECT body FROM hold WHERE dismissed = ?1 ORDER BY rowid";
         let mut statement = self.db.prepare(sql)?;
-        let holds = statement.query_map([], |row| {
+        let holds = statement.query_map([are_dismissed], |row| {
             serde_json::from_str(row.get_ref(0)?.as_str()?).map_err(|_| {
                 rusqlite::Error::InvalidColumnType(0, "hold".into(), rusqlite::types::Type::Text)
             })
@@ -214,7 +249,8 @@ impl Store {
         Ok(query.query_map([typed], |row| row.get(0))?.collect::<Result<_, _>>()?)
     }
 
-    /// The handles that were issued under another spelling, each tied to the patient's real id.
+    /// The handles that were issued under another spelling or number of a patient, each tied to
+    /// the id for which its refusals also count.
     pub(crate) fn respelt_ties(&self) -> Result<Vec<Tie>, StoreError> {
         let mut statement = self.db.prepare(
             "SELECT spelling.patient, handle, salt FROM spelling JOIN tie ON tie.patient = typed
@@ -260,7 +296,7 @@ impl Store {
 
 /// Whether a new refusal of a patient stands in for the row of a hold.
 fn is_answered_by_refusal(hold: &Hold, patient: &str) -> bool {
-    hold.cause != HoldCause::UnknownPatient
+    !hold.is_from_review()
         && hold.patient.as_deref().is_some_and(|held| loose(held) == loose(patient))
 }
 

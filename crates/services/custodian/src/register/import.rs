@@ -355,7 +355,7 @@ impl<'a> Import<'a> {
             let file = self.files.iter().position(|file| *file == hold.file);
             let in_place = file.and_then(|file| places.get(&(file, hold.row.unwrap_or(1))));
             match hold.cause {
-                HoldCause::UnknownPatient => false,
+                _ if hold.is_from_review() => false,
                 HoldCause::UnreadableFile | HoldCause::MissingPages => {
                     file.is_some() || hold.file.iter().any(|it| self.reads_workbook(it.as_ref()))
                 }

@@ -1,10 +1,10 @@
 //! The custodian's review of refusals: each must exclude its patient, or hold the releases.
 //!
 //! Auditors and proofs match ids exactly, and know only the decisions of the register. So the
-//! review writes its conclusions there, in a batch of its own: a copy of each refusal under the
-//! patient's real id, and the end of each consent that a narrower form has replaced.
+//! review writes its conclusions there, in a batch of its own: a copy of each refusal under every
+//! id of its person, and the end of each consent that a narrower form has replaced.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use medveil_deid_core::cell::identity;
 use medveil_ledger::state::coverage::Coverage;
@@ -16,13 +16,14 @@ use medveil_ledger::{Canonical as _, ReleaseId};
 use medveil_protocol::register::{RecordedDecision, narrowings};
 
 use super::database::{Database, Person};
+use super::refusers::{Refuser, Refusers};
 use super::{Batch, Hold, HoldCause, Recorder, RegisterError, Spellings};
 use crate::custodian::Custodian;
 use crate::eligibility::{Eligibility, prefetch, revoked};
 use crate::error::{CustodianError, JobError};
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::ledger::{Ledger, LedgerError, Tip};
+use crate::ledger::{Ledger, LedgerError, Prefetched, Reader as _, Tip};
 use crate::reason::Reason;
 use crate::recovery::has_denial;
 use crate::store::Tie;
@@ -39,8 +40,8 @@ pub(crate) struct Review {
     matched: Option<Inputs>,
     /// Whether a dataset could not be searched then.
     has_gaps: bool,
-    /// The patients with a handle under another spelling.
-    respelt: BTreeSet<String>,
+    /// The numbers whose person may have another.
+    duplicates: HashSet<String>,
     /// The decisions that the register still lacks.
     additions: Vec<(String, RecordedDecision)>,
     holds: Vec<Reach>,
@@ -59,8 +60,8 @@ pub(crate) struct Review {
 /// Everything, apart from the register, whose change requires matching the ids again.
 #[derive(PartialEq, Eq)]
 struct Inputs {
-    /// The height of the hospital's last denial.
-    denied_at: u64,
+    /// The height of the hospital's last denial or withdrawal.
+    refused_at: u64,
     dataset_versions: Vec<Option<u64>>,
     hold_revision: u64,
     unlinked_denials: usize,
@@ -74,7 +75,42 @@ struct Reach {
     refusals: Vec<Provision>,
 }
 
+/// The refusals that a steward must look at. An empty list may deny any use.
+#[derive(Default)]
+struct Unresolved {
+    /// By the id that fits nobody.
+    unknown: BTreeMap<String, Vec<Provision>>,
+    /// By the number that may be a refuser's, and the refuser's id.
+    duplicates: BTreeMap<[String; 2], Vec<Provision>>,
+}
+
+/// A handle that has denied or withdrawn something.
+struct SignedRefusal<'a> {
+    tie: &'a Tie,
+    /// The patient's id in normal form.
+    id: String,
+    /// What it has withdrawn. Empty if it has a denial, which names a study only by a tag, and so
+    /// is taken to deny every use.
+    refusals: Vec<Provision>,
+}
+
+impl Unresolved {
+    fn add_duplicate(&mut self, number: &str, refuser: &str, refusals: &[Provision]) {
+        (self.duplicates.entry([number.to_owned(), refuser.to_owned()]))
+            .and_modify(|known| match known.is_empty() || refusals.is_empty() {
+                true => known.clear(),
+                false => known.extend_from_slice(refusals),
+            })
+            .or_insert_with(|| refusals.to_vec());
+    }
+}
+
 impl Review {
+    /// Has the next review match all ids again.
+    pub(crate) fn invalidate(&mut self) {
+        self.matched = None;
+    }
+
     /// The number of holds.
     pub(crate) fn unresolved(&self) -> usize {
         self.holds.len()
@@ -198,26 +234,45 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // Read first, so that a change during the review causes another one.
         let inputs = self.review_inputs()?;
         let database = Database::open(&self.settings.folder)?;
+        let is_indexed = self.review.matched.as_ref() == Some(&inputs) || self.update_index()?;
         if let Some(database) = &database {
             self.read_new_forms(database)?;
         }
         if self.review.matched.as_ref() != Some(&inputs) {
             self.match_ids(database.as_ref())?;
+            self.review.has_gaps |= !is_indexed;
             self.review.matched = Some(inputs);
         }
         database.map_or(Ok(()), |database| self.record_additions(&database))
     }
 
+    /// Brings the patient index up to date. Returns whether it is complete.
+    fn update_index(&mut self) -> Result<bool, CustodianError> {
+        let (is_complete, duplicates) = (self.index_persons()?, self.store.duplicate_records()?);
+        if duplicates != self.review.duplicates {
+            // Forms that were read as two people's may narrow each other.
+            (self.review.duplicates, self.review.batch) = (duplicates, 0);
+        }
+        Ok(is_complete)
+    }
+
     fn review_inputs(&self) -> Result<Inputs, CustodianError> {
-        let all = key::coverage(&self.ledger.organisation(), Purpose::NoRestriction);
-        let coverage = self.ledger.get(&all)?.map(|bytes| Coverage::decode(&bytes)).transpose();
-        let coverage = coverage.map_err(|error| LedgerError(format!("no coverage: {error}")))?;
+        let owner = self.ledger.organisation();
+        let keys = Purpose::ALL.iter().map(|purpose| key::coverage(&owner, *purpose));
+        let (mut ledger, mut refused_at) = (Prefetched::new(&self.ledger), 0);
+        ledger.load(keys.clone())?;
+        for key in keys {
+            let Some(bytes) = ledger.get(&key)? else { continue };
+            let coverage = Coverage::decode(&bytes)
+                .map_err(|error| LedgerError(format!("no coverage: {error}")))?;
+            refused_at = refused_at.max(coverage.denied_at).max(coverage.withdrawn_at);
+        }
         let mut dataset_versions = Vec::new();
         for (settings, _) in self.datasets.values() {
             dataset_versions.push(self.store.versions(settings.label)?.last().map(|last| last.0));
         }
         Ok(Inputs {
-            denied_at: coverage.map_or(0, |found| found.denied_at.max(found.denied_below_at)),
+            refused_at,
             dataset_versions,
             hold_revision: self.store.hold_revision()?,
             unlinked_denials: self.recovery.denials.len(),
@@ -230,16 +285,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let batch = database.last_batch(posted)?.map_or(0, |last| last.batch);
         if batch < self.review.batch {
             // The register was restored from a backup.
-            self.review = Review::default();
+            let duplicates = std::mem::take(&mut self.review.duplicates);
+            self.review = Review { duplicates, ..Review::default() };
         }
         if batch == self.review.batch {
             return Ok(());
         }
         let tied = self.tied_patients()?;
         let (review, mut narrowed) = (&mut self.review, Vec::new());
+        let mut duplicates = Vec::new();
         database.changed(review.batch, batch, |Person { id, decisions, batches, .. }| {
             for (later, earlier) in narrowings(&decisions, &batches) {
                 narrowed.push((id.clone(), decisions[later].clone(), decisions[earlier].clone()));
+            }
+            if review.duplicates.contains(&id) {
+                duplicates.push(id.clone());
             }
             if tied.contains(&id) {
                 review.doubtful.push(id.clone());
@@ -254,134 +314,165 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.review.additions.push((id, later.supersede(&earlier)));
             }
         }
+        for id in duplicates {
+            let endings = self.narrow_across_numbers(id, database, batch)?;
+            self.review.additions.extend(endings);
+        }
         self.review.batch = batch;
         Ok(())
     }
 
-    /// Finds the patient of every refusal, and updates the holds.
+    /// Finds the person of every refusal, and updates the holds.
     fn match_ids(&mut self, database: Option<&Database>) -> Result<(), RegisterError> {
         let stored = self.store.holds()?;
         let mut ties = self.store.ties()?;
         ties.extend(self.store.extra_ties()?);
         let tied: Vec<_> = ties.iter().map(|tie| identity(&tie.patient)).collect();
-        let ids = self.review.refusers.iter().map(String::as_str);
-        let ids = ids.chain(tied.iter().map(AsRef::as_ref));
-        let spellings =
-            self.spellings(ids.chain(stored.iter().filter_map(|hold| hold.patient.as_deref())))?;
+        let signed = self.signed_refusals(&ties)?;
+        let ids = (self.review.refusers.iter().chain(signed.iter().map(|refusal| &refusal.id)))
+            .chain(stored.iter().filter_map(|hold| hold.patient.as_ref()));
+        let (refusers, spellings) =
+            self.find_refusers(&ids.map(String::as_str).collect(), tied.iter().map(AsRef::as_ref))?;
 
-        let mut unknown = BTreeMap::new();
-        if let Some(database) = database {
-            self.match_forms(database, &spellings, &mut unknown)?;
+        // A handle's other spellings are noted beforehand, so that its refusals count at once.
+        let mut respelt = Vec::new();
+        for (tie, typed) in ties.iter().zip(&tied) {
+            let others = self.patient_ids(typed, &spellings)?.into_iter().filter(|id| id != typed);
+            respelt.extend(others.map(|id| (tie.patient.as_str(), id)));
         }
-        self.match_handles(&ties, &spellings, &mut unknown)?;
+        self.store.add_spellings(&respelt)?;
+        let mut unresolved = Unresolved::default();
+        if let Some(database) = database {
+            self.match_forms(database, &refusers, &mut unresolved)?;
+        }
+        self.match_handles(&signed, &refusers, &mut unresolved)?;
         self.review.has_gaps = !spellings.is_complete();
-        Ok(self.update_holds(stored, &spellings, unknown)?)
+        let raised = self.raise_holds(unresolved, &refusers, &spellings)?;
+        Ok(self.update_holds(stored, raised, &refusers)?)
     }
 
-    /// Copies recorded refusals to the other ids of their patients, and collects the rest.
+    fn signed_refusals<'a>(&self, ties: &'a [Tie]) -> Result<Vec<SignedRefusal<'a>>, LedgerError> {
+        let Tip { height, time_ms } = self.ledger.tip()?;
+        let ledger = prefetch(&self.ledger, ties.iter().map(|tie| tie.handle))?;
+        let mut found = Vec::new();
+        for tie in ties {
+            let denies = has_denial(&ledger, tie.handle, height, time_ms)?;
+            let mut refusals =
+                if denies { Vec::new() } else { revoked(&ledger, tie.handle, height)? };
+            refusals.iter_mut().for_each(|refusal| refusal.study = None);
+            if denies || !refusals.is_empty() {
+                found.push(SignedRefusal { tie, id: identity(&tie.patient).into(), refusals });
+            }
+        }
+        Ok(found)
+    }
+
+    /// Copies recorded refusals to the other ids of their persons, and collects the rest.
     fn match_forms(
         &mut self,
         database: &Database,
-        spellings: &Spellings,
-        unknown: &mut BTreeMap<String, Vec<Provision>>,
+        refusers: &Refusers,
+        unresolved: &mut Unresolved,
     ) -> Result<(), RegisterError> {
-        let now_ms = self.ledger.tip()?.time_ms;
-        let mut copies = Vec::new();
+        let (now_ms, batch) = (self.ledger.tip()?.time_ms, self.review.batch);
         for typed in &self.review.refusers {
-            let patient = self.patient_ids(typed, spellings)?;
-            if patient.len() == 1 && patient.contains(typed) {
+            let Refuser { person, is_found } = &refusers[typed];
+            let others = || person.numbers.iter().filter(|id| *id != typed);
+            if *is_found && others().next().is_none() && person.possible.is_empty() {
                 continue;
             }
-            let all = database.decisions(typed, self.review.batch)?;
+            let all = database.decisions(typed, batch)?;
             let refusals = all.iter().filter(|decision| decision.kind.effect() == Effect::Deny);
             for refusal in refusals.filter(|refusal| refusal.is_in_force(&all, now_ms)) {
-                if patient.is_empty() {
-                    unknown.entry(typed.clone()).or_default().push(refusal.provision.clone());
+                let provision = &refusal.provision;
+                if !is_found {
+                    unresolved.unknown.entry(typed.clone()).or_default().push(provision.clone());
                 }
-                let others = patient.iter().filter(|id| *id != typed);
-                copies.extend(others.map(|id| (id.clone(), refusal.clone())));
+                self.review.additions.extend(others().map(|id| (id.clone(), refusal.clone())));
+                for number in &person.possible {
+                    if !database.decisions(number, batch)?.contains(refusal) {
+                        unresolved.add_duplicate(number, typed, std::slice::from_ref(provision));
+                    }
+                }
             }
         }
-        self.review.additions.extend(copies);
         Ok(())
     }
 
-    /// Lets the denials of handles count for the other ids of their patients, and collects the
-    /// handles that deny something and fit nobody.
+    /// Lets signed refusals count for the other ids of their persons, and collects the rest.
     fn match_handles(
         &mut self,
-        ties: &[Tie],
-        spellings: &Spellings,
-        unknown: &mut BTreeMap<String, Vec<Provision>>,
+        signed: &[SignedRefusal<'_>],
+        refusers: &Refusers,
+        unresolved: &mut Unresolved,
     ) -> Result<(), CustodianError> {
-        let (mut strays, mut aliases) = (Vec::new(), Vec::new());
-        for tie in ties {
-            let typed = identity(&tie.patient);
-            let patient = self.patient_ids(&typed, spellings)?;
-            if patient.is_empty() {
-                strays.push(tie);
+        let (has_register, mut aliases) = (self.posted_register()?.is_some(), Vec::new());
+        for SignedRefusal { tie, id, refusals } in signed {
+            let Refuser { person, is_found } = &refusers[id];
+            if !is_found && (has_register || refusals.is_empty()) {
+                unresolved.unknown.insert(id.clone(), Vec::new());
             }
-            let others = patient.into_iter().filter(|id| *id != typed);
-            aliases.extend(others.map(|id| (tie.patient.as_str(), id)));
+            let others = person.numbers.iter().filter(|other| *other != id);
+            aliases.extend(others.map(|other| (tie.patient.as_str(), other.clone())));
+            for number in &person.possible {
+                unresolved.add_duplicate(number, id, refusals);
+            }
         }
         self.store.add_spellings(&aliases)?;
-        for (_, id) in aliases {
-            if self.review.respelt.insert(id.clone()) {
-                self.review.doubtful.push(id);
-            }
-        }
-        let Tip { height, time_ms } = self.ledger.tip()?;
-        let ledger = prefetch(&self.ledger, strays.iter().map(|tie| tie.handle))?;
-        let has_register = self.posted_register()?.is_some();
-        for Tie { patient, handle, .. } in strays {
-            if has_denial(&ledger, *handle, height, time_ms)?
-                || has_register && !revoked(&ledger, *handle, height)?.is_empty()
-            {
-                // A signed denial names a study by a tag, so it is taken to deny every use.
-                unknown.insert(identity(patient).into_owned(), Vec::new());
-            }
-        }
+        self.review.doubtful.extend(aliases.into_iter().map(|(_, id)| id));
         Ok(())
     }
 
-    /// Stores a hold for each unknown id, and works out what each open hold stops.
+    /// The holds for unresolved refusals, except those that a steward has dismissed.
+    fn raise_holds(
+        &self,
+        unresolved: Unresolved,
+        refusers: &Refusers,
+        spellings: &Spellings,
+    ) -> Result<Vec<(Hold, Reach)>, CustodianError> {
+        let (dismissed, strangers) = (self.store.dismissed_holds()?, self.store.strangers()?);
+        let mut raised = Vec::new();
+        for (typed, refusals) in unresolved.unknown {
+            let hold = Hold::new(HoldCause::UnknownPatient, Some(&typed), "");
+            if !dismissed.contains(&hold.id) {
+                raised.push((hold, Reach { patients: BTreeSet::new(), refusals }));
+            }
+        }
+        for ([number, typed], refusals) in unresolved.duplicates {
+            let mut own = refusers[&typed].person.numbers.iter().chain(std::iter::once(&typed));
+            if own.any(|own| strangers.contains(&[number.clone(), own.clone()])) {
+                continue;
+            }
+            let hold = Hold::new(HoldCause::PossibleDuplicate, Some(&number), &typed);
+            let patients = self.record_numbers(self.store.person([number])?.numbers, spellings)?;
+            raised.push((Hold { refuser: Some(typed), ..hold }, Reach { patients, refusals }));
+        }
+        Ok(raised)
+    }
+
+    /// Stores the holds that the review has raised, and works out what each open hold stops.
     fn update_holds(
         &mut self,
         stored: Vec<Hold>,
-        spellings: &Spellings,
-        unknown: BTreeMap<String, Vec<Provision>>,
+        raised: Vec<(Hold, Reach)>,
+        refusers: &Refusers,
     ) -> Result<(), CustodianError> {
         let (earlier, of_rows): (Vec<_>, Vec<_>) =
-            stored.into_iter().partition(|hold| hold.cause == HoldCause::UnknownPatient);
+            stored.into_iter().partition(Hold::is_from_review);
         let mut ended: BTreeSet<&str> = earlier.iter().map(|hold| hold.id.as_str()).collect();
-        let (dismissed, mut added, mut reaches) = (self.store.dismissed_holds()?, vec![], vec![]);
-        for (typed, refusals) in unknown {
-            let hold = Hold::new(HoldCause::UnknownPatient, Some(&typed), "");
-            if !dismissed.contains(&hold.id) {
-                reaches.push(Reach { patients: BTreeSet::new(), refusals });
-                added.extend((!ended.remove(hold.id.as_str())).then_some(hold));
-            }
-        }
+        let (mut added, mut reaches): (Vec<_>, Vec<_>) = raised.into_iter().unzip();
+        added.retain(|hold| !ended.remove(hold.id.as_str()));
         for hold in &of_rows {
-            let patient = hold.patient.as_deref().map(|typed| self.patient_ids(typed, spellings));
-            let patients = patient.transpose()?.unwrap_or_default();
+            let patients = match hold.patient.as_ref().map(|typed| &refusers[typed]) {
+                Some(Refuser { person, is_found: true }) => &person.numbers | &person.possible,
+                _ => BTreeSet::new(),
+            };
             reaches.push(Reach { patients, refusals: Vec::new() });
         }
         self.store.replace_holds(&Vec::from_iter(ended), &added)?;
         self.review.holds = reaches;
         self.review.held.clear();
         Ok(())
-    }
-
-    /// The ids of the patient whom an id names by its spelling, or by a steward's decision.
-    fn patient_ids(
-        &self,
-        typed: &str,
-        spellings: &Spellings,
-    ) -> Result<BTreeSet<String>, CustodianError> {
-        let mut ids = self.store.assigned(typed)?;
-        ids.extend(spellings.patient(typed).into_iter().map(str::to_owned));
-        Ok(ids)
     }
 
     /// Stores and posts the decisions that the register lacks.

@@ -1,6 +1,9 @@
-//! A patient's latest refusal wins, whatever its channel, its time of arrival and the spelling of
-//! its id. A refusal that cannot be applied holds releases.
+//! A patient's latest refusal wins, whatever its channel, its time of arrival, its record number
+//! and the spelling of that. A refusal that cannot be applied holds releases.
 
+use std::collections::BTreeSet;
+
+use medveil_custodian::project::{DeletionScope, Note, deletions};
 use medveil_custodian::register::{Defaults, HoldCause, Import, Issue, Issues, Names, Recorder};
 use medveil_custodian::*;
 use medveil_ledger::action::{AccessRequest, ConsentWithdraw, PatientEnrol};
@@ -9,13 +12,15 @@ use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_ledger::{Digest, ObjectRef, Outcome, RequestId};
-use medveil_synth::tumours::PLAN;
+use medveil_synth::tumours::{self, PLAN};
 use medveil_table::Job;
 use proptest::prelude::*;
 use serde_json::json;
 
 use crate::challenge::audited;
 use crate::common::key;
+use crate::linkage::{self, LINKED};
+use crate::persons::{PEOPLE, fhir_merge, hl7_merge, person_row};
 use crate::restores::{absent, deny};
 use crate::scene::{DAY_MS, ask_about, consultation, permit, set, wallet};
 use crate::world::*;
@@ -40,8 +45,23 @@ struct History {
     steps: Vec<(Step, usize, usize)>,
     /// The spelling under which the handle was issued.
     handle_spelling: usize,
+    /// What shows that a second record number is the patient's. It has an old consent of its own.
+    duplicate: Option<Evidence>,
+    /// For each day, whether a refusal on paper names that number.
+    names_duplicate: [bool; DAYS],
 }
 
+#[derive(Clone, Copy, Debug)]
+enum Evidence {
+    IdentityNumber,
+    FhirMerge,
+    Hl7Merge,
+}
+
+/// The distance from a patient's first record number to the second.
+const DUPLICATE: u8 = 100;
+/// The patients without a history, who consent.
+const OTHERS: u8 = 20;
 const DAYS: usize = 4;
 const BATCHES: usize = 3;
 
@@ -58,7 +78,16 @@ fn history() -> impl Strategy<Value = History> {
     ]);
     let steps = prop::collection::vec((step, 0..4_usize, 0..BATCHES), 1..=DAYS);
     let handle_spelling = prop::sample::select(vec![0, 0, 0, 1, 2]);
-    (steps, handle_spelling).prop_map(|(steps, handle_spelling)| History { steps, handle_spelling })
+    let evidence = vec![Evidence::IdentityNumber, Evidence::FhirMerge, Evidence::Hl7Merge];
+    let duplicate = prop::option::of(prop::sample::select(evidence));
+    (steps, handle_spelling, duplicate, any::<[bool; DAYS]>()).prop_map(
+        |(steps, handle_spelling, duplicate, names_duplicate)| History {
+            steps,
+            handle_spelling,
+            duplicate,
+            names_duplicate,
+        },
+    )
 }
 
 /// The id of a patient: as the dataset has it, or as spreadsheets and typists write it.
@@ -72,6 +101,21 @@ fn spelt(number: u8, spelling: usize) -> String {
 }
 
 impl History {
+    /// The patient's record numbers, if this is the first.
+    fn numbers(&self, first: u8) -> impl Iterator<Item = u8> {
+        [first].into_iter().chain(self.duplicate.map(|_| first + DUPLICATE))
+    }
+
+    /// The verdict on a record that was permitted before, and that a later consent need not bring
+    /// back.
+    fn verdict_on_permitted(&self, mode: &ConsentMode) -> Option<bool> {
+        let mut steps = self.steps.iter().map(|(step, ..)| step);
+        match steps.all(|step| matches!(step, Step::PaperConsent | Step::SignedConsent)) {
+            true => Some(true),
+            false => self.verdict(mode).filter(|is_released| !is_released),
+        }
+    }
+
     /// Whether the patient must be in the release, or must not; `None` if both can be defended.
     fn verdict(&self, mode: &ConsentMode) -> Option<bool> {
         use Step::*;
@@ -95,24 +139,51 @@ impl History {
     }
 }
 
-/// Lives through the histories of the first patients, and releases the dataset.
-fn release_after(histories: &[History], mode: ConsentMode) -> (World, RequestId) {
+/// All record numbers of a hospital whose first patients have these histories.
+fn all_numbers(histories: &[History]) -> Vec<u8> {
     let count = u8::try_from(histories.len()).unwrap();
-    let table = table(1..=count + 20).replace("P0", "00000");
-    let mut world = World::new(0).holding([("visits.csv".to_owned(), table)], PLAN);
-    world.chain().adopt_newest_rules();
+    let numbers = (1..).zip(histories).flat_map(|(first, history)| history.numbers(first));
+    numbers.chain(count + 1..=count + OTHERS).collect()
+}
+
+/// Writes the evidence for each duplicate into a dataset of its own.
+fn write_evidence(world: &World, histories: &[History]) {
+    let (mut people, mut resources, mut feed) = (PEOPLE.to_owned(), String::new(), String::new());
+    for (number, history) in (1..).zip(histories) {
+        let [first, second] = [number, number + DUPLICATE].map(|number| spelt(number, 0));
+        people += &person_row(&first, number, number);
+        match history.duplicate {
+            Some(Evidence::IdentityNumber) => people += &person_row(&second, number, number),
+            Some(Evidence::FhirMerge) => resources += &fhir_merge(&first, &second),
+            Some(Evidence::Hl7Merge) => feed += &hl7_merge(&second, &first),
+            None => {}
+        }
+    }
+    let files = [("people.csv", people), ("Patient.ndjson", resources), ("adt.hl7", feed)];
+    for (name, text) in files.iter().filter(|(_, text)| !text.is_empty()) {
+        world.write_admissions(name, text);
+    }
+}
+
+/// Lives through the histories of the first patients, from some days after the genesis.
+fn live_through(world: &mut World, histories: &[History], first_day: usize) {
+    write_evidence(world, histories);
     let mut keeper = world.keeper();
     keeper.turn().unwrap();
     for (number, history) in (1..).zip(histories) {
-        enrol_as(&mut world, number, &spelt(number, history.handle_spelling));
+        enrol_as(world, number, &spelt(number, history.handle_spelling));
     }
-    let others = (count + 1..=count + 20).map(|number| row(&spelt(number, 0), "consent", 0));
+    let others = all_numbers(histories).into_iter().filter(|n| usize::from(*n) > histories.len());
+    let others =
+        others.map(|number| row(&spelt(number, 0), "consent", 0).replace("2026-01", "2025-12"));
     let mut batches = [others.collect::<String>(), String::new(), String::new()];
     let mut signed = vec![Vec::new(); histories.len()];
     for day in 0..DAYS {
         for ((number, history), open) in (1..).zip(histories).zip(&mut signed) {
             let Some(&(step, spelling, batch)) = history.steps.get(day) else { continue };
-            let (handle, days) = (world.handles[&number], 3 * day as u64);
+            let (handle, days) = (world.handles[&number], (first_day + 3 * day) as u64);
+            let names_duplicate = history.duplicate.is_some() && history.names_duplicate[day];
+            let refuser = spelt(number + DUPLICATE * u8::from(names_duplicate), spelling);
             match step {
                 Step::PaperConsent => batches[batch] += &row(&spelt(number, 0), "consent", days),
                 Step::PaperNarrowerConsent => {
@@ -120,16 +191,16 @@ fn release_after(histories: &[History], mode: ConsentMode) -> (World, RequestId)
                     batches[batch] += &broad.replace("health", "genetic");
                 }
                 Step::PaperWithdrawal => {
-                    batches[batch] += &row(&spelt(number, spelling), "withdrawal", days);
+                    batches[batch] += &row(&refuser, "withdrawal", days);
                 }
                 Step::PaperObjection => {
-                    batches[batch] += &row(&spelt(number, spelling), "objection", days);
+                    batches[batch] += &row(&refuser, "objection", days);
                 }
                 Step::SignedConsent => {
                     let provision = permit(&world.chain(), Purpose::HealthResearch);
                     open.push(world.chain().consent(handle, number, provision));
                 }
-                Step::SignedDenial => deny(&world, handle, number),
+                Step::SignedDenial => deny(world, handle, number),
                 Step::SignedWithdrawal => open.drain(..).for_each(|consent| {
                     world.chain().apply_as(handle, &wallet(number), ConsentWithdraw { consent });
                 }),
@@ -138,19 +209,57 @@ fn release_after(histories: &[History], mode: ConsentMode) -> (World, RequestId)
         world.chain().wait_ms(3 * DAY_MS);
     }
     for rows in batches.iter().filter(|rows| !rows.is_empty()) {
-        import(&world, "forms.csv", &format!("{HEADER}{rows}")).unwrap();
+        import(world, "forms.csv", &format!("{HEADER}{rows}")).unwrap();
         keeper.turn().unwrap();
     }
-    let request = world.request("research", |terms| terms.consent = mode);
-    keeper.turn().unwrap();
+}
+
+fn release_after(histories: &[History], mode: ConsentMode) -> (World, RequestId) {
+    // The number decides a row's values, and a longer name would stand out.
+    let patient = |number: u8| (u32::from(number % DUPLICATE), spelt(number, 0));
+    let table = tumours::table(all_numbers(histories).into_iter().map(patient));
+    let mut world = World::new(0).holding([("visits.csv".to_owned(), table)], PLAN);
+    world.chain().adopt_newest_rules();
+    live_through(&mut world, histories, 0);
+    let request = release(&world, mode);
     (world, request)
+}
+
+/// Two hospitals deliver the same people to one study, and then live through their histories.
+fn study_after(histories: &[Vec<History>; 2]) -> [(World, RequestId); 2] {
+    let [here, there] = histories.each_ref().map(|histories| {
+        let (mut people, mut visits) = (PEOPLE.to_owned(), "patient_id,note\n".to_owned());
+        for number in all_numbers(histories) {
+            let (id, person) = (spelt(number, 0), number % DUPLICATE);
+            let evidence = histories.get(usize::from(person) - 1).and_then(|own| own.duplicate);
+            if number == person || matches!(evidence, Some(Evidence::IdentityNumber)) {
+                people += &person_row(&id, person, person);
+            }
+            visits += &format!("{id},n{number}\n");
+        }
+        [("people.csv".to_owned(), people), ("visits.csv".to_owned(), visits)]
+    });
+    let one = World::new(0).holding(here, LINKED);
+    one.chain().adopt_newest_rules();
+    linkage::turn(&one);
+    let (other, study) = (linkage::second(&one, there), linkage::study(&one, "diabetes", 100));
+    let mut sites = [one, other].map(|world| {
+        let request = linkage::requested(&world, "study", study);
+        linkage::turn(&world);
+        (world, request)
+    });
+    for (site, (world, _)) in sites.iter_mut().enumerate() {
+        live_through(world, &histories[site], site * 3 * DAYS);
+        linkage::turn(world);
+    }
+    sites
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 8, max_shrink_iters: 0, ..Default::default() })]
 
     #[test]
-    fn the_latest_refusal_wins_in_every_channel_order_and_spelling(
+    fn the_latest_refusal_wins_in_every_channel_order_spelling_and_number(
         histories in prop::collection::vec(history(), 40),
         mode in prop::sample::select(vec![ConsentMode::Required, ConsentMode::OptOut]),
     ) {
@@ -161,8 +270,48 @@ proptest! {
             let is_released = members.contains(&spelt(number, 0));
             let is_right = history.verdict(&mode).is_none_or(|right| right == is_released);
             prop_assert!(is_right, "{mode:?}, released: {is_released}, {history:?}");
+            if let Some(right) = history.duplicate.and(history.verdict_on_permitted(&mode)) {
+                let is_released = members.contains(&spelt(number + DUPLICATE, 0));
+                prop_assert_eq!(is_released, right, "second number, {:?}, {:?}", mode, history);
+            }
         }
         prop_assert_eq!(audited(&world, request, 200).verdict, Verdict::Passed);
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 2, max_shrink_iters: 0, ..Default::default() })]
+
+    #[test]
+    fn deletion_orders_agree_with_the_deliveries_of_two_hospitals(
+        histories in prop::array::uniform2(prop::collection::vec(history(), 30)),
+    ) {
+        let sites = study_after(&histories);
+        let (mut folders, mut gone, mut kept) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        for (site, (world, request)) in sites.iter().enumerate() {
+            let version = world.posted(*request).unwrap().version;
+            let rows = world.released(*request, version);
+            for (first, history) in (1..).zip(&histories[site]) {
+                let right = history.verdict_on_permitted(&ConsentMode::OptOut);
+                for number in history.numbers(first) {
+                    let is_released = rows.iter().any(|row| row[1] == format!("n{number}"));
+                    prop_assert!(right.is_none_or(|right| right == is_released), "{history:?}");
+                }
+            }
+            let [before, now] = [world.released(*request, 1), rows]
+                .map(|rows| BTreeSet::from_iter(rows.iter().map(|row| row[0].clone())));
+            gone.extend(before.difference(&now).map(|pseudonym| (site, pseudonym.clone())));
+            kept.extend(now);
+            folders.push(world.release_folder(*request, version));
+            let note = Note::read(&folders[site]).unwrap();
+            prop_assert_eq!(note.deletion_scope, Some(DeletionScope::Site));
+            prop_assert_eq!(audited(world, *request, 100).findings, []);
+        }
+        for order in deletions(&folders) {
+            prop_assert_eq!(order.scope == DeletionScope::Site, kept.contains(&order.pseudonym));
+            prop_assert!(gone.remove(&(order.delivery, order.pseudonym)));
+        }
+        prop_assert!(gone.is_empty());
     }
 }
 
@@ -378,7 +527,7 @@ fn access_after_turns(world: &World, request: RequestId, version: u64) -> Result
 const HEADER: &str = "patient,decision,date,purpose\n";
 
 /// A form about health research, dated some days after the genesis.
-fn row(id: &str, decision: &str, days: u64) -> String {
+pub fn row(id: &str, decision: &str, days: u64) -> String {
     format!("{id},{decision},2026-01-{:02},health-research\n", days + 1)
 }
 
@@ -414,7 +563,7 @@ pub fn causes(world: &World, request: RequestId) -> Vec<HoldCause> {
     holds.iter().map(|hold| hold.cause).collect()
 }
 
-fn record(world: &World, rows: &str) -> Issues {
+pub fn record(world: &World, rows: &str) -> Issues {
     let issues = import(world, "forms.csv", &format!("{HEADER}{rows}")).unwrap();
     world.keeper().turn().unwrap();
     issues

@@ -25,7 +25,7 @@ use crate::common::{Chain, MEMBERS, key, organisation};
 use crate::scene::DAY_MS;
 use crate::world::*;
 
-const LINKED: &str = r#"
+pub const LINKED: &str = r#"
 [plan]
 name = "linked"
 version = 1
@@ -72,7 +72,7 @@ fn grant(chain: &mut Chain, label: &str, quota: u64) -> Digest {
 }
 
 /// A study whose key the members have made.
-fn study(world: &World, label: &str, quota: u64) -> Digest {
+pub fn study(world: &World, label: &str, quota: u64) -> Digest {
     let mut chain = world.chain();
     let study = grant(&mut chain, label, quota);
     for number in (0..3).flat_map(|_| 1..=7) {
@@ -137,11 +137,11 @@ fn turn_with(world: &World, down: &'static [u8], lying: &'static [u8]) -> Turn {
     Custodian::open(world.settings(), world.book.clone(), members).unwrap().turn().unwrap()
 }
 
-fn turn(world: &World) -> Turn {
+pub fn turn(world: &World) -> Turn {
     turn_with(world, &[], &[])
 }
 
-fn identity_number(person: u8) -> String {
+pub fn identity_number(person: u8) -> String {
     String::from_utf8(compose(110_105, (1970, 3, 4), person.into()).to_vec()).unwrap()
 }
 
@@ -170,7 +170,7 @@ fn first(people: RangeInclusive<u8>) -> World {
 }
 
 /// The second hospital on the same chain, with another key.
-fn second(first: &World, files: impl IntoIterator<Item = (String, String)>) -> World {
+pub fn second(first: &World, files: impl IntoIterator<Item = (String, String)>) -> World {
     let mut world = World::new(0).holding(files, LINKED);
     world.book = Book { member: 2, ..first.book.clone() };
     world.safe.book = world.book.clone();
@@ -191,7 +191,7 @@ fn request(world: &World, label: &str, study: Option<Digest>, consent: ConsentMo
     chain.request(RESEARCHER, ask(contract, [world.dataset]))
 }
 
-fn requested(world: &World, label: &str, study: Digest) -> RequestId {
+pub fn requested(world: &World, label: &str, study: Digest) -> RequestId {
     request(world, label, Some(study), ConsentMode::OptOut)
 }
 

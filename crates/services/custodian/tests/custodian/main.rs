@@ -35,6 +35,7 @@ mod one_engine;
 mod pacs;
 mod partitions;
 mod payrolls;
+mod persons;
 mod previews;
 mod profiles;
 mod projects;

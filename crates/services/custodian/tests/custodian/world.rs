@@ -30,6 +30,7 @@ pub const RESEARCHER: u8 = 3;
 /// The account that audits.
 pub const REGULATOR: u8 = 6;
 pub const LABEL: &str = "tumours";
+const ADMISSIONS: &str = "admissions";
 
 /// Changes the ledger's answers to one member, since a member's node may lie to its own custodian.
 pub type Lie = Rc<dyn Fn(&Key, Option<Vec<u8>>) -> Option<Vec<u8>>>;
@@ -306,6 +307,13 @@ impl World {
         std::fs::write(folder.join(format!("{LABEL}.toml")), text).unwrap();
     }
 
+    /// Writes a file of a second dataset, which nobody requests.
+    pub fn write_admissions(&self, name: &str, text: &str) {
+        let folder = self.home.path().join(ADMISSIONS);
+        std::fs::create_dir_all(&folder).unwrap();
+        std::fs::write(folder.join(name), text).unwrap();
+    }
+
     pub fn settings(&self) -> Settings {
         let is_mapped = self.home.path().join("plans/mappings").exists();
         let dataset = DatasetSettings {
@@ -317,7 +325,13 @@ impl World {
             hashes: state::dataset::HashSuite::International,
             watch: true,
         };
-        let (datasets, known) = (vec![dataset], self.known.clone());
+        let admissions = self.home.path().join(ADMISSIONS).exists().then(|| DatasetSettings {
+            label: Slug::new(ADMISSIONS).unwrap(),
+            path: Place::Folder(ADMISSIONS.into()),
+            ..dataset.clone()
+        });
+        let datasets = [dataset].into_iter().chain(admissions).collect();
+        let known = self.known.clone();
         Settings { folder: "custodian".into(), datasets, known, ..Settings::default() }
             .within(self.home.path())
     }

@@ -316,8 +316,8 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
         lines.push(format!(
             "  {}: {}",
             console.text(
-                "not checked row by row, because they are generalised across the table",
-                "抽样无法证明（因整表泛化）"
+                "not checked row by row, because they depend on other rows or deliveries",
+                "抽样无法证明（因取决于其他记录或此前的交付）"
             ),
             columns.join(", ")
         ));

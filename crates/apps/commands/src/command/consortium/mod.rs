@@ -10,6 +10,7 @@
 //! | `documents`, `catalogue`, `application` | what the ledger binds by salted digests |
 //! | `previews` | what a release would be, before signing or voting |
 //! | `custody`, `release_files` | objects in custody; taking a release out of it |
+//! | `release_deletions` | what a recipient of several datasets must delete |
 //! | `study_client`, `seat_claim`, `secret_file` | a study's key; claims to seats; secret files |
 
 pub mod account;
@@ -57,6 +58,7 @@ pub mod proof;
 pub mod references;
 pub mod register;
 pub mod release;
+mod release_deletions;
 pub mod release_files;
 mod release_serve;
 pub mod request;

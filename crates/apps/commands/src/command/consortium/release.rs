@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use medveil_custodian::project::{Note, Updated, WITHDRAWN, delivery_in};
+use medveil_custodian::project::{DeletionScope, Note, Updated, WITHDRAWN, delivery_in};
 use medveil_errors::Coded as _;
 use medveil_ledger::action::AccessRequest;
 use medveil_ledger::state::access::Access;
@@ -19,6 +19,7 @@ use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs};
 use super::custody::custody_client;
 use super::evidence;
 use super::output::{self, get};
+use super::release_deletions;
 use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
 use super::request_lookup::{IdOrContract, Releases, await_release};
@@ -212,11 +213,18 @@ fn fetch_all(
         }
         names.push(name);
     }
-    let pooled = pool::after_fetch(out, (&names, &missing), is_json, console)?;
+    let pooled = pool::after_fetch(out, (&names, &missing), is_json, console);
+    // The duty to delete does not depend on the pooling.
+    let deletions = release_deletions::write(out, &names)?;
+    if !is_json {
+        deletions.explain(out, console);
+    }
+    let pooled = pooled?;
     if faults.is_empty() {
-        return Ok(
-            json!({ "request": request, "out": out, "releases": fetched, "pooled": pooled }),
-        );
+        return Ok(json!({
+            "request": request, "out": out, "releases": fetched, "pooled": pooled,
+            "deletions": deletions,
+        }));
     }
     Err(Failure::Refused(faults.join("\n")))
 }
@@ -318,6 +326,12 @@ fn tell_changes(note: &Note, updated: Option<Updated>, due_ms: Option<u64>, cons
         );
     }
     if due_ms.is_some() || withdrawn > 0 {
+        if note.deletion_scope == Some(DeletionScope::Site) {
+            console.note(console.text(
+                "this deletion concerns only the rows from this hospital, not those from others",
+                "本次删除仅涉及来自该医院的记录，不涉及其他医院的记录",
+            ));
+        }
         let command = format!("medveil project attest {release} --delivery {number}");
         let due = due_ms.map(|due_ms| format!(" ({})", evidence::time(due_ms))).unwrap_or_default();
         say(

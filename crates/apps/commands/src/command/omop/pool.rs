@@ -118,6 +118,14 @@ pub(in crate::command) fn after_fetch(
     Ok(Some(summary))
 }
 
+/// The `care_site_id` that the release with this name has in the pooled tables of a fetch.
+pub(in crate::command) fn site_number(out: &Path, name: &str) -> Option<usize> {
+    let own = std::fs::read(out.join(name).join("receipt.json")).ok()?;
+    let path = |number: usize| out.join(POOLED).join(format!("about/receipts/site-{number}.json"));
+    let mut receipts = (1..).map_while(|number| std::fs::read(path(number)).ok());
+    receipts.position(|receipt| receipt == own).map(|index| index + 1)
+}
+
 /// The releases in a folder, with their names: the folder itself, or those at `OWNER/LABEL`.
 fn releases_in(input: &Path) -> Result<Vec<(String, PathBuf)>, Failure> {
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 use medveil_custodian::register::{Hold, HoldCause};
+use medveil_custodian::store::Store;
 use medveil_deid_core::cell::identity;
 use medveil_errors::message;
 use serde_json::json;
@@ -66,6 +67,14 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
         vec![hold.id.clone(), patient, cause(hold, console), source(hold)]
     });
     output::table(&columns, console, rows)?;
+    if holds.iter().any(|hold| hold.refuser.is_some()) {
+        console.print(console.text(
+            "\nIf two numbers are one person's, resolve their hold with `--record` and its\n\
+             patient. If they are two people's, use `--dismiss`, or correct the source.",
+            "\n两个编号确为同一人的，请用 `--record` 加所列患者编号处理；\n\
+             确为两人的，请用 `--dismiss`，或更正源数据。",
+        ))?;
+    }
     console.print(console.text(
         "\nCorrect a faulty file and import it again. For an unknown patient, run\n\
          `medveil consent resolve HOLD --record ID`. If nobody is left to exclude, run\n\
@@ -84,6 +93,9 @@ pub fn resolve(args: &ResolveArgs, console: &Console) -> Result<(), Failure> {
     let chosen = choose(args, &open)?;
     match args.record.as_deref().map(identity) {
         None => store.dismiss_holds(&chosen).map_err(Failure::unusable)?,
+        Some(record) if chosen.iter().any(|hold| hold.refuser.is_some()) => {
+            confirm_duplicates(&store, &chosen, &record)?;
+        }
         Some(record) => {
             if chosen.iter().any(|hold| hold.cause != HoldCause::UnknownPatient) {
                 return Err(Failure::invalid(message!(
@@ -115,6 +127,23 @@ pub fn resolve(args: &ResolveArgs, console: &Console) -> Result<(), Failure> {
     console.print(console.text(&en, &format!("已处理 {resolved} 条，剩余 {left} 条")))
 }
 
+/// Applies refusals to the record that their holds name as a possible duplicate.
+fn confirm_duplicates(store: &Store, holds: &[&Hold], record: &str) -> Result<(), Failure> {
+    let pairs = holds.iter().map(|hold| {
+        let pair = hold.patient.as_deref().zip(hold.refuser.as_deref());
+        pair.filter(|(patient, refuser)| [*patient, *refuser].contains(&record))
+    });
+    let Some(pairs) = pairs.collect::<Option<Vec<_>>>() else {
+        return Err(Failure::invalid(message!(
+            "consent.hold",
+            "to confirm a duplicate, `--record` must name the patient of each hold",
+            "确认为同一人时，`--record` 须为各条记录所列的患者编号"
+        )));
+    };
+    let confirm = |(patient, refuser)| store.confirm_duplicate(patient, refuser);
+    pairs.into_iter().try_for_each(confirm).map_err(Failure::unusable)
+}
+
 /// The open holds that the arguments name, each once.
 fn choose<'a>(args: &ResolveArgs, open: &'a [Hold]) -> Result<Vec<&'a Hold>, Failure> {
     // The name is not repeated, since a patient's id may have been typed in its place.
@@ -133,6 +162,12 @@ fn choose<'a>(args: &ResolveArgs, open: &'a [Hold]) -> Result<Vec<&'a Hold>, Fai
 }
 
 fn cause(hold: &Hold, console: &Console) -> String {
+    if let Some(refuser) = hold.refuser.as_deref().map(str::escape_debug) {
+        return console.say(
+            format!("may be the same person as {refuser}, who refused"),
+            format!("可能与已拒绝的患者 {refuser} 为同一人"),
+        );
+    }
     let text = match hold.cause {
         HoldCause::UnknownPatient => console.text("fits no single patient", "无法确定是哪位患者"),
         HoldCause::UnknownStudy => console.text("unknown", "查无此"),

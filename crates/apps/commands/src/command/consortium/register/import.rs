@@ -9,8 +9,7 @@ use medveil_client::ClientError;
 use medveil_custodian::Reader as _;
 use medveil_custodian::ledger::latest;
 use medveil_custodian::register::{
-    Defaults, Fields, Findings, HoldCause, Import, Issue, Issues, Names, Recorder, RegisterError,
-    Summary,
+    Defaults, Fields, Findings, Import, Issue, Issues, Names, Recorder, RegisterError, Summary,
 };
 use medveil_custodian::store::Store;
 use medveil_deid_core::cell::identity;
@@ -278,7 +277,7 @@ fn findings(issues: Issues, files: &[PathBuf]) -> Vec<Finding<'_>> {
 /// The number of holds on rows and files. The custodian itself counts those on unknown patients.
 fn faulty_rows(store: &Store) -> Result<usize, Failure> {
     let holds = store.holds().map_err(Failure::unusable)?;
-    Ok(holds.iter().filter(|hold| hold.cause != HoldCause::UnknownPatient).count())
+    Ok(holds.iter().filter(|hold| !hold.is_from_review()).count())
 }
 
 fn note_holds(count: usize, console: &Console) {

@@ -1,0 +1,286 @@
+//! Reads the identity numbers, name and birth date under each record number.
+
+use std::collections::BTreeMap;
+
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::kind::Kind;
+use medveil_hl7::{Place, Reading};
+use medveil_ledger::Digest;
+use medveil_linkage::identity::{birth_day, plain_name, resident_id};
+use medveil_run::Format;
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::links::has_links;
+use crate::layout::SchemaFile;
+use crate::reason::Reason;
+use crate::record_patients::RecordPatients;
+use crate::records::Records;
+use crate::source::Dataset;
+
+/// Hashes of what the records under one number say. The first name and birth date count.
+#[derive(Default)]
+pub(super) struct Demographics {
+    /// Each identity number, with whether it is well-formed.
+    pub(super) identities: Vec<(i64, bool)>,
+    pub(super) name: Option<i64>,
+    pub(super) birth: Option<i64>,
+}
+
+pub(super) type ByNumber<'a> = BTreeMap<&'a str, Demographics>;
+
+/// Whether a registered schema has a file that says who its patients are.
+pub(super) fn are_in(schema: &str) -> bool {
+    SchemaFile::parse(schema).unwrap_or_default().iter().any(|file| {
+        let columns = Columns::find(file);
+        file.layout().is_some_and(|layout| has_links(layout.format()))
+            || !columns.identities.is_empty()
+            || !columns.name.is_empty()
+    })
+}
+
+/// The demographics of every patient of a dataset.
+pub(super) fn read<'a>(
+    dataset: &Dataset,
+    patients: &'a RecordPatients,
+) -> Result<ByNumber<'a>, Reason> {
+    let mut found: ByNumber<'a> = patients.ids().map(|id| (id, Demographics::default())).collect();
+    for (file, (records, schema)) in dataset.files.iter().zip(&dataset.schema).enumerate() {
+        let patient = |record| patients.get(file, record);
+        let add = match records.layout.format() {
+            Format::FhirJson | Format::FhirNdjson => Demographics::add_fhir,
+            Format::Hl7 => Demographics::add_message,
+            Format::Dicom | Format::Text => continue,
+            Format::Csv | Format::Parquet => {
+                Columns::find(schema).read(records, patient, &mut found)?;
+                continue;
+            }
+        };
+        records.each(|record, bytes| {
+            if let Some(number) = patient(record) {
+                add(found.entry(number).or_default(), bytes);
+            }
+        })?;
+    }
+    Ok(found)
+}
+
+impl Demographics {
+    fn add_identity(&mut self, text: &str) {
+        let found = match resident_id(text) {
+            Some(id) => Some((hash(&id.to_eighteen()), true)),
+            // One of that length is a mistyped resident identity number.
+            None => other_identity(text).map(|id| (hash(id.as_bytes()), id.len() < 15)),
+        };
+        if let Some(found) = found.filter(|found| !self.identities.contains(found))
+            && self.identities.len() < MAX_IDENTITIES
+        {
+            self.identities.push(found);
+        }
+    }
+
+    fn add_name(&mut self, text: &str) {
+        self.name = self.name.or_else(|| {
+            // Clerks number namesakes to tell them apart.
+            let mut name = plain_name(text)?;
+            name.extend(text.chars().filter(char::is_ascii_digit));
+            Some(hash(name.as_bytes()))
+        });
+    }
+
+    fn add_birth(&mut self, text: &str) {
+        self.birth = self.birth.or_else(|| {
+            let day = birth_day(text, None).filter(|day| day.year() > 1900)?;
+            Some(hash(day.to_iso().as_bytes()))
+        });
+    }
+
+    fn add_message(&mut self, record: &[u8]) {
+        let Ok(message) = Reading::open(record, None) else { return };
+        let pid = |field, component| {
+            message.values(&Place { segment: *b"PID", field, component, subcomponent: 1 })
+        };
+        let listed = [2, 3, 4].into_iter().flat_map(|field| pid(field, 1));
+        for number in listed.filter(|number| resident_id(number).is_some()).chain(pid(19, 1)) {
+            self.add_identity(&number);
+        }
+        let first = |field, component| pid(field, component).into_iter().next().unwrap_or_default();
+        self.add_name(&format!("{} {}", first(5, 1), first(5, 2)));
+        self.add_birth(first(7, 1).get(..8).unwrap_or_default());
+    }
+
+    fn add_fhir(&mut self, record: &[u8]) {
+        let text = std::str::from_utf8(record).unwrap_or_default().trim_start_matches('\u{feff}');
+        if text.contains("\"Patient\"")
+            && let Ok(resource) = serde_json::from_str(text)
+        {
+            self.add_resource(&resource);
+        }
+    }
+
+    fn add_resource(&mut self, resource: &Resource) {
+        if resource.resource_type != "Patient" {
+            return resource.entry.iter().for_each(|entry| self.add_resource(&entry.resource));
+        }
+        for identifier in items(&resource.identifier) {
+            let number = text(&identifier["value"]);
+            let code = text(&identifier["type"]["coding"][0]["code"]);
+            if resident_id(number).is_some()
+                || ["NI", "PPN", "SS"].contains(&code)
+                || code.starts_with("NN")
+                || text(&identifier["system"]).ends_with("/us-ssn")
+            {
+                self.add_identity(number);
+            }
+        }
+        let official = items(&resource.name).find(|name| name["use"] == "official");
+        let name = official.unwrap_or(&resource.name[0]);
+        let parts = [&name["family"]].into_iter().chain(items(&name["given"]));
+        self.add_name(text(&name["text"]));
+        self.add_name(&Vec::from_iter(parts.map(text)).join(" "));
+        self.add_birth(text(&resource.birth_date));
+    }
+}
+
+/// A FHIR Patient, or a Bundle with one.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Resource {
+    resource_type: String,
+    identifier: Value,
+    name: Value,
+    birth_date: Value,
+    entry: Vec<Entry>,
+}
+
+#[derive(Deserialize)]
+struct Entry {
+    #[serde(default)]
+    resource: Resource,
+}
+
+/// The columns of a table that describe the patient, and not a relative or a doctor.
+#[derive(Default)]
+struct Columns<'a> {
+    identities: Vec<&'a str>,
+    /// The name, or its parts.
+    name: Vec<&'a str>,
+    birth: Option<&'a str>,
+}
+
+impl<'a> Columns<'a> {
+    fn find(file: &'a SchemaFile) -> Self {
+        let mut found = Self::default();
+        for column in file.column_names() {
+            let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+            let has = |words: &str| words.split(' ').any(|word| header.contains(word));
+            let bare = PATIENT.split(' ').find_map(|prefix| header.strip_prefix(prefix));
+            let is_name = NAMES.split(' ').any(|name| name == bare.unwrap_or(&header));
+            let modelled =
+                file.latest_model().and_then(|model| model.columns[model.position(column)?].kind);
+            match modelled.or_else(|| file.content_kind(column)) {
+                _ if has(OTHER_PEOPLE) => {}
+                Some(Kind::CnResidentId | Kind::SocialSecurityNumber | Kind::Passport) => {
+                    found.identities.push(column);
+                }
+                Some(Kind::PersonName) if is_name => found.name.push(column),
+                Some(Kind::BirthDate) => found.birth = found.birth.or(Some(column)),
+                _ if IDENTITIES.split(' ').any(|name| header.ends_with(name)) => {
+                    found.identities.push(column);
+                }
+                _ => {}
+            }
+        }
+        found
+    }
+
+    fn read<'p>(
+        &self,
+        table: &Records,
+        patient: impl Fn(u64) -> Option<&'p str>,
+        found: &mut ByNumber<'p>,
+    ) -> Result<(), Reason> {
+        let each = |column: &str, add: &mut dyn FnMut(&'p str, &str)| {
+            let mut rows = 0..;
+            table.each_cell(column, |cell| {
+                if let Some((number, cell)) = rows.next().and_then(&patient).zip(cell) {
+                    add(number, cell);
+                }
+            })
+        };
+        for column in &self.identities {
+            each(column, &mut |number, cell| found.entry(number).or_default().add_identity(cell))?;
+        }
+        if let Some(column) = self.birth {
+            each(column, &mut |number, cell| found.entry(number).or_default().add_birth(cell))?;
+        }
+        let mut names = BTreeMap::<&str, Vec<String>>::new();
+        for (at, column) in self.name.iter().enumerate() {
+            each(column, &mut |number, cell| {
+                let parts = names.entry(number).or_default();
+                if parts.len() <= at {
+                    parts.resize(at, String::new());
+                    parts.push(cell.to_owned());
+                }
+            })?;
+        }
+        for (number, parts) in names {
+            found.entry(number).or_default().add_name(&parts.join(" "));
+        }
+        Ok(())
+    }
+}
+
+/// A number without separators; `None` if it is masked, rounded by a spreadsheet, or a filler.
+fn other_identity(text: &str) -> Option<String> {
+    let number = identity(text).replace([' ', '-', '.', '/', '(', ')'], "").to_uppercase();
+    let digits = Vec::from_iter(number.bytes().filter(u8::is_ascii_digit));
+    let is_whole = number.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && !number.contains("XXX")
+        && !(number.len() > 15 && number.ends_with("000"));
+    let is_filler = digits.len() < 6 || digits.iter().all(|digit| *digit == digits[0]);
+    (is_whole && !is_filler).then_some(number)
+}
+
+fn hash(bytes: &[u8]) -> i64 {
+    let digest = Digest::of("medveil/patient-index/1", &[bytes]);
+    i64::from_be_bytes(std::array::from_fn(|at| digest.0[at]))
+}
+
+fn items(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Bounds the work on a record number that stands for many people, such as that of walk-ins.
+const MAX_IDENTITIES: usize = 16;
+const PATIENT: &str = "patient person pat 患者 病人 hz br";
+const NAMES: &str = "name fullname first firstname given givenname forename last lastname family \
+    familyname surname xm 姓名";
+const IDENTITIES: &str =
+    "identitynumber nationalid nhsnumber residentid sfzh 身份证号 身份证号码 证件号 证件号码";
+const OTHER_PEOPLE: &str = "contact kin guardian guarantor subscriber spouse mother father parent \
+    baby donor doctor physician nurse provider staff lxr 联系 家属 监护 代办 配偶 \
+    母 父 婴 医生 医师 护士";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn identities(cells: &[&str]) -> usize {
+        let mut found = Demographics::default();
+        cells.iter().for_each(|cell| found.add_identity(cell));
+        found.identities.len()
+    }
+
+    #[test]
+    fn spellings_of_an_identity_number_are_equal_and_damaged_ones_identify_nobody() {
+        assert_eq!(identities(&["11010519491231002X", "110105491231002"]), 1);
+        assert_eq!(identities(&["078-05-1120", "078051120"]), 1);
+        let damaged = ["110105********002X", "1.10105E+17", "110105194912310000", "XXX-XX-1120"];
+        assert_eq!((identities(&damaged), identities(&["", "不详", "999-99-9999"])), (0, 0));
+    }
+}

@@ -1,0 +1,187 @@
+//! The tables of the patient index.
+
+use std::collections::HashSet;
+
+use medveil_ledger::Slug;
+use rusqlite::{Params, params};
+
+use super::demographics::ByNumber;
+use super::links::Link;
+use crate::store::{Store, StoreError, integer, number};
+
+/// These tables are added to older files, whose readers ignore them.
+pub(crate) const TABLES: &str = "
+    -- Hashes of what a dataset last said about a record number, a row for each identity number.
+    CREATE TABLE IF NOT EXISTS person (
+        number TEXT NOT NULL, label TEXT NOT NULL, identity INTEGER,
+        well_formed INTEGER NOT NULL, name INTEGER, birth INTEGER
+    );
+    CREATE INDEX IF NOT EXISTS person_number ON person (number);
+    CREATE INDEX IF NOT EXISTS person_identity ON person (identity) WHERE identity NOT NULL;
+    CREATE INDEX IF NOT EXISTS person_name ON person (name, birth) WHERE name NOT NULL;
+    -- Identifiers of one patient, in both directions. They stay, since a merge is announced once.
+    CREATE TABLE IF NOT EXISTS person_link (
+        number TEXT NOT NULL, other TEXT NOT NULL, is_merge INTEGER NOT NULL,
+        PRIMARY KEY (number, other)
+    ) WITHOUT ROWID;
+    -- The last version of each dataset that was indexed.
+    CREATE TABLE IF NOT EXISTS person_source (
+        label TEXT PRIMARY KEY, version INTEGER NOT NULL, fingerprint TEXT NOT NULL
+    ) WITHOUT ROWID;
+";
+
+/// The patients of one transaction. Commands that write to the database wait for its end.
+const CHUNK: usize = 20_000;
+
+/// Bounds the comparisons for a value that very many records have.
+const MAX_COMPARED: usize = 256;
+
+/// A row of `person`.
+pub(super) struct Entry {
+    pub(super) number: String,
+    pub(super) identity: Option<i64>,
+    pub(super) is_well_formed: bool,
+    pub(super) name: Option<i64>,
+    pub(super) birth: Option<i64>,
+}
+
+impl Store {
+    /// Notes a steward's decision that two numbers belong to one person.
+    pub(crate) fn merge_records(&self, one: &str, other: &str) -> Result<(), StoreError> {
+        self.add_link(&Link { numbers: [one.to_owned(), other.to_owned()], is_merge: true })
+    }
+
+    /// Whether an indexed version has had records under a number.
+    pub(crate) fn has_had_records(&self, number: &str) -> Result<bool, StoreError> {
+        Ok(!self.entries(number)?.is_empty())
+    }
+
+    /// The numbers that are merged with another, or share an identity number.
+    pub(crate) fn duplicate_records(&self) -> Result<HashSet<String>, StoreError> {
+        let mut query = self.db.prepare(
+            "SELECT number FROM person_link WHERE is_merge
+             UNION SELECT number FROM person WHERE identity IN (
+                 SELECT identity FROM person WHERE identity NOT NULL
+                 GROUP BY identity HAVING count(*) > 1
+             ) AND EXISTS (
+                 SELECT 1 FROM person AS other
+                 WHERE other.identity = person.identity AND other.number <> person.number
+             )",
+        )?;
+        Ok(query.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?)
+    }
+
+    pub(super) fn count_shared_identities(&self) -> Result<u64, StoreError> {
+        let sql = "SELECT count(*) FROM (
+                       SELECT 1 FROM person WHERE identity NOT NULL GROUP BY identity
+                       HAVING min(number) < max(number)
+                          AND (min(name) < max(name) OR min(birth) < max(birth))
+                   )";
+        Ok(self.db.query_row(sql, [], |row| number(row, 0))?)
+    }
+
+    pub(super) fn entries(&self, number: &str) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("number = ?1", [number])
+    }
+
+    pub(super) fn with_same_identity(&self, entry: &Entry) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("identity = ?1", [entry.identity])
+    }
+
+    pub(super) fn with_same_name_and_birth(&self, entry: &Entry) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("name = ?1 AND birth = ?2", [entry.name, entry.birth])
+    }
+
+    /// The identifiers that are linked to a number, each with [`Link::is_merge`].
+    pub(super) fn linked_numbers(&self, number: &str) -> Result<Vec<(String, bool)>, StoreError> {
+        let mut query =
+            self.db.prepare_cached("SELECT other, is_merge FROM person_link WHERE number = ?1")?;
+        let rows = query.query_map([number], |row| Ok((row.get(0)?, row.get(1)?)))?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// Replaces what a dataset says about these numbers, so that a correction ends a false match.
+    pub(super) fn set_demographics(
+        &self,
+        label: Slug,
+        records: &ByNumber<'_>,
+    ) -> Result<(), StoreError> {
+        let mut delete = self.db.prepare("DELETE FROM person WHERE number = ?1 AND label = ?2")?;
+        let mut insert = self.db.prepare("INSERT INTO person VALUES (?1, ?2, ?3, ?4, ?5, ?6)")?;
+        let label = label.as_str();
+        for chunk in Vec::from_iter(records).chunks(CHUNK) {
+            let write = self.db.unchecked_transaction()?;
+            for (number, found) in chunk {
+                delete.execute([number, label])?;
+                let (name, birth) = (found.name, found.birth);
+                let known = found.identities.iter().map(|&(id, is_valid)| (Some(id), is_valid));
+                let unknown = found.identities.is_empty().then_some((None, false));
+                for (id, is_well_formed) in known.chain(unknown) {
+                    insert.execute(params![number, label, id, is_well_formed, name, birth])?;
+                }
+            }
+            write.commit()?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_links(&self, links: &[Link]) -> Result<(), StoreError> {
+        for chunk in links.chunks(CHUNK) {
+            let write = self.db.unchecked_transaction()?;
+            chunk.iter().try_for_each(|link| self.add_link(link))?;
+            write.commit()?;
+        }
+        Ok(())
+    }
+
+    /// Whether this version of a dataset was indexed, or a later one.
+    pub(super) fn has_indexed_persons(
+        &self,
+        label: Slug,
+        version: u64,
+        fingerprint: &str,
+    ) -> Result<bool, StoreError> {
+        let mut query = self.db.prepare_cached(
+            "SELECT 1 FROM person_source
+             WHERE label = ?1 AND (version > ?2 OR version = ?2 AND fingerprint = ?3)",
+        )?;
+        Ok(query.exists(params![label.as_str(), integer(version), fingerprint])?)
+    }
+
+    pub(super) fn note_indexed_persons(
+        &self,
+        label: Slug,
+        version: u64,
+        fingerprint: &str,
+    ) -> Result<(), StoreError> {
+        let values = params![label.as_str(), integer(version), fingerprint];
+        self.db.execute("REPLACE INTO person_source VALUES (?1, ?2, ?3)", values)?;
+        Ok(())
+    }
+
+    fn add_link(&self, Link { numbers: [one, other], is_merge }: &Link) -> Result<(), StoreError> {
+        let mut insert = self.db.prepare_cached(
+            "INSERT INTO person_link VALUES (?1, ?2, ?3), (?2, ?1, ?3)
+             ON CONFLICT DO UPDATE SET is_merge = 1 WHERE ?3",
+        )?;
+        insert.execute(params![one, other, is_merge])?;
+        Ok(())
+    }
+
+    fn select_entries(&self, filter: &str, values: impl Params) -> Result<Vec<Entry>, StoreError> {
+        let mut query = self.db.prepare_cached(&format!(
+            "SELECT number, identity, well_formed, name, birth FROM person
+             WHERE {filter} LIMIT {MAX_COMPARED}"
+        ))?;
+        let rows = query.query_map(values, |row| {
+            Ok(Entry {
+                number: row.get(0)?,
+                identity: row.get(1)?,
+                is_well_formed: row.get(2)?,
+                name: row.get(3)?,
+                birth: row.get(4)?,
+            })
+        })?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+}

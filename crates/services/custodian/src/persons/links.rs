@@ -1,0 +1,63 @@
+//! Reads merges and further identifiers from FHIR, HL7 v2 and DICOM, with the linker of `deid`.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
+
+use medveil_deid_core::identity::Linker;
+use medveil_run::{Format, Source};
+use medveil_table::Job;
+
+use crate::reason::Reason;
+use crate::records::images::MAX_IMAGE;
+
+/// Two identifiers of one patient.
+pub(super) struct Link {
+    pub(super) numbers: [String; 2],
+    /// Whether it ties a record to its patient. Otherwise it adds an identifier without records,
+    /// which may equal a stranger's number in another dataset.
+    pub(super) is_merge: bool,
+}
+
+pub(super) fn has_links(format: Format) -> bool {
+    matches!(format, Format::FhirJson | Format::FhirNdjson | Format::Hl7 | Format::Dicom)
+}
+
+/// The links of the numbers under which records are `filed`.
+pub(super) fn read(
+    sources: &[Source],
+    filed: &BTreeSet<&str>,
+    job: &Job<'_>,
+) -> Result<Vec<Link>, Reason> {
+    let mut linker = Linker::new(None);
+    for source in sources {
+        add_source(source, job, &mut linker)
+            .map_err(|error| Reason::Source { fault: format!("{}: {error}", source.name) })?;
+    }
+    let (index, _) = linker.finish(None);
+    let mut links = Vec::new();
+    for patient in filed.iter().map(|number| index.resolve(number)).collect::<BTreeSet<_>>() {
+        // Consents name no issuer, so a value that several patients have links nobody.
+        let aliases = index.aliases(patient).filter(|alias| index.resolve(alias) == patient);
+        links.extend(aliases.map(|alias| Link {
+            numbers: [patient.to_owned(), alias.to_owned()],
+            is_merge: filed.contains(alias),
+        }));
+    }
+    Ok(links)
+}
+
+fn add_source(source: &Source, job: &Job<'_>, linker: &mut Linker) -> io::Result<()> {
+    match source.format {
+        Format::FhirJson => medveil_fhir::link(source.open()?, false, job, linker),
+        Format::FhirNdjson => medveil_fhir::link(source.open()?, true, job, linker),
+        Format::Hl7 => medveil_hl7::link(source.open()?, None, job, linker),
+        Format::Dicom => {
+            for image in source.images() {
+                medveil_dicom::link(File::open(&image.path)?, MAX_IMAGE, linker)?;
+            }
+        }
+        Format::Csv | Format::Parquet | Format::Text => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,110 @@
+//! Finds all numbers of a person, and those on which only a steward can decide.
+
+use std::collections::BTreeSet;
+
+use super::index::Entry;
+use crate::store::{Store, StoreError};
+
+/// An identity number that more people have is a filler, and no evidence.
+const MAX_SHARERS: usize = 8;
+
+/// The record numbers of one person.
+#[derive(Default)]
+pub(crate) struct Person {
+    pub(crate) numbers: BTreeSet<String>,
+    /// Numbers that may be the person's or a stranger's.
+    pub(crate) possible: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy)]
+enum Match {
+    Certain,
+    Possible,
+}
+
+impl Store {
+    /// The person who has these numbers.
+    pub(crate) fn person(
+        &self,
+        numbers: impl IntoIterator<Item = String>,
+    ) -> Result<Person, StoreError> {
+        let mut person = Person { numbers: numbers.into_iter().collect(), ..Person::default() };
+        let mut pending = Vec::from_iter(person.numbers.iter().cloned());
+        let mut births = BTreeSet::new();
+        while let Some(number) = pending.pop() {
+            let entries = self.entries(&number)?;
+            births.extend(entries.iter().filter_map(|entry| entry.birth));
+            let mut matches = self.match_links(&number, &births)?;
+            for entry in &entries {
+                matches.extend(match_identity(entry, &self.with_same_identity(entry)?));
+                matches.extend(self.match_namesakes(entry)?);
+            }
+            for (other, found) in matches {
+                match found {
+                    Match::Certain if person.numbers.insert(other.clone()) => pending.push(other),
+                    Match::Certain => {}
+                    Match::Possible => _ = person.possible.insert(other),
+                }
+            }
+        }
+        person.possible.retain(|number| !person.numbers.contains(number));
+        Ok(person)
+    }
+
+    /// A merge holds whatever the records say. A further identifier must fit the birth date.
+    fn match_links(
+        &self,
+        number: &str,
+        births: &BTreeSet<i64>,
+    ) -> Result<Vec<(String, Match)>, StoreError> {
+        let mut matches = Vec::new();
+        for (other, is_merge) in self.linked_numbers(number)? {
+            let mut theirs = self.entries(&other)?.into_iter().filter_map(|entry| entry.birth);
+            let fits = is_merge || births.is_empty() || theirs.all(|day| births.contains(&day));
+            matches.push((other, if fits { Match::Certain } else { Match::Possible }));
+        }
+        Ok(matches)
+    }
+
+    /// The same name and birth date only suggest a match, and two identity numbers rule it out.
+    fn match_namesakes(&self, own: &Entry) -> Result<Vec<(String, Match)>, StoreError> {
+        let is_identified = |entry: &Entry| -> Result<bool, StoreError> {
+            Ok(entry.is_well_formed
+                || self.entries(&entry.number)?.iter().any(|entry| entry.is_well_formed))
+        };
+        let mut matches = Vec::new();
+        for other in self.with_same_name_and_birth(own)? {
+            if are_equal(own.identity, other.identity) == Some(true) {
+                matches.push((other.number, Match::Certain));
+            } else if !(is_identified(own)? && is_identified(&other)?) {
+                matches.push((other.number, Match::Possible));
+            }
+        }
+        Ok(matches)
+    }
+}
+
+/// Compares a record with all `holders` of its identity number.
+fn match_identity(own: &Entry, holders: &[Entry]) -> Vec<(String, Match)> {
+    let distinct = |field: fn(&Entry) -> Option<i64>| {
+        holders.iter().filter_map(field).collect::<BTreeSet<_>>().len()
+    };
+    let people = distinct(|entry| entry.name).max(distinct(|entry| entry.birth));
+    let is_telling = own.is_well_formed && holders.len() <= MAX_SHARERS;
+    let compare = |other: &Entry| {
+        let found = match (are_equal(own.name, other.name), are_equal(own.birth, other.birth)) {
+            (Some(true), Some(true) | None) => Match::Certain,
+            _ if people > MAX_SHARERS => return None,
+            // This includes a record without a name, which could be either person's.
+            _ if people > 1 => Match::Possible,
+            (_, birth) if is_telling || birth.is_some() => Match::Certain,
+            _ => Match::Possible,
+        };
+        Some((other.number.clone(), found))
+    };
+    holders.iter().filter_map(compare).collect()
+}
+
+fn are_equal(one: Option<i64>, other: Option<i64>) -> Option<bool> {
+    Some(one? == other?)
+}

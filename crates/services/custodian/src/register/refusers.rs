@@ -1,0 +1,87 @@
+//! Finds the records that a refusal concerns: by the spelling of its id, and by the patient index.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Spellings;
+use crate::custodian::Custodian;
+use crate::error::CustodianError;
+use crate::interrupt::Interrupt;
+use crate::ledger::Ledger;
+use crate::persons::Person;
+use crate::vault::Vault;
+
+/// The person behind the id on a refusal.
+pub(super) struct Refuser {
+    pub(super) person: Person,
+    /// Whether the datasets have the person now, or a steward has named them.
+    pub(super) is_found: bool,
+}
+
+/// Refusers by the ids on their refusals.
+pub(super) type Refusers = BTreeMap<String, Refuser>;
+
+impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
+    /// Resolves the ids on refusals. The spellings also cover the ids `others`.
+    pub(super) fn find_refusers<'a>(
+        &self,
+        ids: &BTreeSet<&str>,
+        others: impl Iterator<Item = &'a str>,
+    ) -> Result<(Refusers, Spellings), CustodianError> {
+        let mut wanted: BTreeSet<String> = others.map(str::to_owned).collect();
+        for typed in ids {
+            let Person { numbers, possible } = self.store.person([(*typed).to_owned()])?;
+            wanted.extend(numbers.into_iter().chain(possible));
+        }
+        let mut spellings = self.spellings(wanted.iter().map(String::as_str))?;
+        let (searched, mut persons) = (wanted.len(), Vec::new());
+        for typed in ids {
+            let named = self.patient_ids(typed, &spellings)?;
+            let mut person =
+                self.store.person(named.iter().cloned().chain([(*typed).to_owned()]))?;
+            person.numbers.retain(|number| number != typed && !named.contains(number));
+            wanted.extend(person.numbers.iter().chain(&person.possible).cloned());
+            persons.push((*typed, named, person));
+        }
+        // A misspelt id has led to further numbers.
+        if wanted.len() > searched {
+            spellings = self.spellings(wanted.iter().map(String::as_str))?;
+        }
+        let mut refusers = Refusers::new();
+        for (typed, named, mut person) in persons {
+            person.numbers = self.record_numbers(person.numbers, &spellings)?;
+            let is_found =
+                !named.is_empty() || person.numbers.iter().any(|id| spellings.is_known(id));
+            person.numbers.extend(named);
+            refusers.insert(typed.to_owned(), Refuser { person, is_found });
+        }
+        Ok((refusers, spellings))
+    }
+
+    /// The ids of the patient whom an id names by its spelling, or by a steward's decision.
+    pub(super) fn patient_ids(
+        &self,
+        typed: &str,
+        spellings: &Spellings,
+    ) -> Result<BTreeSet<String>, CustodianError> {
+        let mut ids = self.store.assigned(typed)?;
+        ids.extend(spellings.patient(typed).into_iter().map(str::to_owned));
+        Ok(ids)
+    }
+
+    /// Those of a person's identifiers that have or had records, in all their spellings.
+    pub(super) fn record_numbers(
+        &self,
+        identifiers: BTreeSet<String>,
+        spellings: &Spellings,
+    ) -> Result<BTreeSet<String>, CustodianError> {
+        let mut numbers = BTreeSet::new();
+        for id in identifiers {
+            if spellings.is_known(&id) {
+                numbers.extend(spellings.patient(&id).into_iter().map(str::to_owned));
+            } else if self.store.has_had_records(&id)? {
+                numbers.insert(id);
+            }
+        }
+        Ok(numbers)
+    }
+}
