@@ -40,6 +40,7 @@ pub(crate) enum Issue {
     UnknownBirth,
     UnknownRace,
     Contradicted,
+    UnclearState,
 }
 
 /// The shares that other members are told, for each table of coded facts.
@@ -69,7 +70,7 @@ impl Counts {
     }
 
     pub(crate) fn left_out(&self) -> u64 {
-        self.count(Issue::NoPerson) + self.count(Issue::NoDate)
+        self.count(Issue::NoPerson) + self.count(Issue::NoDate) + self.count(Issue::UnclearState)
     }
 
     fn share(&self) -> Share {
@@ -128,6 +129,12 @@ impl Issue {
             }
             Issue::NoDate => {
                 phrase!("left out, without a readable date", "未纳入：没有可识别的日期")
+            }
+            Issue::UnclearState => {
+                phrase!(
+                    "left out, with an unknown status or modifier",
+                    "未纳入：状态或限定信息无法识别"
+                )
             }
             Issue::Unmapped => phrase!("without a standard code", "没有标准编码"),
             Issue::OtherUnit => {

@@ -76,7 +76,7 @@ pub(crate) async fn import(State(app): State<App>, request: Request) -> Result<R
     let referral = claimed(&app, custody, &body, viewer).await?;
     let source = require::<Organisation>(&app, &referral.source).await?;
     let view = custody.open_referral(&referral, viewer).await?;
-    let document = summary(&view, &source.name.to_string()).to_string();
+    let document = summary(&view, &source.name.to_string());
     Ok(([(header::CONTENT_TYPE, "application/fhir+json")], document).into_response())
 }
 

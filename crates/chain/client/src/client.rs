@@ -227,11 +227,24 @@ impl Client {
     /// # Errors
     /// [`ClientError`]: unreachable, refused, or not JSON.
     pub fn post_to_node(&self, path: &str, body: &Value) -> Result<Value, ClientError> {
-        self.json(self.authorised(|base, token| {
+        self.json(self.post_authorised(path, body)?)
+    }
+
+    /// Like [`Client::post_to_node`], with the answer byte for byte.
+    ///
+    /// # Errors
+    /// [`ClientError`]: unreachable or refused.
+    #[doc(hidden)]
+    pub fn post_for_file(&self, path: &str, body: &Value) -> Result<Vec<u8>, ClientError> {
+        Ok(successful_answer(self.post_authorised(path, body)?)?.1)
+    }
+
+    fn post_authorised(&self, path: &str, body: &Value) -> Result<(u16, Vec<u8>), ClientError> {
+        self.authorised(|base, token| {
             let request = with_bearer(self.agent.post(format!("{base}{path}")), token);
             let request = request.header("content-type", "application/json");
             request.config().timeout_global(Some(TIMEOUT)).build().send(body.to_string())
-        })?)
+        })
     }
 
     /// Sends JSON to a path that changes nothing on the ledger.

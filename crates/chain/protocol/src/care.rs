@@ -2,8 +2,11 @@
 //!
 //! Codes and record numbers travel only in request bodies.
 
+use std::collections::BTreeMap;
+
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{AccountId, Digest, OrganisationId, Text};
+use medveil_words::Language;
 use serde::{Deserialize, Serialize};
 
 use crate::SessionToken;
@@ -29,7 +32,7 @@ pub enum CareSection {
     Procedures,
     /// Reports and notes.
     Reports,
-    /// Rows of other tables.
+    /// Everything else, and the void entries of all sections.
     Other,
 }
 
@@ -55,7 +58,7 @@ impl CareSection {
             Self::Results => Text::new("Results", "检验结果"),
             Self::Visits => Text::new("Visits", "就诊记录"),
             Self::Procedures => Text::new("Procedures", "手术与操作"),
-            Self::Reports => Text::new("Reports", "报告"),
+            Self::Reports => Text::new("Reports", "报告与病历文书"),
             Self::Other => Text::new("Other records", "其他记录"),
         }
     }
@@ -72,6 +75,91 @@ impl CareSection {
             Self::Other => return None,
         })
     }
+}
+
+/// How far a doctor may rely on an entry. Pages list entries in this order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum CareStanding {
+    /// It applies now, or is a valid result or event.
+    Current,
+    /// The source does not say whether it still applies.
+    #[default]
+    Unstated,
+    /// It is suspected.
+    Unconfirmed,
+    /// Its meaning could not be established. A warning says why.
+    Uncertain,
+    /// It is on hold.
+    Paused,
+    /// It has not happened yet.
+    Planned,
+    /// The source says that it is not so, or must not be done.
+    Negated,
+    /// It was true, and has ended.
+    Past,
+    /// The source has taken it back.
+    Void,
+}
+
+impl CareStanding {
+    /// The heading of such entries in a section.
+    pub const fn title(self, section: CareSection) -> Text {
+        use CareSection::{Allergies, Diagnoses, Medications};
+        match (self, section) {
+            (Self::Current, Medications) => Text::new("Current", "在用"),
+            (Self::Current, _) => Text::new("Active", "现有"),
+            (Self::Unstated, Medications) => {
+                Text::new("Not known whether still taken", "是否仍在使用不详")
+            }
+            (Self::Unstated, Allergies) => Text::new("On record", "有记录"),
+            (Self::Unstated, _) => Text::new("Not known whether still active", "目前状态不详"),
+            (Self::Unconfirmed, _) => Text::new("Suspected, not confirmed", "疑似，未确认"),
+            (Self::Uncertain, _) => {
+                Text::new("Unclear: check with the source", "存疑，请向来源医院核实")
+            }
+            (Self::Paused, _) => Text::new("On hold", "已暂停"),
+            (Self::Planned, _) => Text::new("Planned or pending", "计划中或待完成"),
+            (Self::Negated, Medications) => Text::new("Not taken, or forbidden", "未使用或禁用"),
+            (Self::Negated, Allergies | Diagnoses) => {
+                Text::new("Ruled out, or none known", "已排除或未发现")
+            }
+            (Self::Negated, _) => Text::new("Not done, or forbidden", "未执行或禁止实施"),
+            (Self::Past, Medications) => Text::new("Stopped or completed", "已停用或已完成"),
+            (Self::Past, _) => Text::new("In the past", "既往"),
+            (Self::Void, _) => {
+                Text::new("Withdrawn by the source: not facts", "已作废，不可作为依据")
+            }
+        }
+    }
+}
+
+/// What a detail is to its entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum DetailRole {
+    /// A state, such as `stopped`.
+    Status,
+    /// How a result is abnormal.
+    Abnormal,
+    /// Something that must be known before relying on the entry.
+    Warning,
+    /// A severe reaction.
+    Danger,
+    /// A dose, a reaction, a cell of a row, or the like.
+    #[default]
+    Plain,
+    /// Running text.
+    Narrative,
+    /// It may be folded away.
+    Minor,
+    /// An element as the source gave it, because it has no clinical wording. The entry is then
+    /// incomplete.
+    Source,
 }
 
 messages! {
@@ -140,6 +228,14 @@ messages! {
         pub unclassified: Vec<String>,
         /// The number of the patient's records that cannot be shown, such as images.
         pub unshown: u64,
+        /// What else the reader must know about gaps. Null if the source's version is too old to
+        /// account for every element.
+        #[serde(default)]
+        pub notices: Option<Vec<CareDetail>>,
+        /// The source's masked FHIR resources by number. Only the import of a summary has them.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        #[cfg_attr(feature = "schema", schemars(skip))]
+        pub resources: BTreeMap<usize, serde_json::Value>,
     }
 
     /// Enough to confirm who the patient is. A consultation has only sex and age.
@@ -172,13 +268,47 @@ messages! {
         /// The source's mark of an abnormal result.
         pub flag: Option<String>,
         pub details: Vec<CareDetail>,
+        /// The title in Chinese, if it is not the source's own text.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub title_zh: Option<String>,
+        /// The time for people, with the source's precision and zone.
+        #[serde(default)]
+        pub when: Option<String>,
+        /// The Unix time by which it is sorted. It is exact only if `time` has a zone.
+        #[serde(default)]
+        pub sort_seconds: Option<i64>,
+        /// Such as `active`, `refuted`, `stopped` or `entered-in-error`.
+        #[serde(default)]
+        pub states: Vec<String>,
+        #[serde(default)]
+        pub standing: CareStanding,
+        /// Whether it is an alert or a prohibition that is in force.
+        #[serde(default)]
+        pub alert: bool,
+        /// The results of one test have the same number.
+        #[serde(default)]
+        pub series: Option<usize>,
+        /// Whether it is a valid result, and no other of its series is later for certain.
+        #[serde(default)]
+        pub latest: bool,
+        /// Entries from one record of the source have the same number.
+        #[serde(default)]
+        pub resource: Option<usize>,
     }
 
-    /// Another cell of an entry's row, with its header.
+    /// A further element of an entry, or another cell of its row.
     #[derive(PartialEq, Eq)]
     pub struct CareDetail {
         pub label: String,
         pub value: String,
+        #[serde(default)]
+        pub role: DetailRole,
+        /// The label in Chinese, if that differs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub label_zh: Option<String>,
+        /// The value in Chinese, if that differs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub value_zh: Option<String>,
     }
 
     /// A view-only release, for the screen. Its plan may have shifted dates and changed values.
@@ -191,6 +321,90 @@ messages! {
         pub name: String,
         /// Null if it is not text.
         pub text: Option<String>,
+    }
+}
+
+impl CareView {
+    /// The [notices](Self::notices), or a warning that the source cannot give them.
+    pub fn notices_in(&self, language: Language) -> Vec<String> {
+        let outdated = language.say(
+            "The source runs an older Medveil. Reactions, doses and notes may be missing, and \
+             cancelled entries may pass for facts. Confirm with the source.",
+            "来源医院的 Medveil 版本较旧：过敏反应、剂量和文书可能不全，已作废的记录可能仍被列出，\
+             请向来源医院核实。",
+        );
+        let Some(notices) = &self.notices else {
+            let label = language.say("Records that cannot be shown: ", "无法显示的记录数量：");
+            return vec![outdated.to_owned(), format!("{label}{}", self.unshown)];
+        };
+        notices.iter().map(|notice| notice.value_in(language).to_owned()).collect()
+    }
+}
+
+impl CareEntry {
+    /// The words that mark an incomplete entry.
+    pub const INCOMPLETE: Text =
+        Text::new("Incomplete: the source has more", "显示不完整：原始记录另有内容");
+
+    /// The title for a reader of this language.
+    pub fn title_in(&self, language: Language) -> &str {
+        language.say(&self.title, self.title_zh.as_ref().unwrap_or(&self.title))
+    }
+
+    /// The value for a reader of this language.
+    pub fn value_in(&self, language: Language) -> Option<&str> {
+        Some(match self.value.as_deref()? {
+            "true" => language.say("yes", "是"),
+            "false" => language.say("no", "否"),
+            value => value,
+        })
+    }
+
+    /// Its details of one role.
+    pub fn details_with(&self, role: DetailRole) -> impl Iterator<Item = &CareDetail> {
+        self.details.iter().filter(move |detail| detail.role == role)
+    }
+
+    /// All of it as text, beginning with the day, the title and the value.
+    pub fn describe(&self, language: Language) -> String {
+        let when = self.when.as_deref().or(self.date.as_deref()).unwrap_or("?");
+        let (day, clock) = when.split_once(' ').unwrap_or((when, ""));
+        let mut parts = vec![format!("{day:10}"), self.title_in(language).to_owned()];
+        parts.extend(self.value_in(language).map(str::to_owned));
+        parts.extend(self.unit.iter().chain(&self.flag).cloned());
+        parts.extend(self.range.iter().map(|range| format!("({range})")));
+        parts.extend(self.code.clone().filter(|code| *code != self.title));
+        parts.push(clock.to_owned());
+        let mut incomplete = Some(Self::INCOMPLETE.in_language(language));
+        for detail in &self.details {
+            let mark = incomplete.take_if(|_| detail.role == DetailRole::Source);
+            parts.extend(mark.map(|mark| format!("[{mark}]")));
+            parts.push(match (detail.label_in(language), detail.value_in(language)) {
+                ("", value) => value.to_owned(),
+                (label, value) => format!("{label}{}{value}", language.say(": ", "：")),
+            });
+        }
+        parts.retain(|part| !part.is_empty());
+        parts.join("  ")
+    }
+}
+
+impl CareDetail {
+    /// A detail from its wording in both languages.
+    pub fn new(role: DetailRole, label: Text<String>, value: Text<String>) -> Self {
+        let label_zh = (label.zh != label.en).then_some(label.zh);
+        let value_zh = (value.zh != value.en).then_some(value.zh);
+        Self { label: label.en, value: value.en, role, label_zh, value_zh }
+    }
+
+    /// The label for a reader of this language. It is empty if the value speaks for itself.
+    pub fn label_in(&self, language: Language) -> &str {
+        language.say(&self.label, self.label_zh.as_ref().unwrap_or(&self.label))
+    }
+
+    /// The value for a reader of this language.
+    pub fn value_in(&self, language: Language) -> &str {
+        language.say(&self.value, self.value_zh.as_ref().unwrap_or(&self.value))
     }
 }
 

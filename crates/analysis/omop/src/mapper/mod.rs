@@ -68,10 +68,13 @@ pub fn map(
         wanted.codes.extend(terminology.targets().cloned());
         vocabulary = Vocabulary::load(folder, &wanted, job)?;
     }
-    let coverage = run(&input, mapping, (&terminology, &vocabulary), Some(out), job)?.coverage;
+    let mut coverage = run(&input, mapping, (&terminology, &vocabulary), Some(out), job)?.coverage;
     for (domain, _) in coverage.0.iter().filter(|(_, counts)| counts.rows == 0) {
         let path = table_path(out, *domain);
         std::fs::remove_file(&path).map_err(file_error(&path))?;
+    }
+    for (domain, count) in input.unclear.iter().filter(|(it, _)| mapping.rules.contains_key(it)) {
+        coverage.0.entry(*domain).or_default().issues.insert(Issue::UnclearState, *count);
     }
     let coverage =
         Coverage(coverage.0.into_iter().filter(|(_, of)| *of != Counts::default()).collect());

@@ -1,19 +1,23 @@
 //! Lays out FHIR R4 resources as tables, one for each type, so that a mapping can read them.
 //!
-//! A resource that was entered in error, refuted, cancelled or not done states no fact, and gets no
-//! row.
+//! A resource that [states no fact](Entry::is_fact) gets no row. Such are drafts, proposals and
+//! differential diagnoses, and whatever was entered in error, refuted, cancelled or not done.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _};
 
+use medveil_clinical_record::{ClinicalTime, Coding, Concept, Entry, ResultValue, Warning};
+use medveil_clinical_record::{Section, State, fhir, json};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_identifiers::code::resident_id::ResidentId;
 use medveil_run::{Format, Source};
 use serde::Deserialize;
-use serde_json::Number;
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::database::Database;
+use crate::model::Domain;
 use crate::systems::{SYSTEMS, System};
 
 pub(super) const TABLES: [&str; 11] = [
@@ -46,7 +50,6 @@ const EVENT: [&str; 13] = [
     "unit",
 ];
 pub(super) const DATES: [&str; 5] = ["birth", "death", "start", "stop", "recorded"];
-const NO_FACT: [&str; 5] = ["entered-in-error", "refuted", "cancelled", "not-done", "not-taken"];
 /// The largest resource or Bundle, in bytes.
 const MAX_RECORD: u64 = 256 << 20;
 
@@ -57,12 +60,12 @@ struct Head<'a> {
     resource_type: String,
     id: String,
     #[serde(borrow)]
-    entry: Vec<Entry<'a>>,
+    entry: Vec<BundleEntry<'a>>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Entry<'a> {
+struct BundleEntry<'a> {
     full_url: String,
     #[serde(borrow)]
     resource: Option<&'a RawValue>,
@@ -92,80 +95,6 @@ struct Identifier {
     value: String,
 }
 
-/// A clinical resource, or a component of one. Aliases join the names that the types use.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-struct Event<'a> {
-    #[serde(alias = "patient")]
-    subject: Reference,
-    #[serde(alias = "context")]
-    encounter: Reference,
-    status: String,
-    verification_status: Concept,
-    do_not_perform: bool,
-    #[serde(alias = "effectiveInstant", alias = "performedDateTime", alias = "onsetDateTime")]
-    #[serde(alias = "occurrenceDateTime", alias = "authoredOn", alias = "whenHandedOver")]
-    effective_date_time: String,
-    #[serde(alias = "effectivePeriod", alias = "performedPeriod", alias = "onsetPeriod")]
-    period: Period,
-    #[serde(alias = "issued", alias = "dateAsserted")]
-    recorded_date: String,
-    abatement_date_time: String,
-    class: Coding,
-    /// A list in some types, and a single concept in others.
-    #[serde(borrow)]
-    category: Option<&'a RawValue>,
-    #[serde(alias = "medicationCodeableConcept", alias = "vaccineCode")]
-    code: Concept,
-    medication_reference: Reference,
-    value_quantity: Quantity,
-    value_codeable_concept: Concept,
-    value_string: String,
-    value_integer: Option<i64>,
-    value_boolean: Option<bool>,
-    #[serde(borrow)]
-    component: Vec<Event<'a>>,
-    #[serde(borrow)]
-    contained: Vec<&'a RawValue>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Reference {
-    reference: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Period {
-    start: String,
-    end: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Concept {
-    coding: Vec<Coding>,
-    text: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Coding {
-    system: String,
-    code: String,
-    display: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Quantity {
-    value: Option<Number>,
-    comparator: String,
-    unit: String,
-    code: String,
-}
-
 /// The ids of a Bundle's resources, by their full URLs.
 type Ids = BTreeMap<String, String>;
 
@@ -173,6 +102,7 @@ struct Loader<'a> {
     database: &'a Database,
     /// The statement that inserts a row, by resource type.
     inserts: BTreeMap<&'static str, String>,
+    unclear: RefCell<BTreeMap<Domain, u64>>,
 }
 
 /// Why a record cannot be loaded.
@@ -188,14 +118,21 @@ impl From<serde_json::Error> for Fault {
     }
 }
 
-/// Creates all [`TABLES`], and fills them from files of resources or Bundles.
-pub(super) fn load(files: &[Source], database: &Database) -> Result<(), Message> {
-    let mut loader = Loader { database, inserts: BTreeMap::new() };
+/// Creates all [`TABLES`], and fills them from files of resources or Bundles. Returns how many
+/// rows were left out because their status or a modifier is not understood.
+pub(super) fn load(
+    files: &[Source],
+    database: &Database,
+) -> Result<BTreeMap<Domain, u64>, Message> {
+    let mut loader = Loader { database, inserts: BTreeMap::new(), unclear: RefCell::default() };
     for table in TABLES {
         let columns = if table == "Patient" { &PATIENT[..] } else { &EVENT };
         loader.inserts.insert(table, database.create(table, columns.iter().copied())?);
     }
-    files.iter().try_for_each(|file| loader.file(file).map_err(|error| error.located(&file.name)))
+    files
+        .iter()
+        .try_for_each(|file| loader.file(file).map_err(|error| error.located(&file.name)))?;
+    Ok(loader.unclear.into_inner())
 }
 
 impl Loader<'_> {
@@ -229,7 +166,7 @@ impl Loader<'_> {
     fn record(&self, json: &str) -> Result<(), Fault> {
         let head: Head<'_> = serde_json::from_str(json)?;
         let (mut ids, mut resources) = (Ids::new(), Vec::new());
-        for Entry { full_url, resource } in
+        for BundleEntry { full_url, resource } in
             head.entry.iter().filter(|_| head.resource_type == "Bundle")
         {
             let Some(json) = resource.map(RawValue::get) else { continue };
@@ -256,34 +193,37 @@ impl Loader<'_> {
             let number = numbers.find(|number| ResidentId::parse(number.as_bytes()).is_ok());
             return insert(&[&head.id, gender, birth_date, death, &name, number.unwrap_or("")]);
         }
-        let mut event: Event<'_> = serde_json::from_str(json)?;
-        if !event.is_fact() {
-            return Ok(());
-        }
-        event.take_contained_medication()?;
-        let (patient, encounter) = (event.subject.id(ids), event.encounter.id(ids));
-        let start = first([&event.effective_date_time, &event.period.start]);
-        let (stop, category) =
-            (first([&event.period.end, &event.abatement_date_time]), event.category());
-        let medication = event.medication_reference.id(ids);
-        // A panel has no result of its own.
-        let own = Some(&event).filter(|_| event.component.is_empty() || !event.value().is_empty());
-        for part in own.into_iter().chain(&event.component) {
-            let ([code, system, label], value) = (part.code.best(), part.value());
-            let unit = first([&part.value_quantity.code, &part.value_quantity.unit]);
+        let resource = json::parse(json.as_bytes()).ok_or(Fault::Invalid)?;
+        let [patient, encounter, medication] =
+            [&["subject", "patient"][..], &["encounter", "context"], &["medicationReference"]]
+                .map(|names| referenced_id(&resource, names, ids));
+        let mut contained = json::items(&resource["contained"]).iter();
+        let drug = medication.strip_prefix('#').and_then(|id| contained.find(|it| it["id"] == id));
+        let drug = drug.map(fhir::concept);
+        for entry in &fhir::read_facts(resource) {
+            if entry.states.contains(&State::Unrecognised) {
+                *self.unclear.borrow_mut().entry(domain(entry.section)).or_default() += 1;
+            }
+            if !entry.is_fact() {
+                continue;
+            }
+            let [code, system, label] = best_coding(drug.as_ref().unwrap_or(&entry.concept));
+            let [start, stop, recorded] = times(entry);
+            let category = entry.categories.iter().find_map(Concept::coding);
+            let unit = entry.quantity().map_or("", |it| first([&it.unit_code, &it.unit]));
             insert(&[
                 &head.id,
-                patient,
-                encounter,
-                start,
-                stop,
-                &event.recorded_date,
-                &category,
-                medication,
+                &patient,
+                &encounter,
+                &start,
+                &stop,
+                &recorded,
+                category.map_or("", |coding| &coding.code),
+                &medication,
                 code,
                 system,
                 label,
-                &value,
+                &value(entry),
                 unit,
             ])?;
         }
@@ -291,60 +231,59 @@ impl Loader<'_> {
     }
 }
 
-impl Event<'_> {
-    fn is_fact(&self) -> bool {
-        let verified = self.verification_status.coding.iter().map(|coding| &coding.code);
-        let mut states = verified.chain([&self.status]);
-        !self.do_not_perform && !states.any(|state| NO_FACT.contains(&state.as_str()))
-    }
-
-    fn take_contained_medication(&mut self) -> Result<(), Fault> {
-        let Some(id) = self.medication_reference.reference.strip_prefix('#') else { return Ok(()) };
-        for json in self.contained.iter().map(|resource| resource.get()) {
-            if serde_json::from_str::<Head<'_>>(json)?.id == id {
-                self.code = serde_json::from_str::<Event<'_>>(json)?.code;
-            }
-        }
-        Ok(())
-    }
-
-    /// The class of an encounter, or the first category of an observation.
-    fn category(&self) -> String {
-        let listed = self.category.and_then(|json| serde_json::from_str(json.get()).ok());
-        let listed: Vec<Concept> = listed.unwrap_or_default();
-        listed.iter().flat_map(|concept| &concept.coding).next().unwrap_or(&self.class).code.clone()
-    }
-
-    fn value(&self) -> String {
-        let Quantity { value, comparator, .. } = &self.value_quantity;
-        let [code, _, label] = self.value_codeable_concept.best();
-        (value.as_ref().map(|number| format!("{comparator}{number}")))
-            .or(self.value_integer.map(|number| number.to_string()))
-            .or(self.value_boolean.map(|truth| truth.to_string()))
-            .unwrap_or_else(|| first([&self.value_string, label, code]).to_owned())
+fn domain(section: Section) -> Domain {
+    match section {
+        Section::Visits => Domain::Visit,
+        Section::Diagnoses => Domain::Condition,
+        Section::Procedures => Domain::Procedure,
+        Section::Results => Domain::Measurement,
+        _ => Domain::Drug,
     }
 }
 
-impl Concept {
-    /// The code, system and label of the coding in the most preferred system.
-    fn best(&self) -> [&str; 3] {
-        let rank = |coding: &&Coding| {
-            let id = System::find(&coding.system).map(|system| system.id);
-            SYSTEMS.iter().position(|system| Some(system.id) == id).unwrap_or(SYSTEMS.len())
-        };
-        match self.coding.iter().filter(|coding| !coding.code.is_empty()).min_by_key(rank) {
-            Some(best) => [&best.code, &best.system, first([&best.display, &self.text])],
-            None => ["", "", &self.text],
+/// The start, the end and the time of recording. An unreadable time stands for a missing start, so
+/// that the mapper counts it.
+fn times(entry: &Entry) -> [String; 3] {
+    let [start, stop, recorded] =
+        [entry.start, entry.end, entry.recorded].map(|time| time.map(ClinicalTime::to_iso));
+    let unreadable = entry.warnings.iter().find_map(|warning| match warning {
+        Warning::UnreadableTime(text) => Some(text.clone()),
+        _ => None,
+    });
+    [start.or(unreadable), stop, recorded].map(Option::unwrap_or_default)
+}
+
+fn value(entry: &Entry) -> String {
+    match &entry.value {
+        Some(ResultValue::Quantity(quantity)) => quantity.amount(),
+        Some(ResultValue::Concept(concept)) => {
+            let [code, _, label] = best_coding(concept);
+            first([label, code]).to_owned()
         }
+        Some(ResultValue::Boolean(truth)) => truth.to_string(),
+        Some(ResultValue::Text(text)) => text.clone(),
+        None => String::new(),
     }
 }
 
-impl Reference {
-    fn id<'a>(&'a self, ids: &'a Ids) -> &'a str {
-        let current = self.reference.split("/_history/").next().unwrap_or_default();
-        let listed = ids.get(current).map(|id| &**id);
-        listed.or_else(|| current.rsplit(['/', ':']).next()).unwrap_or("")
+/// The code, system and label of the coding in the most preferred system.
+fn best_coding(concept: &Concept) -> [&str; 3] {
+    let rank = |coding: &&Coding| {
+        let id = System::find(&coding.system).map(|system| system.id);
+        SYSTEMS.iter().position(|system| Some(system.id) == id).unwrap_or(SYSTEMS.len())
+    };
+    match concept.codings.iter().filter(|coding| !coding.code.is_empty()).min_by_key(rank) {
+        Some(best) => [&best.code, &best.system, first([&best.display, &concept.text])],
+        None => ["", "", &concept.text],
     }
+}
+
+/// The id to which the first of these elements refers.
+fn referenced_id(resource: &Value, names: &[&str], ids: &Ids) -> String {
+    let reference = names.iter().find_map(|name| resource[name]["reference"].as_str());
+    let current = reference.and_then(|text| text.split("/_history/").next()).unwrap_or_default();
+    let listed = ids.get(current).map(String::as_str);
+    listed.or_else(|| current.rsplit(['/', ':']).next()).unwrap_or_default().to_owned()
 }
 
 impl Name {

@@ -54,6 +54,8 @@ pub(crate) struct Input {
     pub(crate) read: Vec<String>,
     /// The tables that no rule reads.
     pub(crate) unread: Vec<String>,
+    /// The FHIR records whose status or modifier is not understood.
+    pub(crate) unclear: BTreeMap<Domain, u64>,
     database: Database,
 }
 
@@ -88,8 +90,9 @@ impl Input {
         }
         let mut database = Database::new(scratch)?;
         database.load(&tables, &sql, job)?;
+        let mut unclear = BTreeMap::new();
         if !resources.is_empty() && fhir::TABLES.iter().any(|name| query::mentions(&sql, name)) {
-            fhir::load(&resources, &database)?;
+            unclear = fhir::load(&resources, &database)?;
             database.columns.extend(fhir::DATES.map(|name| (name.to_owned(), true)));
         }
         let reading = |(domain, rule, queries, place): (_, _, _, String)| {
@@ -97,7 +100,7 @@ impl Input {
                 .map_err(|error| error.located(&place))
         };
         let readings = planned.into_iter().map(reading).collect::<Result<_, _>>()?;
-        Ok(Input { readings, read, unread, database })
+        Ok(Input { readings, read, unread, unclear, database })
     }
 
     /// Passes each row that a rule selects to `each`.

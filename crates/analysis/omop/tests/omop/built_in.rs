@@ -49,6 +49,8 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
         json!({ "resourceType": "Patient", "id": "p1", "gender": "female", "birthDate": "1950" }),
         condition("confirmed"),
         condition("refuted"),
+        condition("differential"),
+        condition("local-code"),
         json!({
             "resourceType": "Observation", "subject": subject, "code": concept(loinc, "85354-9"),
             "effectiveDateTime": "2021-03-04T23:30:00-05:00",
@@ -67,7 +69,8 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
     let entries = Vec::from_iter(resources.into_iter().zip(1..).map(entry));
     let bundle = json!({ "resourceType": "Bundle", "type": "collection", "entry": entries });
     let hospital = Hospital::empty().file("data/bundle.json", &format!("{bundle:#}"));
-    hospital.map_by(&Mapping::reference("fhir")).unwrap();
+    let said = hospital.map_by(&Mapping::reference("fhir")).unwrap();
+    assert!(said.contains("left out, with an unknown status or modifier: 1"), "{said}");
     assert_eq!(hospital.rows("person"), ["p1,,1950,8532,0,0,,"]);
     assert_eq!(hospital.rows("condition_occurrence"), ["p1,2020-01-02,,0,44054006,SNOMED,"]);
     assert_eq!(hospital.rows("drug_exposure"), ["p1,2021-03-05,2021-03-05,0,A10BA02,ATC,"]);

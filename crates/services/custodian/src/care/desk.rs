@@ -16,7 +16,7 @@ use medveil_ledger::{AccountId, ContractId, DatasetId, Digest, OrganisationId, O
 use medveil_protocol::build;
 use medveil_protocol::care::{CareView, Referral, ReferralSlip};
 
-use super::history::History;
+use super::history::{Content, History};
 use super::index::{self, Extract, milliseconds};
 use super::permission::{Basis, Permission};
 use super::referrals::{Issued, Scope};
@@ -232,8 +232,9 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
         if !classes.is_subset(&permission()?.classes) {
             return Err(CareError::NoConsent);
         }
-        let (unclassified, unshown) = (history.unclassified.clone(), history.unshown);
-        let (patient, entries) = history.finish(scope.purpose == Purpose::Referral, opened_ms);
+        let Content { patient, entries, unclassified, unshown, notices, resources } =
+            history.finish(scope.purpose == Purpose::Referral, opened_ms);
+        let resources = resources.into_iter().enumerate();
         Ok(build!(CareView {
             referral: build!(Referral { source: ledger.organisation(), id }),
             purpose: scope.purpose,
@@ -246,8 +247,10 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             patient,
             entries,
             withheld: DataClass::ALL.iter().copied().filter(|one| !classes.contains(one)).collect(),
-            unclassified: unclassified.into_iter().collect(),
-            unshown
+            unclassified,
+            unshown,
+            notices: Some(notices),
+            resources: resources.filter(|(_, it)| viewer.summary && !it.is_null()).collect()
         }))
     }
 
@@ -313,9 +316,7 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
                 .and_then(|corrections| corrections.apply(&extract.schema))
                 .map_err(|reason| CareError::failed(reason.name()))?;
             let schema = SchemaFile::parse(&schema).ok_or(CareError::Failed)?;
-            for (file, records) in schema.iter().zip(&extract.files) {
-                history.add(file, records, &dataset.patient);
-            }
+            history.add_dataset(&schema, &extract, &dataset.patient);
             datasets.push(*id);
             (data_ms, outdated) = (data_ms.min(age.data_ms), outdated || age.is_outdated);
         }

@@ -1,50 +1,60 @@
 //! One patient's history from all files of their datasets, within the permitted classes.
+//!
+//! ```text
+//! records --> FHIR resources --> withheld or masked --> typed entries --> entries of a view
+//! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::code::calendar::Date;
-use medveil_deid_core::input::value::DateFormat;
-use medveil_deid_core::kind::{Class, Kind};
+use medveil_clinical_record::fhir::vocabulary::{COMMA, join};
+use medveil_clinical_record::json::{self, items, resource_type};
+use medveil_clinical_record::resources::{LinkedResource, ResourceSet, drug_targets, target};
+use medveil_clinical_record::{ClinicalTime, fhir, hl7};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
-use medveil_notes::{Cleaner, Known, Tags};
-use medveil_protocol::care::{CareEntry, CarePatient, CareSection};
+use medveil_protocol::care::{CareDetail, CareEntry, CarePatient, DetailRole};
 use medveil_run::formats::Structure;
-use medveil_schema::screen::{announced, can_be};
-use medveil_schema::table_name;
+use medveil_words::{Words, words};
 use serde_json::Value;
 
-use super::index::ExtractedFile;
+use super::classes::{needed, needed_by_name, permits};
+use super::index::{Extract, ExtractedFile};
+use super::masking::{Masker, PARTIES, is_listed};
 use super::person::Person;
-use super::roles::{self, Column, Roles};
+use super::roles::Column;
 use super::rows::Table;
-use super::{CareError, resources, restricted};
-use crate::classes::records::classify;
+use super::{CareError, entries, restricted};
 use crate::layout::{Layout, SchemaFile};
 
-/// Contact details and identity numbers, which no view shows.
-const MASKED: [Kind; 9] = [
-    Kind::Phone,
-    Kind::Email,
-    Kind::Address,
-    Kind::CnResidentId,
-    Kind::Passport,
-    Kind::HmtPermit,
-    Kind::SocialSecurityNumber,
-    Kind::InsuranceNumber,
-    Kind::BankCard,
-];
+/// Resources that are shown as a part of others.
+const PARTS: &str = "Medication Substance Binary";
+
+/// Resources about the keeping of records.
+const BOOKKEEPING: &str = "Provenance AuditEvent OperationOutcome MessageHeader";
 
 pub(super) struct History {
     classes: DataClasses,
     person: Person,
-    entries: Vec<CareEntry>,
-    /// The headers of the columns with free text.
-    narratives: BTreeSet<String>,
-    /// The headers of the columns of drugs, whose codes can look like telephone numbers.
-    drugs: BTreeSet<String>,
+    /// Each with whether it may be shown.
+    resources: ResourceSet<bool>,
+    /// The number of the dataset that is being read.
+    dataset: usize,
     has_records: bool,
-    pub(super) unclassified: BTreeSet<String>,
+    unclassified: BTreeSet<String>,
+    /// The records that cannot be shown, by their type. It is empty for unreadable ones.
+    unshown: BTreeMap<String, u64>,
+    is_mapped: bool,
+    has_unattributed: bool,
+}
+
+/// What a view shows of a history.
+pub(super) struct Content {
+    pub(super) patient: CarePatient,
+    pub(super) entries: Vec<CareEntry>,
+    pub(super) unclassified: Vec<String>,
     pub(super) unshown: u64,
+    pub(super) notices: Vec<CareDetail>,
+    /// Masked, or null if they are not shown.
+    pub(super) resources: Vec<Value>,
 }
 
 impl History {
@@ -52,36 +62,38 @@ impl History {
         Self {
             classes,
             person: Person::default(),
-            entries: Vec::new(),
-            narratives: BTreeSet::new(),
-            drugs: BTreeSet::new(),
+            resources: ResourceSet::default(),
+            dataset: 0,
             has_records: false,
             unclassified: BTreeSet::new(),
-            unshown: 0,
+            unshown: BTreeMap::new(),
+            is_mapped: false,
+            has_unattributed: false,
         }
     }
 
-    /// Adds the patient's records of one file. In a table, the column `patient` names them.
-    pub(super) fn add(&mut self, file: &SchemaFile, found: &ExtractedFile, patient: &str) {
-        self.has_records |= !found.records.is_empty();
-        match file.layout() {
-            Some(_) if file.is_reference(patient) => {}
-            Some(layout) if layout.is_table() => self.add_rows(file, layout, found, patient),
-            Some(layout) if layout.format().facts().structure == Structure::Resources => {
-                for record in &found.records {
-                    let text = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record);
-                    self.add_resource(file, &serde_json::from_slice(text).unwrap_or_default());
+    /// Adds the patient's records of a dataset. In a table, the column `patient` names them.
+    pub(super) fn add_dataset(&mut self, schema: &[SchemaFile], extract: &Extract, patient: &str) {
+        self.dataset += 1;
+        self.is_mapped |= schema.iter().any(|file| file.mapping.is_some());
+        self.has_unattributed |= extract.has_unattributed;
+        let mut messages = Vec::new();
+        for (file, found) in schema.iter().zip(&extract.files) {
+            self.has_records |= !found.records.is_empty();
+            let records = found.records.iter().map(Vec::as_slice);
+            match file.layout() {
+                Some(_) if file.is_reference(patient) => {}
+                Some(layout) if layout.is_table() => self.add_rows(file, layout, found, patient),
+                Some(layout) if layout.format().facts().structure == Structure::Resources => {
+                    records.for_each(|record| self.add_fhir(file, record));
                 }
-            }
-            Some(layout) if layout.format().is_folder() => {
-                let is_permitted = self.classes.contains(&DataClass::Imaging);
-                self.unshown += if is_permitted { found.records.len() as u64 } else { 0 };
-            }
-            _ => {
-                let may_count = |record: &&Vec<u8>| self.may_count(classify(file, record).as_ref());
-                self.unshown += found.records.iter().filter(may_count).count() as u64;
+                Some(layout) if layout.format().is_folder() => {
+                    records.for_each(|_| self.count_unshown(file, "Media"));
+                }
+                _ => messages.extend(records.map(|record| (file, record))),
             }
         }
+        self.add_messages(&messages);
     }
 
     fn add_rows(
@@ -96,67 +108,71 @@ impl History {
         let names = names.unwrap_or_else(|| file.column_names().map(str::to_owned).collect());
         let columns =
             Vec::from_iter(names.into_iter().map(|name| Column::new(file, name, patient)));
-        let (name, mut visible) = (table_name(&file.path), Vec::new());
-        for (index, column) in columns.iter().enumerate().filter(|(_, column)| column.is_clinical) {
-            if self.permits(column.classes.as_ref()) {
-                visible.push((index, column));
-            } else if column.classes.is_none() {
-                self.unclassified.insert(format!("{name}.{}", column.name));
-            }
-            if column.kind == Some(Kind::FreeText) {
-                self.narratives.insert(column.name.clone());
-            } else if column.kind == Some(Kind::Drug) {
-                self.drugs.insert(column.name.clone());
-            }
-        }
-        let order = file.latest_model().and_then(|model| model.date_order);
-        let dates = order.map_or_else(DateFormat::default, DateFormat::declared);
-        let section = roles::section(file, &columns);
-        let roles = Roles::assign(section, visible, &file.path);
-        let table = Table { name, section, columns: &columns, roles, dates };
+        let clinical = columns.iter().enumerate().filter(|(_, column)| column.is_clinical);
+        let (visible, hidden): (Vec<_>, Vec<_>) =
+            clinical.partition(|(_, column)| permits(&self.classes, column.classes.as_ref()));
+        let table = Table::new(file, &columns, visible);
+        let unclassified = hidden.iter().filter(|(_, column)| column.classes.is_none());
+        self.unclassified.extend(unclassified.map(|(_, it)| format!("{}.{}", table.name, it.name)));
         for record in &found.records {
             let Some(cells) = layout.access().cells(layout, record) else {
-                self.unshown += 1;
+                self.count_unshown(file, "");
                 continue;
             };
             let filled = |cell: Option<String>| {
                 cell.map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty())
             };
             let row: Vec<_> = cells.into_iter().map(filled).collect();
-            self.person.add_row(name, &columns, &row, dates);
-            self.entries.extend(table.entries(&row));
-        }
-    }
-
-    fn add_resource(&mut self, file: &SchemaFile, resource: &Value) {
-        match resource["resourceType"].as_str() {
-            Some("Patient") => self.person.add_resource(&file.path, resource),
-            Some("Bundle") => {
-                for entry in resource["entry"].as_array().into_iter().flatten() {
-                    self.add_resource(file, &entry["resource"]);
-                }
-            }
-            _ => {
-                let classes = classify(file, resource.to_string().as_bytes());
-                match resources::entries(resource).filter(|_| self.permits(classes.as_ref())) {
-                    Some(entries) => self.entries.extend(entries),
-                    None => self.unshown += u64::from(self.may_count(classes.as_ref())),
-                }
+            self.person.add_row(table.name, &columns, &row, table.dates);
+            for resource in table.resources(&row) {
+                self.resources.add(resource, self.dataset, |_, _| true);
             }
         }
     }
 
-    /// Unclassified data count as every class.
-    fn permits(&self, needed: Option<&BTreeSet<DataClass>>) -> bool {
-        match needed {
-            Some(needed) => needed.is_subset(&self.classes),
-            None => self.classes.len() == DataClass::ALL.len(),
+    fn add_fhir(&mut self, file: &SchemaFile, record: &[u8]) {
+        let mut unshown = Vec::new();
+        let record = json::parse(record).unwrap_or_default();
+        self.resources.add(record, self.dataset, |resource, is_contained| {
+            let kind = resource_type(resource);
+            self.person.add_identifiers(resource);
+            if kind == "Patient" && !is_contained {
+                self.person.add_patient(&file.path, resource);
+            }
+            let is_readable = fhir::is_readable(kind) || is_listed(PARTS, kind);
+            if !is_readable && !is_listed(PARTIES, kind) && !is_listed(BOOKKEEPING, kind) {
+                unshown.push(kind.to_owned());
+            }
+            is_readable && permits(&self.classes, needed(file, resource, &BTreeSet::new()).as_ref())
+        });
+        unshown.iter().for_each(|kind| self.count_unshown(file, kind));
+    }
+
+    fn add_messages(&mut self, messages: &[(&SchemaFile, &[u8])]) {
+        let conversion = hl7::convert(&Vec::from_iter(messages.iter().map(|(_, bytes)| *bytes)));
+        for (message, segment) in conversion.skipped {
+            self.count_unshown(messages[message].0, &segment);
+        }
+        for hl7::ConvertedResource { resource, message, segments, .. } in conversion.resources {
+            self.person.add_identifiers(&resource);
+            match resource_type(&resource) {
+                // A later message may change the name.
+                "Patient" => self.person.add_patient(&format!("message {message}"), &resource),
+                "RelatedPerson" => {}
+                _ => {
+                    let needed = needed(messages[message].0, &resource, &segments);
+                    let is_shown = permits(&self.classes, needed.as_ref());
+                    self.resources.add(resource, self.dataset, |_, _| is_shown);
+                }
+            }
         }
     }
 
     /// Even the number of records in a withheld class would tell something.
-    fn may_count(&self, needed: Option<&BTreeSet<DataClass>>) -> bool {
-        needed.is_none() || self.permits(needed)
+    fn count_unshown(&mut self, file: &SchemaFile, kind: &str) {
+        if needed_by_name(file, kind).is_subset(&self.classes) {
+            *self.unshown.entry(kind.to_owned()).or_default() += 1;
+        }
     }
 
     /// Refuses a number without records, or with those of several people.
@@ -172,73 +188,90 @@ impl History {
         self.person.born()
     }
 
-    /// The patient and their entries, the newest first, with identifiers masked.
-    pub(super) fn finish(self, is_identified: bool, now_ms: u64) -> (CarePatient, Vec<CareEntry>) {
-        let Self { classes, person, mut entries, narratives, drugs, .. } = self;
-        let has_demographics = classes.contains(&DataClass::Demographics);
+    pub(super) fn finish(self, is_identified: bool, now_ms: u64) -> Content {
+        let has_demographics = self.classes.contains(&DataClass::Demographics);
         let is_identified = is_identified && has_demographics;
-        let is_masked = |kind: Kind| match is_identified {
-            true => MASKED.contains(&kind),
-            false => kind.class() == Class::DirectIdentifier || kind == Kind::BirthDate,
+        let notices = self.notices();
+        let mut linked = self.resources.link();
+        withhold(&mut linked, self.classes.contains(&DataClass::Restricted));
+        let masker = Masker::new(&linked, &self.classes, &self.person, is_identified);
+        let mask = |resource: &LinkedResource<bool>| {
+            let is_shown = resource.origin && resource_type(&resource.value) != "Binary";
+            if is_shown { masker.mask(&resource.value) } else { Value::Null }
         };
-        // A table of items and values may hold a telephone number as one more item.
-        let is_identifier = |entry: &CareEntry| {
-            let announcement = entry.value.as_ref().zip(announced(&entry.title));
-            announcement.is_some_and(|(value, kind)| is_masked(kind) && can_be(kind, value))
-        };
-        entries.retain(|entry| !is_identifier(entry));
-        if !classes.contains(&DataClass::Restricted) {
-            restricted::withhold(&mut entries);
+        let resources = Vec::from_iter(linked.iter().map(mask));
+        let now = ClinicalTime::from_unix((now_ms / 1000) as i64)
+            .expect("the ledger's time lies before the year 10000");
+        let patient = has_demographics.then(|| self.person.describe(is_identified, now.day()));
+        Content {
+            patient: patient.unwrap_or_default(),
+            entries: entries::read(&resources, now),
+            unclassified: self.unclassified.into_iter().collect(),
+            unshown: self.unshown.values().sum(),
+            notices,
+            resources,
         }
+    }
 
-        let identifiers = person.identifiers.iter().filter(|(kind, _)| is_masked(*kind));
-        let known = Known::new(identifiers.map(|(kind, value)| (*kind, value.as_str())));
-        let kept: Vec<_> = Kind::ALL.iter().copied().filter(|kind| !is_masked(*kind)).collect();
-        let mask = |text: &mut String, is_narrative: bool| {
-            let digits = text.bytes().filter(u8::is_ascii_digit).count();
-            let is_short_number = digits < 11 && text.parse::<f64>().is_ok();
-            let is_suspect = digits >= 7 || text.contains('@') || known.occurs_in(text);
-            if !is_short_number && (is_narrative || is_suspect) {
-                let mut masked = String::new();
-                let cleaner = Cleaner::default().with_corrections(true).except_kinds(&kept);
-                if !cleaner.clean(text, &[&known], &Tags, &mut masked).is_empty() {
-                    *text = masked;
-                }
-            }
-        };
-        for entry in &mut entries {
-            mask(&mut entry.title, false);
-            if let Some(value) = &mut entry.value {
-                let is_sentence = value.chars().count() > 12;
-                mask(value, is_sentence);
-            }
-            for detail in &mut entry.details {
-                let is_narrative =
-                    narratives.contains(&detail.label) || detail.label == "conclusion";
-                let is_drug_code = drugs.contains(&detail.label)
-                    && detail.value.bytes().all(|byte| byte.is_ascii_digit());
-                if !is_drug_code || known.occurs_in(&detail.value) {
-                    mask(&mut detail.value, is_narrative);
-                }
-            }
+    fn notices(&self) -> Vec<CareDetail> {
+        let mut notices = Vec::new();
+        if self.person.is_deceased && self.classes.contains(&DataClass::Demographics) {
+            notices.push(words(
+                "The source has recorded this patient as deceased.",
+                "来源医院的记录显示该患者已死亡。",
+            ));
         }
-        drop_repeated_diagnoses(&mut entries);
-        // Within one day and time, the later row counts as the newer.
-        entries.sort_by(|one, other| (&one.date, &one.time).cmp(&(&other.date, &other.time)));
-        entries.reverse();
-        let today = Date::from_day_number((now_ms / 86_400_000) as i32);
-        let patient = has_demographics.then(|| person.describe(is_identified, today));
-        (patient.unwrap_or_default(), entries)
+        if !self.unshown.is_empty() {
+            let counts = self.unshown.iter().map(|(kind, count)| {
+                let Words { en, zh } = match kind.as_str() {
+                    "" => words("Unreadable record", "无法读取的记录"),
+                    kind => fhir::type_title(kind),
+                };
+                words!("{en} ({count})", "{zh}（{count}）")
+            });
+            let Words { en, zh } = join(counts, COMMA);
+            notices.push(words!(
+                "The source also has records that cannot be shown here: {en}.",
+                "来源医院另有无法在此显示的记录：{zh}。"
+            ));
+        }
+        if self.is_mapped {
+            notices.push(words(
+                "Some of these records were mapped to a research model, which has no allergies, \
+                 doses, notes or times of day.",
+                "部分记录已转换为科研数据模型，不含过敏史、剂量、文书和具体时刻。",
+            ));
+        }
+        if self.has_unattributed {
+            notices.push(words(
+                "The source has records that could not be matched to any patient. Some may be \
+                 this patient's.",
+                "来源医院有部分记录无法对应到具体患者，其中可能有该患者的记录。",
+            ));
+        }
+        let notice = |text| CareDetail::new(DetailRole::Warning, Words::default(), text);
+        notices.into_iter().map(notice).collect()
     }
 }
 
-/// A visit often repeats a row of the table of diagnoses, without its details.
-fn drop_repeated_diagnoses(entries: &mut Vec<CareEntry>) {
-    let key = |entry: &CareEntry| (entry.date.clone(), entry.title.clone(), entry.code.clone());
-    let is_diagnosis = |entry: &CareEntry| entry.section == CareSection::Diagnoses;
-    let detailed = entries.iter().filter(|entry| is_diagnosis(entry) && !entry.details.is_empty());
-    let mut seen: BTreeSet<_> = detailed.map(key).collect();
-    entries.retain(|entry| {
-        !is_diagnosis(entry) || !entry.details.is_empty() || seen.insert(key(entry))
-    });
+/// Withholds restricted resources, and whatever would give a withheld one away.
+fn withhold(resources: &mut [LinkedResource<bool>], shows_restricted: bool) {
+    let is_restricted = |at: usize| {
+        let names_it = |at: usize| restricted::is_about_restricted(&resources[at].value);
+        names_it(at) || drug_targets(&resources[at].value).any(names_it)
+    };
+    let mut pending =
+        Vec::from_iter((0..resources.len()).filter(|at| !shows_restricted && is_restricted(*at)));
+    let mut seen = BTreeSet::new();
+    while let Some(at) = pending.pop() {
+        resources[at].origin = false;
+        // The members of a panel may be called only "Interpretation" or "Viral load".
+        let panel = &resources[at].value;
+        let members = items(&panel["result"]).iter().chain(items(&panel["hasMember"]));
+        let members = members.filter_map(|member| target(&member["reference"]));
+        pending.extend(members.filter(|member| seen.insert(*member)));
+    }
+    for at in 0..resources.len() {
+        resources[at].origin &= resources[at].container.is_none_or(|outer| resources[outer].origin);
+    }
 }

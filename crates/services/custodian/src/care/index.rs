@@ -6,15 +6,21 @@
 //! ```
 //!
 //! The links keep a version readable while the next one is indexed. Records that are not in their
-//! file byte for byte, such as the rows of Parquet, are stored in the index instead.
+//! file byte for byte, such as the rows of Parquet, are stored in the index instead. So are the FHIR
+//! resources that patients share, such as drugs, under their `Type/id`.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use medveil_clinical_record::json;
+use medveil_clinical_record::resources::{SHARED_TYPES, own_name, relative_name};
 use medveil_ledger::{Digest, OrganisationId, Slug};
+use medveil_run::formats::Structure;
 use rusqlite::{Connection, OpenFlags, Statement, params};
+use serde_json::Value;
 
 use super::CareError;
 use crate::files::{make_private, remove};
@@ -27,6 +33,12 @@ use crate::source::Dataset;
 use crate::store::{integer, number};
 
 const FILE: &str = "index.sqlite";
+
+/// What the key of a record without a patient begins with. A patient's id is trimmed.
+const SHARED: char = ' ';
+
+/// The key of an empty run, which says that a file has clinical records without a patient.
+const UNATTRIBUTED: &str = " ";
 
 /// The index can be made again, so it needs no journal. It is synced before it gets its name.
 const TABLES: &str = "
@@ -50,6 +62,8 @@ pub(super) struct Extract {
     pub(super) copied_ms: u64,
     /// In the order of the schema.
     pub(super) files: Vec<ExtractedFile>,
+    /// Whether the dataset has FHIR records about someone whom it does not name by an id.
+    pub(super) has_unattributed: bool,
 }
 
 #[derive(Default)]
@@ -75,7 +89,7 @@ pub fn update_index(
     let (dataset, (version, fingerprint, schema)) =
         dataset.zip(custodian.store.versions(label)?.pop()).ok_or(CareError::Preparing)?;
     let parts = [&fingerprint, &schema, &dataset.patient].map(|part| part.as_bytes());
-    let digest = Digest::of("medveil/care-index/1", &parts);
+    let digest = Digest::of("medveil/care-index/2", &parts);
     let home = folder.join(label.as_str());
     let (partial, index) = (home.join("next.partial"), home.join(format!("{version}-{digest}")));
     if !index.exists() {
@@ -137,7 +151,23 @@ fn add_runs(
         return Ok(());
     }
     let (mut lengths, mut bytes, mut stored) = (Vec::new(), Vec::new(), Ok(()));
+    let is_fhir = records.layout.format().facts().structure == Structure::Resources;
+    let mut has_unattributed = false;
     let read = records.each(|record_number, record| {
+        if is_fhir && runs.peek().is_some_and(|(_, patient)| patient.is_none()) {
+            let record = json::parse(record).unwrap_or_default();
+            let listed = json::items(&record["entry"]).iter().map(|entry| &entry["resource"]);
+            for resource in listed.chain([&record]) {
+                has_unattributed |= names_someone(resource);
+                if let Some(key) = own_name(resource).as_deref().and_then(shared_key)
+                    && !names_someone(resource)
+                    && stored.is_ok()
+                {
+                    let text = resource.to_string();
+                    stored = store(&key, None, &(text.len() as u32).to_le_bytes(), text.as_bytes());
+                }
+            }
+        }
         lengths.extend((record.len() as u32).to_le_bytes());
         bytes.extend_from_slice(record);
         let Some((_, patient)) = runs.next_if(|(range, _)| range.end == record_number + 1) else {
@@ -152,7 +182,27 @@ fn add_runs(
         bytes.clear();
     });
     read.map_err(CareError::failed)?;
+    if has_unattributed {
+        store(UNATTRIBUTED, None, &[], &[])?;
+    }
     Ok(stored?)
+}
+
+fn names_someone(resource: &Value) -> bool {
+    !resource["subject"].is_null() || !resource["patient"].is_null()
+}
+
+/// The key of a reference's target, if patients share resources of its type.
+fn shared_key(reference: &str) -> Option<String> {
+    let name = relative_name(reference)?;
+    SHARED_TYPES.contains(&name.split_once('/')?.0).then(|| format!("{SHARED}{name}"))
+}
+
+/// The keys of the shared resources that a record may refer to. One too many does no harm, since
+/// only what a reference leads to is shown.
+fn shared_keys(record: &[u8]) -> Vec<String> {
+    let text = String::from_utf8_lossy(record).replace("\\/", "/");
+    text.split('"').filter_map(shared_key).collect()
 }
 
 /// Follows a file for as long as its records are in it byte for byte.
@@ -207,27 +257,39 @@ fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
     let mut files = files.collect::<Result<Vec<_>, _>>()?;
     let sql = "SELECT file, start, lengths, bytes FROM run WHERE patient = ?1 ORDER BY rowid";
     let mut query = db.prepare(sql)?;
-    let mut runs = query.query([patient])?;
-    let damaged = || CareError::failed("an index of patients is damaged");
-    while let Some(run) = runs.next()? {
-        let (file, lengths) = (number(run, 0)? as usize, run.get::<_, Vec<u8>>(2)?);
-        let mut source: Box<dyn io::Read> = match run.get::<_, Option<Vec<u8>>>(3)? {
-            Some(bytes) => Box::new(io::Cursor::new(bytes)),
-            None => {
-                let mut linked = File::open(index.join(file.to_string()))?;
-                linked.seek(SeekFrom::Start(number(run, 1)?))?;
-                Box::new(BufReader::new(linked))
-            }
-        };
-        for length in lengths.as_chunks::<4>().0 {
-            let mut record = vec![0; u32::from_le_bytes(*length) as usize];
-            source.read_exact(&mut record)?;
-            files.get_mut(file).ok_or_else(damaged)?.records.push(record);
+    let (mut pending, mut seen) = (vec![patient.to_owned()], BTreeSet::new());
+    while let Some(key) = pending.pop() {
+        let mut runs = query.query([key])?;
+        while let Some(run) = runs.next()? {
+            let (file, records) = (number(run, 0)? as usize, read_run(index, run)?);
+            let shared = records.iter().flat_map(|record| shared_keys(record));
+            pending.extend(shared.filter(|key| seen.insert(key.clone())));
+            let damaged = || CareError::failed("an index of patients is damaged");
+            files.get_mut(file).ok_or_else(damaged)?.records.extend(records);
         }
     }
+    let has_unattributed = query.exists([UNATTRIBUTED])?;
     let about = |row: &rusqlite::Row<'_>| Ok((number(row, 0)?, row.get(1)?, number(row, 2)?));
     let (version, schema, copied_ms) = db.query_row("SELECT * FROM about", [], about)?;
-    Ok(Extract { version, schema, copied_ms, files })
+    Ok(Extract { version, schema, copied_ms, files, has_unattributed })
+}
+
+fn read_run(index: &Path, run: &rusqlite::Row<'_>) -> Result<Vec<Vec<u8>>, CareError> {
+    let mut source: Box<dyn io::Read> = match run.get::<_, Option<Vec<u8>>>(3)? {
+        Some(bytes) => Box::new(io::Cursor::new(bytes)),
+        None => {
+            let mut linked = File::open(index.join(number(run, 0)?.to_string()))?;
+            linked.seek(SeekFrom::Start(number(run, 1)?))?;
+            Box::new(BufReader::new(linked))
+        }
+    };
+    let mut records = Vec::new();
+    for length in run.get::<_, Vec<u8>>(2)?.as_chunks::<4>().0 {
+        let mut record = vec![0; u32::from_le_bytes(*length) as usize];
+        source.read_exact(&mut record)?;
+        records.push(record);
+    }
+    Ok(records)
 }
 
 pub(super) fn milliseconds(time: SystemTime) -> u64 {

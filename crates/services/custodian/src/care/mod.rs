@@ -14,22 +14,27 @@
 //! | `code`, `referrals` | referral codes; the private list of referrals |
 //! | `permission` | what a patient's consent permits now |
 //! | `index` | finds one patient's records without reading the others |
-//! | `roles`, `rows`, `resources` | what columns mean; entries from rows and FHIR resources |
-//! | `history`, `person` | a whole history within the permitted classes; who the patient is |
-//! | `restricted` | rows that need the class `restricted` |
-//! | `summary` | a view as a FHIR document |
+//! | `history`, `person` | a whole history as FHIR resources; who the patient is |
+//! | `roles`, `rows`, `row_state` | what columns mean; resources from rows, and their states |
+//! | `classes`, `restricted` | the classes that a resource needs; what needs `restricted` |
+//! | `masking`, `attachments` | removes what must not leave; the text of documents |
+//! | `entries`, `summary` | the entries of a view; a view as a FHIR document |
 //! | `viewed` | a view-only release on the screen, for grants that have no referral |
 
+mod attachments;
+mod classes;
 mod code;
 mod desk;
+mod entries;
 mod history;
 mod index;
+mod masking;
 mod permission;
 mod person;
 mod referrals;
-mod resources;
 pub(crate) mod restricted;
 pub(crate) mod roles;
+mod row_state;
 mod rows;
 mod summary;
 mod viewed;

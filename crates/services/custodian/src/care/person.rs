@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_clinical_record::ClinicalTime;
+use medveil_clinical_record::json::{items, resource_type};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::input::value::DateFormat;
@@ -10,7 +12,7 @@ use medveil_protocol::care::CarePatient;
 use serde_json::Value;
 
 use super::roles::Column;
-use super::rows::day;
+use super::rows::read_time;
 
 /// Headers about somebody else than the patient.
 const OTHERS: &str = "contact kin guardian spouse mother father parent baby newborn child infant \
@@ -38,6 +40,7 @@ pub(super) struct Person {
     births: BTreeSet<i32>,
     numbers: BTreeSet<(Kind, String)>,
     sex: Option<String>,
+    pub(super) is_deceased: bool,
     /// Every identifying value, to mask it in text.
     pub(super) identifiers: BTreeSet<(Kind, String)>,
 }
@@ -71,7 +74,8 @@ impl Person {
                     }
                 }
                 Kind::BirthDate if is_own() => {
-                    self.births.extend(day(column, cell, dates).map(Date::day_number));
+                    let day = read_time(column, cell, dates).and_then(ClinicalTime::day);
+                    self.births.extend(day.map(Date::day_number));
                 }
                 Kind::CnResidentId | Kind::SocialSecurityNumber if is_own() => {
                     self.numbers.insert((kind, identity(cell).to_uppercase()));
@@ -86,24 +90,39 @@ impl Person {
         self.add_name(table, name.unwrap_or_else(|| parts.join(" ")));
     }
 
-    pub(super) fn add_resource(&mut self, file: &str, patient: &Value) {
-        let texts = |value: &Value| -> Vec<String> {
-            let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-            items.iter().filter_map(Value::as_str).map(str::to_owned).collect()
-        };
-        let name = &patient["name"][0];
-        let parts = [texts(&name["given"]), texts(&name["family"])].concat();
-        let whole = name["text"].as_str().map_or_else(|| parts.join(" "), str::to_owned);
-        self.identifiers.insert((Kind::PersonName, whole.clone()));
-        self.add_name(file, whole);
+    /// Adds a FHIR `Patient`. The names of one `source` must agree.
+    pub(super) fn add_patient(&mut self, source: &str, patient: &Value) {
+        let names = items(&patient["name"]);
+        let official = names.iter().find(|name| name["use"] == "official").or(names.first());
+        self.add_name(source, official.map(whole_name).unwrap_or_default());
         let born = patient["birthDate"].as_str();
+        self.identifiers.extend(born.map(|text| (Kind::BirthDate, text.to_owned())));
         let born = born.and_then(|text| DateFormat::default().day(text).ok());
         self.births.extend(born.map(Date::day_number));
         self.sex = patient["gender"].as_str().map(str::to_owned).or(self.sex.take());
-        for (element, kind) in [("identifier", Kind::UniqueId), ("telecom", Kind::Phone)] {
-            let items = patient[element].as_array().into_iter().flatten();
-            let values = items.flat_map(|item| texts(&item["value"]));
-            self.identifiers.extend(values.map(|value| (kind, value)));
+        self.is_deceased |=
+            patient["deceasedBoolean"] == true || !patient["deceasedDateTime"].is_null();
+    }
+
+    /// Notes the identifiers of a resource that is a person.
+    pub(super) fn add_identifiers(&mut self, resource: &Value) {
+        if !["Patient", "Person", "RelatedPerson", "Practitioner"]
+            .contains(&resource_type(resource))
+        {
+            return;
+        }
+        for person in items(&resource["contact"]).iter().chain([resource]) {
+            let names = items(&person["name"]).iter().map(whole_name);
+            self.identifiers.extend(names.map(|name| (Kind::PersonName, name)));
+            for (element, part, kind) in [
+                ("identifier", "value", Kind::UniqueId),
+                ("telecom", "value", Kind::Phone),
+                ("address", "line", Kind::Address),
+                ("address", "text", Kind::Address),
+            ] {
+                let values = items(&person[element]).iter().flat_map(|item| items(&item[part]));
+                self.identifiers.extend(values.filter_map(|it| Some((kind, it.as_str()?.into()))));
+            }
         }
     }
 
@@ -146,5 +165,17 @@ impl Person {
             });
         }
         patient
+    }
+}
+
+/// A FHIR `HumanName` as people write it. A Chinese name begins with the family name.
+fn whole_name(name: &Value) -> String {
+    let [given, family] = ["given", "family"]
+        .map(|part| Vec::from_iter(items(&name[part]).iter().filter_map(Value::as_str)));
+    let is_chinese = family.concat().contains(|letter| matches!(letter, '\u{3400}'..='\u{9fff}'));
+    match name["text"].as_str() {
+        Some(text) => text.to_owned(),
+        None if is_chinese => [family, given].concat().concat(),
+        None => [given, family].concat().join(" "),
     }
 }

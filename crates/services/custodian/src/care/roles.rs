@@ -18,7 +18,6 @@ const ALLERGY: &str = "allerg intoleran 过敏";
 const HARM: &str = "adverse contraindic 不良反应 禁忌";
 /// Headers of diseases or drugs that the patient may not have.
 const DOUBT: &str = "family exclu ruled differential suspect 家族 排除 鉴别 疑似";
-const CANCELLED: &str = "cancel entered-in-error 作废 取消 撤销";
 const CODE: &str = "code loinc atc icd snomed concept sourcevalue 代码 编码";
 const NAME: &str = "item test name description display title analyte drug medication allergen \
                     substance 项目 名称 药品 过敏原";
@@ -39,6 +38,8 @@ pub(crate) struct Column {
     pub(crate) classes: Option<BTreeSet<DataClass>>,
     /// Whether it is about the patient's health, and no key or personal detail.
     pub(crate) is_clinical: bool,
+    /// For results: the column that names the test, according to the schema.
+    pub(super) named_by: Option<String>,
 }
 
 impl Column {
@@ -48,7 +49,9 @@ impl Column {
         let is_clinical =
             !kind.is_some_and(is_personal) && !same_header(&name, file.patient_column(patient));
         let value_type = model.map_or(ValueType::Mixed, |model| model.value_type);
-        Self { classes: classify(file, &name, patient), name, kind, value_type, is_clinical }
+        let (classes, named_by) =
+            (classify(file, &name, patient), model.and_then(|model| model.of.clone()));
+        Self { name, kind, value_type, classes, is_clinical, named_by }
     }
 
     pub(crate) fn has(&self, words: &str) -> bool {
@@ -56,21 +59,13 @@ impl Column {
     }
 
     /// Whether the header has one of these parts. Many run their words together, as in `labresult`.
-    fn contains(&self, parts: &str) -> bool {
+    pub(super) fn contains(&self, parts: &str) -> bool {
         let name = self.name.to_lowercase();
         parts.split(' ').any(|part| name.contains(part))
     }
 
     fn names_item(&self) -> bool {
         self.has(NAME) || self.name.to_lowercase().ends_with("name")
-    }
-
-    /// Whether this cell says that its row never took place.
-    pub(crate) fn cancels(&self, cell: &str) -> bool {
-        let cell = cell.to_lowercase();
-        let is_set = ["yes", "y", "true", "t", "1", "是"].contains(&cell.as_str());
-        let is_cancelled = || CANCELLED.split(' ').any(|word| cell.contains(word));
-        is_set && self.contains(CANCELLED) || self.contains("status 状态") && is_cancelled()
     }
 
     /// Its cells are often of the kind `drug`, and must never be listed as medication.

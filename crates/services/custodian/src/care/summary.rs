@@ -1,40 +1,65 @@
-//! A care view as a FHIR R4 document, with the sections of a patient summary.
+//! A care view as an International Patient Summary (HL7 IPS 2.0).
+//!
+//! The narrative has every entry of the view. The coded entries are the source's own resources,
+//! except those that an importing system could take for something else.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_clinical_record::State;
+use medveil_clinical_record::builder::{absent, concept};
+use medveil_clinical_record::ips::{self, Target};
+use medveil_clinical_record::json::{self, items, resource_type};
+use medveil_clinical_record::resources::drug_targets;
 use medveil_ledger::Digest;
-use medveil_protocol::care::{CareEntry, CarePatient, CareSection, CareView};
+use medveil_protocol::care::{CareEntry, CarePatient, CareSection, CareStanding, CareView};
+use medveil_words::Language;
 use serde_json::{Value, json};
 
 const LOINC: &str = "http://loinc.org";
-const TERMINOLOGY: &str = "http://terminology.hl7.org/CodeSystem";
+const PROFILES: &str = "http://hl7.org/fhir/uv/ips/StructureDefinition";
+const EMPTY_REASONS: &str = "http://terminology.hl7.org/CodeSystem/list-empty-reason";
 
-/// The document. `source` is the name of the source hospital.
-pub fn summary(view: &CareView, source: &str) -> Value {
+/// A section's title and LOINC code.
+type Heading = (&'static str, &'static str);
+
+const ALERTS: Heading = ("Alerts", "104605-1");
+const IMMUNISATIONS: Heading = ("Immunisations", "11369-6");
+const VITAL_SIGNS: Heading = ("Vital signs", "8716-3");
+const SOCIAL_HISTORY: Heading = ("Social history", "29762-2");
+const PAST_PROBLEMS: Heading = ("Past problems", "11348-0");
+const DEVICES: Heading = ("Medical devices", "46264-8");
+const PLANS: Heading = ("Plan of care", "18776-5");
+const WITHDRAWN: Heading = ("Withdrawn by the source: not facts", "");
+
+/// The Composition, the patient and the hospital come before the source's resources.
+const FIRST_RESOURCE: usize = 3;
+
+/// The document as JSON. `source` is the name of the source hospital.
+pub fn summary(view: &CareView, source: &str) -> String {
     let url = |number: usize| uuid(view.transaction, number);
-    let reference = |number: usize| json!({ "reference": url(number) });
-    let (subject, author, first_entry) = (reference(1), reference(2), 3);
+    let [subject, author] = [1, 2].map(|number| json!({ "reference": url(number) }));
+    let coded = coded_resources(view, &subject);
     let mut sections = vec![notes(view, source)];
-    for section in CareSection::ALL {
-        let entries = (first_entry..).zip(&view.entries);
-        let entries: Vec<_> = entries.filter(|(_, entry)| entry.section == section).collect();
-        let is_withheld = section.class().is_some_and(|class| view.withheld.contains(&class));
-        let (reason, said) = match is_withheld {
-            true => ("withheld", "Withheld by consent or contract."),
-            false => ("unavailable", "No entries were shared. This does not mean none."),
-        };
-        let lines = entries.iter().map(|(_, entry)| line(entry));
-        sections.push(json!({
-            "title": section.title().en,
-            "code": section_code(section).map(|code| concept(LOINC, code)),
-            "text": narrative(lines.chain(entries.is_empty().then(|| said.to_owned()))),
-            "entry": Vec::from_iter(entries.iter().map(|(number, _)| reference(*number))),
-            "emptyReason": entries.is_empty()
-                .then(|| concept(&format!("{TERMINOLOGY}/list-empty-reason"), reason)),
-        }));
+    let usual = CareSection::ALL.map(|section| (heading(section), Some(section)));
+    let optional = [PAST_PROBLEMS, IMMUNISATIONS, VITAL_SIGNS, SOCIAL_HISTORY, DEVICES, PLANS];
+    let optional = optional.into_iter().chain([WITHDRAWN]).map(|heading| (heading, None));
+    for (heading, usual) in [(ALERTS, None)].into_iter().chain(usual).chain(optional) {
+        let entries = Vec::from_iter(view.entries.iter().filter(|it| place(view, it) == heading));
+        if usual.is_some() || !entries.is_empty() {
+            let class = usual.and_then(CareSection::class);
+            let is_withheld = class.is_some_and(|class| view.withheld.contains(&class));
+            let mut seen = BTreeSet::new();
+            let numbers = entries.iter().filter_map(|entry| entry.resource);
+            let numbers = numbers.filter(|it| coded.contains_key(it) && seen.insert(*it));
+            let urls = numbers.map(|number| url(FIRST_RESOURCE + number)).collect();
+            sections.push(section(heading, &entries, urls, is_withheld));
+        }
     }
     let composition = json!({
         "resourceType": "Composition",
+        "meta": { "profile": [format!("{PROFILES}/Composition-uv-ips")] },
         "status": "final",
-        "type": concept(LOINC, "60591-5"),
+        "type": concept("", LOINC, "60591-5"),
         "subject": subject,
         "date": instant(view.data_ms),
         "author": [author],
@@ -44,19 +69,114 @@ pub fn summary(view: &CareView, source: &str) -> Value {
         "section": sections,
     });
     let hospital = json!({ "resourceType": "Organization", "name": source });
-    let resources = [composition, patient(&view.patient), hospital]
-        .into_iter()
-        .chain(view.entries.iter().map(|entry| resource(entry, &subject)));
+    let resources = [composition, patient(&view.patient), hospital].into_iter().enumerate();
+    let coded = coded.into_iter().map(|(number, resource)| (FIRST_RESOURCE + number, resource));
     let entry = |(number, resource)| json!({ "fullUrl": url(number), "resource": resource });
     let mut bundle = json!({
         "resourceType": "Bundle",
+        "meta": { "profile": [format!("{PROFILES}/Bundle-uv-ips")] },
         "identifier": { "system": "urn:medveil:transaction", "value": view.transaction },
         "type": "document",
         "timestamp": instant(view.opened_ms),
-        "entry": Vec::from_iter(resources.enumerate().map(entry)),
     });
-    prune(&mut bundle);
-    bundle
+    bundle["entry"] = resources.chain(coded).map(entry).collect();
+    json::prune(&mut bundle);
+    json::write(&bundle) + "\n"
+}
+
+/// The resources that can be imported, with the drugs that they refer to.
+fn coded_resources(view: &CareView, subject: &Value) -> BTreeMap<usize, Value> {
+    let (mut chosen, mut coded) = (BTreeMap::new(), BTreeMap::new());
+    for entry in &view.entries {
+        let Some(number) = entry.resource else { continue };
+        let state = |code: &String| State::from_code(code).unwrap_or(State::Unrecognised);
+        let states = Vec::from_iter(entry.states.iter().map(state));
+        if ips::is_importable(resource(view, number), &states) {
+            chosen.insert(number, states);
+        } else if entry.alert && entry.standing == CareStanding::Negated {
+            let code = concept(&format!("Must not be given or done: {}", entry.title), "", "");
+            let flag = json!({ "resourceType": "Flag", "status": "active", "code": code, "subject": subject });
+            coded.insert(number, flag);
+        }
+    }
+    let mut pending = Vec::from_iter(chosen.keys().copied());
+    while let Some(number) = pending.pop() {
+        for drug in drug_targets(resource(view, number)) {
+            let is_drug = matches!(resource_type(resource(view, drug)), "Medication" | "Substance");
+            if is_drug && chosen.insert(drug, Vec::new()).is_none() {
+                pending.push(drug);
+            }
+        }
+    }
+    let url = |target| match target {
+        Target::Patient => subject["reference"].as_str().map(str::to_owned),
+        Target::Resource(number) => {
+            chosen.contains_key(&number).then(|| uuid(view.transaction, FIRST_RESOURCE + number))
+        }
+    };
+    for (&number, states) in &chosen {
+        coded.insert(number, ips::conform(resource(view, number), states, &url));
+    }
+    coded
+}
+
+fn resource(view: &CareView, number: usize) -> &Value {
+    view.resources.get(&number).unwrap_or(&Value::Null)
+}
+
+/// The section of an entry. IPS says which types of resource each may hold.
+fn place(view: &CareView, entry: &CareEntry) -> Heading {
+    let resource = entry.resource.map_or(&Value::Null, |number| resource(view, number));
+    let has_category = |code: &str| {
+        let mut codings = items(&resource["category"]).iter().flat_map(|it| items(&it["coding"]));
+        codings.any(|coding| coding["code"] == code)
+    };
+    match (resource_type(resource), entry.standing) {
+        (_, CareStanding::Void) => WITHDRAWN,
+        (kind, _) if entry.alert && kind != "DetectedIssue" => ALERTS,
+        ("Condition", CareStanding::Past) => PAST_PROBLEMS,
+        ("Immunization", _) => IMMUNISATIONS,
+        ("Observation", _) if has_category("vital-signs") => VITAL_SIGNS,
+        ("Observation", _) if has_category("social-history") => SOCIAL_HISTORY,
+        ("Observation" | "DiagnosticReport", _) => heading(CareSection::Results),
+        ("DeviceUseStatement", _) => DEVICES,
+        ("CarePlan", _) => PLANS,
+        _ => heading(entry.section),
+    }
+}
+
+const fn heading(section: CareSection) -> Heading {
+    let code = match section {
+        CareSection::Allergies => "48765-2",
+        CareSection::Diagnoses => "11450-4",
+        CareSection::Medications => "10160-0",
+        CareSection::Results => "30954-2",
+        CareSection::Visits => "46240-8",
+        CareSection::Procedures => "47519-4",
+        _ => "",
+    };
+    (section.title().en, code)
+}
+
+fn section(
+    (title, code): Heading,
+    entries: &[&CareEntry],
+    urls: Vec<String>,
+    is_withheld: bool,
+) -> Value {
+    let (reason, explanation) = match is_withheld {
+        true => ("withheld", "Withheld by consent or contract."),
+        false => ("unavailable", "No entries were shared here. This does not mean none."),
+    };
+    let lines = Vec::from_iter(entries.iter().map(|entry| entry.describe(Language::En)));
+    let lines = lines.iter().map(String::as_str).chain(entries.is_empty().then_some(explanation));
+    json!({
+        "title": title,
+        "code": concept(if code.is_empty() { title } else { "" }, LOINC, code),
+        "text": ips::narrative("additional", lines),
+        "entry": Vec::from_iter(urls.iter().map(|url| json!({ "reference": url }))),
+        "emptyReason": urls.is_empty().then(|| concept("", EMPTY_REASONS, reason)),
+    })
 }
 
 /// What a reader must know about the summary's age and gaps.
@@ -70,122 +190,27 @@ fn notes(view: &CareView, source: &str) -> Value {
     if !withheld.is_empty() {
         lines.push(format!("Withheld, whether or not they exist: {}.", withheld.join(", ")));
     }
-    if view.unshown > 0 {
-        lines.push(format!("Records in other formats, which are missing here: {}.", view.unshown));
-    }
-    json!({ "title": "About this summary", "text": narrative(lines.into_iter()) })
-}
-
-const fn section_code(section: CareSection) -> Option<&'static str> {
-    Some(match section {
-        CareSection::Allergies => "48765-2",
-        CareSection::Diagnoses => "11450-4",
-        CareSection::Medications => "10160-0",
-        CareSection::Results => "30954-2",
-        CareSection::Visits => "46240-8",
-        CareSection::Procedures => "47519-4",
-        _ => return None,
-    })
+    lines.extend(view.notices_in(Language::En));
+    lines
+        .push("Entries whose status is unclear are only in the text of their sections.".to_owned());
+    let (title, lines) = ("About this summary", lines.iter().map(String::as_str));
+    json!({ "title": title, "code": { "text": title }, "text": ips::narrative("additional", lines) })
 }
 
 fn patient(patient: &CarePatient) -> Value {
     let gender = patient.sex.as_deref().map(|sex| match sex.to_lowercase().as_str() {
         "m" | "male" | "男" | "男性" => "male",
         "f" | "female" | "女" | "女性" => "female",
+        "other" => "other",
         _ => "unknown",
     });
     json!({
         "resourceType": "Patient",
-        "name": [{ "text": patient.name }],
+        "name": [{ "text": patient.name, "_text": patient.name.is_none().then(|| absent("unknown")) }],
         "gender": gender,
         "birthDate": patient.birth_date,
+        "_birthDate": patient.birth_date.is_none().then(|| absent("unknown")),
     })
-}
-
-/// The source's tables do not say whether a record is final or a drug is still taken, so statuses
-/// are `unknown`.
-fn resource(entry: &CareEntry, subject: &Value) -> Value {
-    let words = entry.code.as_ref().map(|code| Vec::from_iter(code.split_whitespace()).join(" "));
-    let coding = words.map(|code| json!({ "system": entry.system, "code": code }));
-    let code = json!({ "coding": [coding], "text": entry.title });
-    let (date, details) = (&entry.date, details(entry));
-    let note = json!([{ "text": details }]);
-    match entry.section {
-        // FHIR requires a clinical status. The safe one is `active`.
-        CareSection::Allergies => json!({
-            "resourceType": "AllergyIntolerance", "patient": subject, "code": code,
-            "clinicalStatus":
-                concept(&format!("{TERMINOLOGY}/allergyintolerance-clinical"), "active"),
-            "recordedDate": date, "note": note,
-        }),
-        CareSection::Diagnoses => json!({
-            "resourceType": "Condition", "subject": subject, "code": code, "recordedDate": date,
-            "note": note,
-        }),
-        CareSection::Medications => json!({
-            "resourceType": "MedicationStatement", "status": "unknown", "subject": subject,
-            "medicationCodeableConcept": code, "effectiveDateTime": date, "note": note,
-            "dosage": [{ "text": amount(entry) }],
-        }),
-        CareSection::Visits => json!({
-            "resourceType": "Encounter", "status": "unknown", "subject": subject,
-            "text": narrative([line(entry)].into_iter()),
-            "class": { "system": format!("{TERMINOLOGY}/v3-NullFlavor"), "code": "UNK" },
-            "type": [code], "period": { "start": date },
-        }),
-        CareSection::Procedures => json!({
-            "resourceType": "Procedure", "status": "unknown", "subject": subject, "code": code,
-            "performedDateTime": date, "note": note,
-        }),
-        CareSection::Reports => json!({
-            "resourceType": "DiagnosticReport", "status": "unknown", "subject": subject,
-            "code": code, "effectiveDateTime": date, "conclusion": details,
-        }),
-        _ => {
-            let value = entry.value.as_deref();
-            let number = value.and_then(|value| value.parse::<serde_json::Number>().ok());
-            let text = amount(entry).filter(|_| number.is_none());
-            json!({
-                "resourceType": "Observation", "status": "unknown", "subject": subject,
-                "code": code, "effectiveDateTime": date, "valueString": text,
-                "valueQuantity": number.map(|value| json!({ "value": value, "unit": entry.unit })),
-                "interpretation": [{ "text": entry.flag }],
-                "referenceRange": [{ "text": entry.range }], "note": note,
-            })
-        }
-    }
-}
-
-/// A value with its unit.
-fn amount(entry: &CareEntry) -> Option<String> {
-    let value = entry.value.clone()?;
-    Some(entry.unit.iter().fold(value, |value, unit| format!("{value} {unit}")))
-}
-
-fn details(entry: &CareEntry) -> String {
-    let time = entry.time.iter().map(|time| format!("time: {time}"));
-    let details = entry.details.iter().map(|detail| format!("{}: {}", detail.label, detail.value));
-    time.chain(details).collect::<Vec<_>>().join("; ")
-}
-
-fn line(entry: &CareEntry) -> String {
-    let (title, details) = (Some(entry.title.clone()), Some(details(entry)));
-    let parts = [&entry.date, &title, &entry.value, &entry.unit, &entry.flag, &details];
-    parts.into_iter().flatten().map(String::as_str).collect::<Vec<_>>().join(" ")
-}
-
-fn narrative(lines: impl Iterator<Item = String>) -> Value {
-    let escape = |line: String| {
-        let line = line.replace(char::is_control, " ");
-        line.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
-    };
-    let paragraphs = lines.map(escape).collect::<Vec<_>>().join("</p><p>");
-    let div = format!("<div xmlns=\"http://www.w3.org/1999/xhtml\"><p>{paragraphs}</p></div>");
-    json!({ "status": "generated", "div": div })
-}
-
-fn concept(system: &str, code: &str) -> Value {
-    json!({ "coding": [{ "system": system, "code": code }] })
 }
 
 fn instant(ms: u64) -> String {
@@ -198,21 +223,4 @@ fn uuid(transaction: Digest, number: usize) -> String {
     let hex = Digest::of("medveil/summary-entry/1", &parts).to_string();
     let groups = (&hex[..8], &hex[8..12], &hex[12..15], &hex[15..18], &hex[18..30]);
     format!("urn:uuid:{}-{}-4{}-8{}-{}", groups.0, groups.1, groups.2, groups.3, groups.4)
-}
-
-/// Removes nulls and empty values, which FHIR forbids. Returns whether anything is left.
-fn prune(value: &mut Value) -> bool {
-    match value {
-        Value::Null => false,
-        Value::String(text) => !text.is_empty(),
-        Value::Array(items) => {
-            items.retain_mut(prune);
-            !items.is_empty()
-        }
-        Value::Object(members) => {
-            members.retain(|_, member| prune(member));
-            !members.is_empty()
-        }
-        Value::Bool(_) | Value::Number(_) => true,
-    }
 }

@@ -41,7 +41,7 @@ pub(crate) fn classify(file: &SchemaFile, record: &[u8]) -> Option<BTreeSet<Data
     Some(classes)
 }
 
-fn resource(name: &str, resource: &Value) -> Option<&'static [DataClass]> {
+pub(crate) fn resource(name: &str, resource: &Value) -> Option<&'static [DataClass]> {
     let has_category = |code: &str| {
         let categories = resource["category"].as_array().into_iter().flatten();
         let mut codings = categories.filter_map(|concept| concept["coding"].as_array()).flatten();
@@ -77,7 +77,7 @@ fn resource(name: &str, resource: &Value) -> Option<&'static [DataClass]> {
     })
 }
 
-fn segment(name: &str) -> Option<&'static [DataClass]> {
+pub(crate) fn segment(name: &str) -> Option<&'static [DataClass]> {
     Some(match name {
         "FHS" | "BHS" | "BTS" | "FTS" => &[],
         "MSH" | "MSA" | "SFT" | "EVN" | "ORC" | "TQ1" | "ROL" => &[],

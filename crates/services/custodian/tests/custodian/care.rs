@@ -3,12 +3,13 @@
 use medveil_custodian::care::{CareDesk, CareError, Code, Subject, Viewer, summary, update_index};
 use medveil_custodian::front_desk::{FrontDesk, PatientIndex};
 use medveil_custodian::{Done, Ledger, LedgerError, Reader, Tip};
-use medveil_ledger::action::{AccountCreate, ConsentWithdraw};
+use medveil_ledger::action::{AccountCreate, ConsentWithdraw, ContractAllowSummaries};
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{DataClass, Provision, Purpose};
 use medveil_ledger::*;
-use medveil_protocol::care::{CareSection, CareView};
+use medveil_protocol::care::{CareSection, CareStanding, CareView, DetailRole};
 use medveil_protocol::front_desk::PaperForm;
+use serde_json::{Value, json};
 
 use crate::common::{key, organisation};
 use crate::scene::{DAY_MS, particulars, permit, set, wallet};
@@ -159,7 +160,7 @@ impl Hospital {
 }
 
 fn text(view: &CareView) -> String {
-    serde_json::json!([view.patient, view.entries]).to_string()
+    json!([view.patient, view.entries]).to_string()
 }
 
 #[test]
@@ -179,7 +180,7 @@ fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
     assert_eq!(view.patient.name.as_deref(), Some("周明华"));
     assert!(text(&view).contains("口渴多饮") && !text(&view).contains("13812345678"));
     assert!(view.withheld.contains(&DataClass::Restricted) && !view.outdated);
-    let document = summary(&view, "North").to_string();
+    let document = summary(&view, "North");
     assert!(document.contains("2025-08-07") && !document.contains("null"), "{document}");
 
     hospital.form(1, "withdrawal", Purpose::Referral);
@@ -219,6 +220,102 @@ fn a_result_has_its_name_and_a_cancelled_order_is_no_medication() {
     assert_eq!(entry("potassium").value.as_deref(), Some("6.9"));
     assert_eq!(entry("metformin").section, CareSection::Medications);
     assert_eq!(entry("warfarin").section, CareSection::Other);
+}
+
+#[test]
+fn the_latest_result_is_found_across_rows_and_messages() {
+    let first = patient(1);
+    let rows = format!(
+        "patient_id,sample_date,sample_time,item,value,status\n\
+         {first},2025/12/29,14:30,INR,5.4,final\n{first},2025/12/29,9:05,INR,2.1,final\n\
+         {first},2025/12/30,8:00,INR,1.0,Deleted\n{first},2025/12/30,9:00,INR,1.1,Q7\n"
+    );
+    let message = format!(
+        "MSH|^~\\&|LAB||||20251229||ORU^R01|1|P|2.5\rPID|||{first}\r\
+         OBR|1||7|^Clotting|||202512291100\rOBX|1|NM|^INR||3.3||||||F\r"
+    );
+    let hospital = hospital_with(&[("lab.csv", rows), ("results.hl7", message)]);
+    hospital.form(1, "consent", Purpose::Referral);
+    let view = hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap();
+    let results = view.entries.iter().filter(|entry| entry.title == "INR");
+    let shown =
+        results.map(|entry| (entry.value.as_deref().unwrap(), entry.standing, entry.latest));
+    let expected = [
+        ("1.1", CareStanding::Uncertain, false),
+        ("1.0", CareStanding::Void, false),
+        ("5.4", CareStanding::Current, true),
+        ("3.3", CareStanding::Current, false),
+        ("2.1", CareStanding::Current, false),
+    ];
+    assert_eq!(Vec::from_iter(shown), expected, "{}", text(&view));
+}
+
+#[test]
+fn a_summary_passes_on_the_sources_resources_without_what_is_withheld() {
+    let subject = json!({ "reference": format!("Patient/{}", patient(1)) });
+    let order = |drug: &str, is_forbidden: bool| {
+        json!({
+            "resourceType": "MedicationRequest", "status": "active", "intent": "order",
+            "subject": subject, "doNotPerform": is_forbidden, "identifier": [{ "value": "RX-77" }],
+            "medicationReference": { "reference": format!("Medication/{drug}") },
+            "requester": { "display": "Dr Quill" }, "reasonReference": [{ "reference": "Condition/c" }],
+            "note": [{ "text": "No syphilis. Check weekly. Call 13812345678." }],
+            "extension": [{ "url": "http://example.org/target", "valueString": "INR 2.5" }],
+        })
+    };
+    let drug = |id: &str, code: &str| {
+        let code = json!({ "text": id, "coding": [{ "code": code }] });
+        json!({ "resourceType": "Medication", "id": id, "code": code })
+    };
+    let resources = [
+        order("warfarin", false),
+        order("naproxen", true),
+        order("efavirenz", false),
+        drug("warfarin", "W"),
+        drug("naproxen", "N"),
+        drug("efavirenz", "J05AG03"),
+        drug("digoxin", "D"),
+        json!({
+            "resourceType": "Condition", "id": "c", "subject": subject,
+            "code": { "text": "Carrier", "coding": [{ "code": "Z21" }] },
+        }),
+    ];
+    let mut hospital =
+        hospital_with(&[("orders.ndjson", resources.map(|it| format!("{it}\n")).concat())]);
+    let mut chain = hospital.world.chain();
+    let label = Slug::new("summaries").unwrap();
+    chain.apply_action(&key(HOSPITAL), ContractAllowSummaries { label });
+    let terms = Template::ReferralExchange.terms(&particulars(
+        &chain,
+        "hospital-1",
+        [hospital.world.dataset],
+    ));
+    hospital.contracts = vec![chain.publish(HOSPITAL, "summaries", terms)];
+    drop(chain);
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    assert!(hospital.open(code).unwrap().resources.is_empty());
+    let (desk, importer) = (hospital.desk(), Viewer { summary: true, ..hospital.viewer(2) });
+    let view = desk.open(desk.claim(code, importer).unwrap(), importer).unwrap();
+    let sent = json!(view).to_string();
+    for hidden in ["RX-77", "Quill", "syphilis", "13812345678", "efavirenz", "Carrier", "digoxin"] {
+        assert!(!sent.contains(hidden), "{hidden} in {sent}");
+    }
+    let warfarin = view.entries.iter().find(|entry| entry.title == "warfarin").unwrap();
+    assert!(warfarin.details_with(DetailRole::Source).any(|detail| detail.value == "INR 2.5"));
+
+    let document: Value = serde_json::from_str(&summary(&view, "North")).unwrap();
+    let only = |kind: &str| {
+        let entries = document["entry"].as_array().unwrap().iter();
+        let found = Vec::from_iter(entries.filter(|it| it["resource"]["resourceType"] == kind));
+        assert_eq!(found.len(), 1, "{kind}");
+        found[0]
+    };
+    let request = &only("MedicationRequest")["resource"];
+    assert_eq!(request["medicationReference"]["reference"], only("Medication")["fullUrl"]);
+    assert_eq!(request["extension"][0]["valueString"], "INR 2.5");
+    assert!(request["note"][0]["text"].as_str().unwrap().starts_with("[withheld] Check weekly."));
+    assert_eq!(only("Flag")["resource"]["code"]["text"], "Must not be given or done: naproxen");
 }
 
 #[test]

@@ -1,16 +1,19 @@
 //! `medveil care`: referral codes, and the records that they open.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_ledger::{AccountId, OrganisationId};
 use medveil_protocol::care::{
-    CareEntry, CareSection, CareView, Referral, ReferralCode, ReferralRequest, ReferralSlip,
+    CareEntry, CareSection, CareStanding, CareView, Referral, ReferralCode, ReferralRequest,
+    ReferralSlip,
 };
 use medveil_protocol::{build, paths};
+use medveil_words::Language;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::evidence::time;
 use super::output::join;
@@ -103,9 +106,10 @@ pub fn run(args: &CareArgs, console: &Console) -> Result<(), Failure> {
             }))
         }
         CareCommand::Summary { code, out, node } => {
-            let summary: Value =
-                post(&node.client()?, &paths::care_summaries(), &typed(code), console)?;
-            write_new(out, format!("{summary:#}\n").as_bytes(), false, true)?;
+            // Parsing it would drop the trailing zeros that state a decimal's precision.
+            let summary =
+                node.client()?.post_for_file(&paths::care_summaries(), &json!(typed(code)));
+            write_new(out, &summary.map_err(|error| error.failure(console))?, false, true)?;
             console.print(out.display())
         }
     }
@@ -172,30 +176,53 @@ fn show(view: &CareView, console: &Console) -> Result<(), Failure> {
         let label = say("withheld, whether or not any exist: ", "未共享（不代表没有）：");
         lines.push(format!("{label}{withheld}"));
     }
-    if view.unshown > 0 {
-        let label = say("records that cannot be shown: ", "无法显示的记录：");
-        lines.push(format!("{label}{}", view.unshown));
+    let language = console.language();
+    lines.extend(view.notices_in(language));
+    let alerts = view.entries.iter().filter(|entry| entry.alert).map(|it| line(it, language));
+    let alerts = Vec::from_iter(alerts);
+    if !alerts.is_empty() {
+        lines.push(format!("\n{}", say("Alerts", "警示")));
+        lines.extend(alerts);
     }
     for section in CareSection::ALL {
-        let entries = view.entries.iter().filter(|entry| entry.section == section);
-        let mut entries: Vec<_> = entries.map(line).collect();
-        if entries.is_empty() && section <= CareSection::Results {
-            let note = say("no entry was shared; ask the patient", "没有共享的记录，请询问患者");
-            entries.push(format!("  {note}"));
-        }
-        if !entries.is_empty() {
-            lines.push(format!("\n{}", say(section.title().en, section.title().zh)));
-            lines.extend(entries);
-        }
+        lines.extend(section_lines(view, section, language));
     }
     console.print(printable(&lines.join("\n")))
 }
 
-fn line(entry: &CareEntry) -> String {
-    let range = entry.range.as_ref().map(|range| format!("({range})"));
-    let code = entry.code.clone().filter(|code| *code != entry.title);
-    let values = [&entry.value, &entry.unit, &entry.flag, &range, &code].into_iter().flatten();
-    let details = entry.details.iter().map(|detail| format!("{}: {}", detail.label, detail.value));
-    let rest = join(values.cloned().chain(details), "  ");
-    format!("  {:10}  {}  {rest}", entry.date.as_deref().unwrap_or("?"), entry.title)
+/// What applies comes first. Everything else stands apart, under a heading of its own.
+fn section_lines(view: &CareView, section: CareSection, language: Language) -> Vec<String> {
+    let is_list = section < CareSection::Results;
+    let mut groups = BTreeMap::<CareStanding, Vec<String>>::new();
+    for entry in view.entries.iter().filter(|entry| entry.section == section && !entry.alert) {
+        // An event is a fact, whether or not it is over.
+        let is_event =
+            !is_list && matches!(entry.standing, CareStanding::Unstated | CareStanding::Past);
+        let standing = if is_event { CareStanding::Current } else { entry.standing };
+        groups.entry(standing).or_default().push(line(entry, language));
+    }
+    let (title, mut lines) = (section.title().in_language(language), Vec::new());
+    let first = groups.keys().next();
+    if first.is_some_and(|first| *first <= CareStanding::Unconfirmed) {
+        lines.push(format!("\n{title}"));
+    } else if section <= CareSection::Results {
+        let note = language
+            .say("no current entry was shared; ask the patient", "没有共享的现行记录，请询问患者");
+        lines.push(format!("\n{title}\n  {note}"));
+    }
+    for (standing, entries) in groups {
+        let heading = standing.title(section).in_language(language);
+        if standing > CareStanding::Unconfirmed {
+            lines.push(format!("\n{title} · {heading}"));
+        } else if is_list || standing == CareStanding::Unconfirmed {
+            lines.push(format!(" [{heading}]"));
+        }
+        lines.extend(entries);
+    }
+    lines
+}
+
+/// The further lines of a note are indented, so that none can pass for a heading or an entry.
+fn line(entry: &CareEntry, language: Language) -> String {
+    format!("  {}", entry.describe(language).replace('\n', "\n              "))
 }

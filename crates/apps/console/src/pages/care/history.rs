@@ -6,9 +6,9 @@ use axum::response::Response;
 use chrono::{DateTime, NaiveDate};
 use maud::{Markup, html};
 use medveil_ledger::vocabulary::Purpose;
-use medveil_protocol::care::{CareEntry, CareSection, CareView};
+use medveil_protocol::care::{CareEntry, CareSection, CareStanding, CareView, DetailRole};
 
-use super::results;
+use super::{entry, results};
 use crate::{
     pages::wallet::phrases::{self, Names},
     parts,
@@ -18,6 +18,9 @@ use crate::{
 
 /// The number of days of the timeline that are not folded away.
 const OPEN_DAYS: usize = 5;
+
+/// The number of reports, and of past entries in a list, that are not folded away.
+const OPEN_ENTRIES: usize = 3;
 
 pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
     let look = &**visit;
@@ -35,15 +38,18 @@ pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
             }
             (heading(look, names, view))
             (gaps(look, view))
+            (alerts(look, view, today))
             div .care-first {
                 @for section in &CareSection::ALL[..3] { (overview(look, view, *section, today)) }
             }
             section {
                 h2 { (look.text(&CareSection::Results.title())) }
-                (results::list(look, &grouped(view, CareSection::Results), today))
+                (results::list(look, view, today))
                 (absence(look, view, CareSection::Results))
             }
+            (reports(look, view, today))
             section { h2 { (look.say("Timeline", "就诊时间线")) } (timeline(look, view)) }
+            (withdrawn(look, view, today))
             (parts::technical(look, parts::link("transaction", &view.transaction)))
         }
     })
@@ -54,7 +60,12 @@ fn heading(look: &Look, names: &Names, view: &CareView) -> Markup {
     let age = patient.age.map(|age| format!("{age}{}", look.say(" years", " 岁")));
     let born =
         patient.birth_date.as_ref().map(|day| format!("{}{day}", look.say("born ", "生于 ")));
-    let about = [&patient.sex, &age, &born, &patient.identity_number];
+    let sex = patient.sex.as_deref().map(|sex| match sex {
+        "male" | "M" | "男" => look.say("male", "男").to_owned(),
+        "female" | "F" | "女" => look.say("female", "女").to_owned(),
+        other => other.to_owned(),
+    });
+    let about = [&sex, &age, &born, &patient.identity_number];
     let unnamed = match view.purpose {
         Purpose::Referral => look.say("Name not shared", "姓名未共享"),
         _ => look.say("Identity hidden", "患者身份已隐藏"),
@@ -98,15 +109,7 @@ fn gaps(look: &Look, view: &CareView) -> Markup {
                 p { bdi { (view.unclassified.join(", ")) } }
             }
         }
-        @if view.unshown > 0 {
-            p .notice {
-                (look.say(
-                    "Records that this page cannot show, such as images: ",
-                    "本页无法显示的记录（如影像）数量："
-                ))
-                (view.unshown)
-            }
-        }
+        @for notice in view.notices_in(look.language) { p .notice { bdi { (notice) } } }
     }
 }
 
@@ -129,38 +132,63 @@ fn absence(look: &Look, view: &CareView, section: CareSection) -> Markup {
     }
 }
 
-/// The entries of a section by title and unit, the newest first within and between groups.
-fn grouped(view: &CareView, section: CareSection) -> Vec<Vec<&CareEntry>> {
-    let (mut groups, mut positions) = (Vec::<Vec<_>>::new(), BTreeMap::new());
-    for entry in view.entries.iter().filter(|entry| entry.section == section) {
-        // Glucose in blood and in urine may have one name.
-        let code = entry.code.as_ref().filter(|_| section == CareSection::Results);
-        let position = *positions.entry((&entry.title, &entry.unit, code)).or_insert(groups.len());
-        groups.resize_with(groups.len().max(position + 1), Vec::new);
-        groups[position].push(entry);
+fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+    let alerts = Vec::from_iter(view.entries.iter().filter(|entry| entry.alert));
+    html! {
+        @if !alerts.is_empty() {
+            section .panel.care-alerts {
+                h2 { "⚠ " (look.say("Alerts", "警示")) }
+                (list(look, &alerts, today))
+            }
+        }
     }
-    groups
 }
 
-/// Each allergy, diagnosis or drug once, as it was last recorded.
+/// The allergies, diagnoses or drugs, with those that apply now apart from the others.
 fn overview(look: &Look, view: &CareView, section: CareSection, today: NaiveDate) -> Markup {
+    let mut groups = BTreeMap::<CareStanding, Vec<&CareEntry>>::new();
+    for entry in view.entries.iter().filter(|entry| entry.section == section) {
+        groups.entry(entry.standing).or_default().push(entry);
+    }
     html! {
         section .panel {
             h2 { (look.text(&section.title())) }
             (absence(look, view, section))
-            ul {
-                @for group in grouped(view, section) {
-                    @let days = BTreeSet::from_iter(group.iter().flat_map(|one| &one.date));
-                    @let that_day = group.iter().filter(|one| one.date == group[0].date);
-                    li {
-                        (name(group[0]))
-                        small {
-                            (results::dated(look, group[0], today))
-                            @if let Some(first) = days.first().filter(|_| days.len() > 1) {
-                                " " span .care-whole { (look.say("first ", "首次 ")) (first) }
+            @for (standing, entries) in &groups {
+                @let is_long_past = *standing == CareStanding::Past && entries.len() > OPEN_ENTRIES;
+                details .care-group.care-apart[*standing > CareStanding::Unconfirmed]
+                    open[!is_long_past || section == CareSection::Allergies] {
+                    summary { (look.text(&standing.title(section))) }
+                    (by_name(look, entries, today))
+                }
+            }
+        }
+    }
+}
+
+/// Each name once, as it was last recorded, with its earlier records folded away.
+fn by_name(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
+    // An earlier record may have the worse reaction, or be a second order that also runs.
+    let stays_open = |entry: &CareEntry| match entry.section {
+        CareSection::Allergies => true,
+        CareSection::Medications => entry.standing == CareStanding::Current,
+        _ => false,
+    };
+    html! {
+        ul .care-list {
+            @for group in entry::grouped(entries.iter().copied(), |entry| &entry.title) {
+                @let (open, earlier): (Vec<&CareEntry>, Vec<_>) =
+                    group.iter().partition(|it| it.date == group[0].date || stays_open(it));
+                li {
+                    @for entry in open { (entry::whole(look, entry, today)) }
+                    @if let Some(first) = earlier.last() {
+                        details {
+                            summary {
+                                (look.say("Earlier records: ", "更早的记录：")) (earlier.len())
+                                @if let Some(day) = &first.date { (look.say(", since ", "，始于 ")) (day) }
                             }
+                            (list(look, &earlier, today))
                         }
-                        @for entry in that_day { (results::value(entry)) (details(entry)) }
                     }
                 }
             }
@@ -168,30 +196,41 @@ fn overview(look: &Look, view: &CareView, section: CareSection, today: NaiveDate
     }
 }
 
-fn name(entry: &CareEntry) -> Markup {
-    html! {
-        strong { bdi { (entry.title) } }
-        @if let Some(code) = entry.code.as_ref().filter(|code| **code != entry.title) {
-            " " code { (code) }
-        }
-    }
+fn list(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
+    html! { ul .care-list { @for entry in entries { li { (entry::whole(look, entry, today)) } } } }
 }
 
-fn details(entry: &CareEntry) -> Markup {
+/// Whether a report says something itself. The heading of a laboratory panel does not.
+fn has_findings(entry: &CareEntry) -> bool {
+    let is_content = |role| !matches!(role, DetailRole::Minor | DetailRole::Status);
+    entry.section == CareSection::Reports
+        && (entry.value.is_some() || entry.details.iter().any(|detail| is_content(detail.role)))
+}
+
+/// Notes and reports. All are listed by name, since each may save a repeated examination.
+fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+    let reports = view.entries.iter().filter(|entry| has_findings(entry));
     html! {
-        @if !entry.details.is_empty() {
-            small .care-details {
-                @for detail in &entry.details {
-                    span { i { (detail.label) } " " bdi { (detail.value) } } " "
+        section {
+            h2 { (look.say("Notes and reports", "病历文书与检查报告")) }
+            (absence(look, view, CareSection::Reports))
+            @for (position, report) in reports.enumerate() {
+                details .care-report open[position < OPEN_ENTRIES] {
+                    summary { (entry::headline(look, report)) " " small { (entry::dated(look, report, today)) } }
+                    (entry::body(look, report))
                 }
             }
         }
     }
 }
 
-/// Every entry under its day. Visits and reports are spelt out, and the rest is folded.
+/// Visits, procedures and other records by day, with the names of what else was recorded then.
 fn timeline(look: &Look, view: &CareView) -> Markup {
-    let days: Vec<_> = view.entries.chunk_by(|one, next| one.date == next.date).collect();
+    let valid = view.entries.iter().filter(|entry| entry.standing != CareStanding::Void);
+    let mut days = entry::grouped(valid, |entry| entry.date.as_ref().or(entry.when.as_ref()));
+    days.retain(|entries| entries.iter().any(|entry| is_event(entry)));
+    // An implant or a family history often has no date, and must not end up behind all others.
+    days.sort_by_key(|entries| entries[0].date.is_some() || entries[0].when.is_some());
     let (recent, earlier) = days.split_at(days.len().min(OPEN_DAYS));
     html! {
         (absence(look, view, CareSection::Visits))
@@ -205,21 +244,54 @@ fn timeline(look: &Look, view: &CareView) -> Markup {
     }
 }
 
-fn day(look: &Look, entries: &[CareEntry]) -> Markup {
-    let (folded, spelt_out) = CareSection::ALL.split_at(4);
-    let of = |section: CareSection| entries.iter().rev().filter(move |one| one.section == section);
-    let line = |entry: &CareEntry| {
-        html! { li { (name(entry)) " " (results::value(entry)) (details(entry)) } }
+/// Whether the timeline is an entry's place on the page.
+fn is_event(entry: &CareEntry) -> bool {
+    entry.section > CareSection::Results && !entry.alert && !has_findings(entry)
+}
+
+fn day(look: &Look, entries: &[&CareEntry]) -> Markup {
+    let date = entries[0].date.as_deref().or(entries[0].when.as_deref());
+    let mut events = Vec::from_iter(entries.iter().rev().filter(|entry| is_event(entry)));
+    events.sort_by_key(|entry| entry.section);
+    let names = |section| {
+        let facts = entries.iter().filter(|entry| {
+            let is_fact =
+                entry.standing <= CareStanding::Unstated || entry.standing == CareStanding::Past;
+            entry.section == section && is_fact && date.is_some()
+        });
+        BTreeSet::from_iter(facts.map(|entry| entry.title_in(look.language)))
     };
     html! {
         div .care-day {
-            h3 { (entries[0].date.as_deref().unwrap_or(look.say("No date", "日期不详"))) }
-            ul { @for entry in spelt_out.iter().flat_map(|section| of(*section)) { (line(entry)) } }
-            @for section in folded.iter().filter(|section| of(**section).next().is_some()) {
-                details {
-                    summary { (look.text(&section.title())) " (" (of(*section).count()) ")" }
-                    ul { @for entry in of(*section) { (line(entry)) } }
+            h3 { (date.unwrap_or(look.say("No date", "日期不详"))) }
+            ul .care-list {
+                @for event in events {
+                    @let clock = event.when.as_deref().and_then(|when| when.split_once(' '));
+                    li {
+                        (entry::headline(look, event))
+                        @if let Some((_, clock)) = clock { " " span .note { (clock) } }
+                        (entry::body(look, event))
+                    }
                 }
+            }
+            @for section in [CareSection::Diagnoses, CareSection::Medications] {
+                @let names = Vec::from_iter(names(section)).join(" · ");
+                @if !names.is_empty() {
+                    p .care-detail { i { (look.text(&section.title())) } " " bdi { (names) } }
+                }
+            }
+        }
+    }
+}
+
+/// What the source has cancelled, replaced or entered in error.
+fn withdrawn(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+    let void = Vec::from_iter(view.entries.iter().filter(|it| it.standing == CareStanding::Void));
+    html! {
+        @if !void.is_empty() {
+            details .care-group.care-apart.care-void {
+                summary { (look.text(&CareStanding::Void.title(CareSection::Other))) " (" (void.len()) ")" }
+                (list(look, &void, today))
             }
         }
     }

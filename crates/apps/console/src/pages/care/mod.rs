@@ -2,9 +2,11 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `history`, `results` | the doctor's page; its results with their trends |
+//! | `history`, `entry` | the doctor's page; one entry on it |
+//! | `results` | the latest result of each test, with its trend |
 //! | `slip` | the code that a patient takes along |
 
+mod entry;
 mod history;
 mod results;
 pub(super) mod slip;

@@ -2,107 +2,92 @@
 
 use chrono::NaiveDate;
 use maud::{Markup, html};
-use medveil_protocol::care::CareEntry;
+use medveil_protocol::care::{CareEntry, CareSection, CareStanding, CareView, DetailRole};
 
-use crate::{
-    parts::{self, Tone},
-    visit::Look,
-};
-
-/// Entries up to this age stand out.
-const RECENT_DAYS: i64 = 30;
+use super::entry;
+use crate::visit::Look;
 
 /// The number of values in a trend.
 const TREND: usize = 8;
 
-/// Each group has the results of one test, the newest first.
-pub(super) fn list(look: &Look, groups: &[Vec<&CareEntry>], today: NaiveDate) -> Markup {
+/// A card for each test. The newest come first, and within a day the abnormal ones.
+pub(super) fn list(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+    let results = view.entries.iter().filter(|entry| entry.section == CareSection::Results);
+    // An older source does not tell the series.
+    let mut tests = entry::grouped(results, |it| it.series.ok_or((&it.title, &it.unit, &it.code)));
+    for day in tests.chunk_by_mut(|one, next| one[0].date == next[0].date) {
+        day.sort_by_key(|results| !is_abnormal(results));
+    }
+    html! { ul .care-results { @for results in &tests { (card(look, results, today)) } } }
+}
+
+fn is_abnormal(results: &[&CareEntry]) -> bool {
+    results.iter().any(|it| it.latest && it.details_with(DetailRole::Abnormal).next().is_some())
+}
+
+/// The latest valid result leads. Whatever may be newer follows it, and the rest is folded.
+fn card(look: &Look, results: &[&CareEntry], today: NaiveDate) -> Markup {
+    let lead = results.iter().position(|entry| entry.latest).unwrap_or(0);
+    let (rivals, earlier): (Vec<&CareEntry>, Vec<_>) =
+        results[lead + 1..].iter().partition(|entry| {
+            let is_undated_or_same_day = entry.date.is_none() || entry.date == results[lead].date;
+            entry.latest || is_undated_or_same_day && (!is_valid(entry) || entry.series.is_none())
+        });
+    let (newer, lead) = (&results[..lead], results[lead]);
+    let other = |entry: &CareEntry| {
+        html! {
+            div .care-other {
+                @if entry.title == lead.title { (entry::value(look, entry)) }
+                @else { (entry::headline(look, entry)) }
+                small { (entry::dated(look, entry, today)) }
+                (entry::body(look, entry))
+            }
+        }
+    };
+    let valid = Vec::from_iter(earlier.iter().copied().filter(|entry| is_valid(entry)));
     html! {
-        ul .care-results {
-            @for group in groups {
-                @let latest = group[0];
-                li .recent[age(latest, today).is_some_and(is_recent)] {
-                    strong { bdi { (latest.title) } }
-                    span { (value(latest)) }
-                    small { (dated(look, latest, today)) }
-                    (trend(look, group))
+        li .abnormal[is_abnormal(results)] {
+            (entry::whole(look, lead, today))
+            @for entry in newer.iter().chain(&rivals) { (other(entry)) }
+            @if !earlier.is_empty() {
+                details {
+                    summary {
+                        @if lead.latest && rivals.is_empty() { (trend(lead, &valid)) }
+                        @if let Some(before) = valid.first().filter(|it| it.date.is_some()) {
+                            (look.say(" before: ", " 上次：")) bdi { (before.value_in(look.language).unwrap_or("–")) }
+                            @if before.unit != lead.unit { " " (before.unit.as_deref().unwrap_or("?")) }
+                        } @else {
+                            (look.say("Other results", "其他结果"))
+                        }
+                    }
+                    @for entry in &earlier { (other(entry)) }
                 }
             }
         }
     }
 }
 
-/// A value with its unit, flag and reference range.
-pub(super) fn value(entry: &CareEntry) -> Markup {
-    html! {
-        @if let Some(value) = &entry.value {
-            b { bdi { (value) } }
-            @if let Some(unit) = &entry.unit { " " (unit) }
-        }
-        @if let Some(flag) = &entry.flag {
-            @let is_normal = ["n", "normal", "正常"].contains(&flag.to_lowercase().as_str());
-            " " (parts::mark(if is_normal { Tone::Plain } else { Tone::Bad }, flag))
-        }
-        @if let Some(range) = &entry.range { " " span .note.care-whole { "(" (range) ")" } }
-    }
+fn is_valid(result: &CareEntry) -> bool {
+    result.standing <= CareStanding::Unstated
 }
 
-fn date(entry: &CareEntry) -> Option<NaiveDate> {
-    entry.date.as_ref()?.parse().ok()
-}
-
-fn age(entry: &CareEntry, today: NaiveDate) -> Option<i64> {
-    Some((today - date(entry)?).num_days())
-}
-
-/// A hospital's day may have begun before that of UTC.
-fn is_recent(days: i64) -> bool {
-    (-1..=RECENT_DAYS).contains(&days)
-}
-
-/// The date of an entry, and how long ago that was.
-pub(super) fn dated(look: &Look, entry: &CareEntry, today: NaiveDate) -> Markup {
-    let Some(days) = age(entry, today) else {
-        return html! { (look.say("No date", "日期不详")) };
-    };
-    let ago = match days {
-        ..-1 => look.say("in the future", "晚于今天").to_owned(),
-        -1..=1 => look.say("within a day or so", "一天左右").to_owned(),
-        2..=90 => format!("{days}{}", look.say(" days ago", " 天前")),
-        91..=730 => format!("{}{}", days * 12 / 365, look.say(" months ago", " 个月前")),
-        _ => format!("{}{}", days / 365, look.say(" years ago", " 年前")),
-    };
-    let tone = if is_recent(days) { Tone::Good } else { Tone::Plain };
-    html! { (entry.date.as_deref().unwrap_or_default()) " " (parts::mark(tone, ago)) }
-}
-
-/// The earlier results, behind a line through the latest numbers.
-fn trend(look: &Look, group: &[&CareEntry]) -> Markup {
-    let point = |entry: &&CareEntry| {
+/// A line through the latest numbers.
+fn trend(latest: &CareEntry, earlier: &[&CareEntry]) -> Markup {
+    let point = |entry: &CareEntry| {
         let number = entry.value.as_ref()?.parse::<f64>().ok().filter(|number| number.is_finite());
-        Some(((date(entry)? - NaiveDate::default()).num_days() as f64, number?))
+        Some((entry.sort_seconds? as f64, number.filter(|_| entry.unit == latest.unit)?))
     };
-    // A line that skipped a result such as `>500` would mislead.
-    let points: Vec<_> = group.iter().take(TREND).map_while(point).collect();
-    let (days, numbers): (Vec<_>, Vec<_>) = points.into_iter().unzip();
+    // A line that skipped a result such as `>500`, or one in another unit, would mislead.
+    let results = std::iter::once(latest).chain(earlier.iter().copied());
+    let (times, numbers): (Vec<_>, Vec<_>) = results.take(TREND).map_while(point).unzip();
     // A change of a few percent must not fill the whole height.
     let least_span = numbers.first().map_or(0.0, |latest| latest.abs() / 4.0);
-    let line = scale(&days, 0.0, 76.0).zip(scale(&numbers, least_span, 16.0));
+    let line = scale(&times, 0.0, 76.0).zip(scale(&numbers, least_span, 16.0));
     let line: Vec<_> = line.map(|(x, y)| format!("{:.1},{:.1}", 2.0 + x, 18.0 - y)).collect();
     html! {
-        @if group.len() > 1 {
-            details {
-                summary {
-                    @if line.len() > 1 {
-                        svg viewBox="0 0 80 20" width="80" height="20" aria-hidden="true" {
-                            polyline points=(line.join(" ")) {}
-                        }
-                    }
-                    (look.say(" before: ", " 上次：")) (group[1].value.as_deref().unwrap_or("–"))
-                }
-                @for entry in &group[1..] {
-                    p { (entry.date.as_deref().unwrap_or("–")) " " (value(entry)) }
-                }
+        @if line.len() > 1 {
+            svg viewBox="0 0 80 20" width="80" height="20" aria-hidden="true" {
+                polyline points=(line.join(" ")) {}
             }
         }
     }

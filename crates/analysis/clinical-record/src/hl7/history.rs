@@ -1,0 +1,127 @@
+//! The segments that stand alone: people, allergies, diagnoses, procedures and drugs.
+
+use serde_json::{Value, json};
+
+use super::Draft;
+use super::segment::{Segment, component};
+use crate::builder::DetailType;
+use crate::{Section, State};
+
+/// IAM-17, table 0438.
+const ALLERGY_STATES: [(&str, State); 4] = [
+    ("C", State::Confirmed),
+    ("U P S D", State::Provisional),
+    ("I", State::Inactive),
+    ("E", State::EnteredInError),
+];
+
+/// The patient of a PID, or the relative of an NK1, so that their identifiers can be masked.
+pub(super) fn person(segment: &mut Segment<'_>) -> Value {
+    let is_patient = segment.name == "PID";
+    let mut all = |fields: &[usize], read: fn(&[String]) -> Value| -> Vec<Value> {
+        fields.iter().flat_map(|field| segment.repetitions(*field)).map(|it| read(&it)).collect()
+    };
+    let name = |it: &[String]| json!({ "family": component(it, 1), "given": [component(it, 2)] });
+    let address = |parts: &[String]| json!({ "line": [component(parts, 1)] });
+    let number = |parts: &[String]| json!({ "value": component(parts, 1) });
+    let mut person = if is_patient {
+        json!({
+            "resourceType": "Patient",
+            "name": all(&[5, 9], name),
+            "address": all(&[11], address),
+            "telecom": all(&[13, 14], number),
+            "identifier": all(&[2, 3, 4, 18, 19], number),
+            "birthDate": segment.time(7).split('T').next(),
+            "gender": segment.code(8),
+            "deceasedDateTime": segment.time(29),
+            "deceasedBoolean": segment.code(30) == "Y",
+        })
+    } else {
+        json!({
+            "resourceType": "RelatedPerson",
+            "name": all(&[2], name),
+            "address": all(&[4], address),
+            "telecom": all(&[5, 6], number),
+        })
+    };
+    crate::json::prune(&mut person);
+    person
+}
+
+pub(super) fn allergy(segment: &mut Segment<'_>) -> Draft {
+    let mut draft = Draft::new(Section::Allergies, segment.concept(3));
+    let allergy = &mut draft.builder;
+    match segment.code(2).as_str() {
+        "DA" => allergy.push("category", json!("medication")),
+        "FA" => allergy.push("category", json!("food")),
+        "EA" => allergy.push("category", json!("environment")),
+        other => allergy.add_detail("type", other, DetailType::Text),
+    }
+    let severity = match segment.code(4).as_str() {
+        "SV" => "severe",
+        "MO" => "moderate",
+        "MI" => "mild",
+        other => {
+            allergy.add_detail("severity", other, DetailType::Text);
+            ""
+        }
+    };
+    let signs = Vec::from_iter(segment.text(5).lines().map(|sign| json!({ "text": sign })));
+    allergy.push("reaction", json!({ "manifestation": signs, "severity": severity }));
+    if segment.name == "AL1" {
+        allergy.set("recordedDate", segment.time(6));
+    } else {
+        allergy.set("onsetDateTime", segment.time(11));
+        allergy.set("recordedDate", segment.time(13));
+        draft.apply_status(&segment.code(17), &ALLERGY_STATES);
+        draft.apply_action(&segment.code(6));
+    }
+    draft
+}
+
+pub(super) fn diagnosis(segment: &mut Segment<'_>) -> Draft {
+    let mut draft = coded_event(Section::Diagnoses, segment);
+    // Table 0052: final, admitting and working.
+    match segment.code(6).as_str() {
+        "F" => draft.apply_state(State::Confirmed),
+        "A" | "W" => draft.apply_state(State::Provisional),
+        other => draft.builder.add_detail("type", other, DetailType::Text),
+    }
+    draft.builder.add_detail("rank", &segment.code(15), DetailType::Text);
+    draft.apply_action(&segment.code(21));
+    draft
+}
+
+pub(super) fn procedure(segment: &mut Segment<'_>) -> Draft {
+    let mut draft = coded_event(Section::Procedures, segment);
+    draft.apply_action(&segment.code(20));
+    draft
+}
+
+/// Names the drug, and leaves the rest unread. Whether an order still runs follows from a dialogue
+/// of messages that differs between hospitals, so no state is derived.
+pub(super) fn drug(segment: &mut Segment<'_>, control: &[String; 2]) -> Draft {
+    let field = match segment.name.as_str() {
+        "RXO" => 1,
+        "RXG" => 4,
+        "RXA" => 5,
+        _ => 2,
+    };
+    let mut draft = Draft::new(Section::Medications, segment.concept(field));
+    if matches!(segment.name.as_str(), "RXA" | "RXD") {
+        draft.set_time(segment.time(3));
+    }
+    draft.builder.add_unknown_state(format!("{} {}", segment.name, control.join(" ")).trim());
+    draft
+}
+
+/// DG1 and PR1 both have a code, a description and a time in fields 3 to 5.
+fn coded_event(section: Section, segment: &mut Segment<'_>) -> Draft {
+    let mut concept = segment.concept(3);
+    if concept["text"] == "" {
+        concept["text"] = segment.text(4).into();
+    }
+    let mut draft = Draft::new(section, concept);
+    draft.set_time(segment.time(5));
+    draft
+}

@@ -1,0 +1,253 @@
+//! Turns one patient's HL7 v2 messages into FHIR resources.
+//!
+//! Messages are events. A later one can correct or withdraw what an earlier one said, so they are
+//! converted together.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `segment` | a cursor that removes the fields that it reads |
+//! | `results` | orders, results and documents |
+//! | `history` | the patient, allergies, diagnoses, procedures and drugs |
+
+mod history;
+mod results;
+mod segment;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_hl7::{DecodedSegment, Reading};
+use results::Order;
+use segment::Segment;
+use serde_json::Value;
+
+use crate::builder::{ResourceBuilder, concept};
+use crate::{ClinicalTime, Section, Standing, State};
+
+/// Segments about the transmission, about other people, or about payment.
+const ADMINISTRATIVE: &str =
+    "FHS BHS BTS FTS MSH MSA SFT UAC EVN PD1 MRG ROL PRT CTD ARV IN1 IN2 IN3 GT1 FT1 DRG UB1 UB2";
+
+/// What became of some messages. Each is known by its position among them.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Conversion {
+    pub resources: Vec<ConvertedResource>,
+    /// The segments that are in no resource. The name is empty if they could not be read.
+    pub skipped: Vec<(usize, String)>,
+}
+
+/// A resource, with the message and the segments from which it was made.
+#[non_exhaustive]
+pub struct ConvertedResource {
+    pub resource: Value,
+    pub message: usize,
+    pub segments: BTreeSet<String>,
+}
+
+/// A resource that later segments and messages may still change.
+struct Draft {
+    builder: ResourceBuilder,
+    segments: BTreeSet<String>,
+    /// The order that it belongs to, or else the kind of list that it is on.
+    group: String,
+    /// What it is about within its group. It is empty for an order itself.
+    item: String,
+    time: String,
+    state: Option<State>,
+    /// Whether it replaces earlier versions of its item.
+    is_revision: bool,
+    message: usize,
+}
+
+/// Reads the segments of one message.
+#[derive(Default)]
+struct MessageReader {
+    number: usize,
+    drafts: Vec<Draft>,
+    order: Option<Order>,
+    /// The codes of the last ORC: its control, and its status.
+    control: [String; 2],
+    /// The draft that a following NTE is about.
+    subject: Option<usize>,
+}
+
+/// Converts messages, in the order in which they were sent.
+pub fn convert(messages: &[&[u8]]) -> Conversion {
+    let (mut conversion, mut decoded) = (Conversion::default(), Vec::new());
+    for (number, message) in messages.iter().enumerate() {
+        match Reading::open(message, None) {
+            Ok(reading) => decoded.push((number, reading.segments())),
+            Err(_) => conversion.skipped.push((number, String::new())),
+        }
+    }
+    decoded.sort_by_cached_key(|(_, it)| Some(ClinicalTime::parse(&sent(it))?.span(0).start));
+    let mut drafts = Vec::new();
+    for (number, segments) in decoded {
+        let sent = sent(&segments);
+        let zone = sent.find(['+', '-']).map_or("", |sign| &sent[sign..]);
+        let mut reader = MessageReader { number, ..MessageReader::default() };
+        for segment in segments {
+            reader.read(Segment::new(segment, zone), &mut conversion);
+        }
+        reader.close_order();
+        drafts.extend(reader.drafts);
+    }
+    apply_revisions(&mut drafts);
+    // Every message about a stay repeats the allergies and diagnoses.
+    let mut seen = BTreeSet::new();
+    for Draft { mut builder, segments, message, state, .. } in drafts {
+        state.into_iter().for_each(|state| builder.add_state(state));
+        let resource = builder.build();
+        if seen.insert(resource.to_string()) {
+            conversion.resources.push(ConvertedResource { resource, message, segments });
+        }
+    }
+    conversion
+}
+
+impl MessageReader {
+    fn read(&mut self, mut segment: Segment<'_>, conversion: &mut Conversion) {
+        let name = segment.name.clone();
+        let changed = match name.as_str() {
+            "PID" | "NK1" => {
+                let (resource, segments) = (history::person(&mut segment), [name].into());
+                let message = self.number;
+                conversion.resources.push(ConvertedResource { resource, message, segments });
+                self.subject = None;
+                return;
+            }
+            "ORC" => {
+                self.close_order();
+                (self.control, self.subject) = ([1, 5].map(|field| segment.code(field)), None);
+                return;
+            }
+            "OBR" => self.read_order(&mut segment),
+            "TXA" => self.read_document(&mut segment),
+            "OBX" => self.read_observation(&mut segment),
+            "SPM" => self.read_specimen(&mut segment),
+            "AL1" | "IAM" => self.add(history::allergy(&mut segment)),
+            "DG1" => self.add(history::diagnosis(&mut segment)),
+            "PR1" => self.add(history::procedure(&mut segment)),
+            "RXA" | "RXD" | "RXE" | "RXG" | "RXO" => {
+                self.add(history::drug(&mut segment, &self.control))
+            }
+            "NTE" => self.read_note(&mut segment),
+            "RXR" | "RXC" | "TQ1" | "IAR" if let Some(subject) = self.subject => subject,
+            _ => {
+                if ADMINISTRATIVE.split(' ').all(|other| other != name) {
+                    conversion.skipped.push((self.number, name));
+                }
+                return;
+            }
+        };
+        self.subject = Some(changed);
+        self.drafts[changed].segments.insert(name);
+        segment.finish(&mut self.drafts[changed].builder);
+    }
+
+    fn read_note(&mut self, note: &mut Segment<'_>) -> usize {
+        let subject = self
+            .subject
+            .unwrap_or_else(|| self.add(Draft::new(Section::Reports, concept("Comment", "", ""))));
+        // Who wrote it, and what kind of comment it is.
+        note.repetitions(2);
+        note.repetitions(4);
+        self.drafts[subject].builder.add_note(&note.text(3));
+        subject
+    }
+
+    fn add(&mut self, draft: Draft) -> usize {
+        self.drafts.push(Draft { message: self.number, ..draft });
+        self.drafts.len() - 1
+    }
+}
+
+impl Draft {
+    fn new(section: Section, concept: Value) -> Self {
+        let first = &concept["coding"][0];
+        let item =
+            if first["code"] == "" { concept.to_string() } else { first["code"].to_string() };
+        Self {
+            builder: ResourceBuilder::new(section, concept),
+            segments: BTreeSet::new(),
+            group: format!("{section:?}"),
+            item,
+            time: String::new(),
+            state: None,
+            is_revision: false,
+            message: 0,
+        }
+    }
+
+    fn set_time(&mut self, time: String) {
+        self.builder.set_period(&time, "");
+        self.time = time;
+    }
+
+    /// Applies a code by one of the standard's tables. The gravest state counts.
+    fn apply_status(&mut self, code: &str, table: &[(&str, State)]) {
+        match table.iter().find(|(codes, _)| codes.split(' ').any(|known| known == code)) {
+            Some((_, state)) => self.apply_state(*state),
+            None if code.is_empty() => {}
+            None => self.builder.add_unknown_state(code),
+        }
+    }
+
+    fn apply_state(&mut self, state: State) {
+        if self.state.is_none_or(|old| old == State::Final || old.standing() < state.standing()) {
+            self.state = Some(state);
+        }
+    }
+
+    /// Applies an action code of table 0206 or 0323.
+    fn apply_action(&mut self, code: &str) {
+        self.is_revision |= code == "U";
+        if !["A", "U", "X", "S"].contains(&code) {
+            self.apply_status(code, &[("D", State::EnteredInError)]);
+        }
+    }
+
+    fn is_void(&self) -> bool {
+        self.state.is_some_and(|state| state.standing() == Standing::Void)
+    }
+
+    /// Whether it takes the place of an earlier draft of its group.
+    fn replaces(&self, earlier: &Self) -> bool {
+        let is_same_time = self.time == earlier.time
+            || self.group.starts_with(results::NUMBERED)
+                && (self.time.is_empty() || earlier.time.is_empty());
+        let is_same = self.item == earlier.item && is_same_time;
+        let completes = match earlier.state {
+            Some(State::Preliminary) => {
+                matches!(self.state, Some(State::Final | State::Preliminary))
+            }
+            Some(State::Pending | State::Ordered) => true,
+            _ => false,
+        };
+        let cancels_order = self.item.is_empty() && self.is_void() && is_same_time;
+        cancels_order || is_same && (self.is_revision || self.is_void() || completes)
+    }
+}
+
+fn apply_revisions(drafts: &mut [Draft]) {
+    let mut groups = BTreeMap::<String, Vec<usize>>::new();
+    for number in 0..drafts.len() {
+        let (before, [later, ..]) = drafts.split_at_mut(number) else { continue };
+        let group = groups.entry(later.group.clone()).or_default();
+        group.retain(|earlier| {
+            let earlier = &mut before[*earlier];
+            let is_replaced = earlier.message != later.message && later.replaces(earlier);
+            if is_replaced {
+                earlier.state = later.state.filter(|_| later.is_void()).or(Some(State::Superseded));
+            }
+            !is_replaced
+        });
+        group.push(number);
+    }
+}
+
+/// MSH-7, as it was written.
+fn sent(segments: &[DecodedSegment]) -> String {
+    let header = segments.iter().find(|segment| segment.name == "MSH");
+    header.map(|header| Segment::new(header.clone(), "").code(7)).unwrap_or_default()
+}

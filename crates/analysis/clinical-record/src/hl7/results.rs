@@ -1,0 +1,294 @@
+//! Orders (OBR), documents (TXA), and their observations (OBX) and specimens (SPM).
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Value, json};
+
+use super::segment::{Segment, component, concept, name};
+use super::{Draft, MessageReader};
+use crate::builder::{self, DetailType, ResourceBuilder, TERMINOLOGY};
+use crate::{Section, State};
+
+/// What the group of an order begins with, if the order has a number.
+pub(super) const NUMBERED: &str = "#";
+
+/// OBX-11, table 0085. `U` makes an earlier result final without repeating it.
+const OBSERVATION_STATES: [(&str, State); 7] = [
+    ("F V U", State::Final),
+    ("P R S", State::Preliminary),
+    ("C A B", State::Corrected),
+    ("I O", State::Pending),
+    ("N", State::NotDone),
+    ("X", State::Cancelled),
+    ("D W", State::EnteredInError),
+];
+
+/// OBR-25, table 0123.
+const ORDER_STATES: [(&str, State); 5] = [
+    ("F", State::Final),
+    ("P R A", State::Preliminary),
+    ("C M", State::Corrected),
+    ("O I S N", State::Pending),
+    ("X", State::Cancelled),
+];
+
+/// TXA-17, table 0271.
+const DOCUMENT_STATES: [(&str, State); 2] =
+    [("AU LA", State::Final), ("DI DO IN IP PA", State::Preliminary)];
+
+/// A text that is longer than this is a report, and not the result of a test.
+const LONGEST_RESULT: usize = 80;
+
+/// The order or document to which the next observations belong.
+#[derive(Default)]
+pub(super) struct Order {
+    report: usize,
+    name: String,
+    /// The category of its report, from table 0074; empty for a laboratory.
+    service: &'static str,
+    is_document: bool,
+    specimen: String,
+    /// The result that this order follows up, such as the organism of a susceptibility test.
+    parent: String,
+    results: Vec<usize>,
+    text: String,
+    heading: String,
+}
+
+impl MessageReader {
+    pub(super) fn read_order(&mut self, request: &mut Segment<'_>) -> usize {
+        let test = request.components(4);
+        let number = [3, 2].map(|field| request.code(field)).into_iter().find(|it| !it.is_empty());
+        let mut draft = report(&test, number);
+        draft.set_time(request.time(7));
+        draft.builder.set("issued", request.time(22));
+        draft.apply_status(&request.code(25), &ORDER_STATES);
+        let [control, status] = std::mem::take(&mut self.control);
+        if ["CA", "OC", "CR"].contains(&control.as_str()) || status == "CA" {
+            draft.apply_state(State::Cancelled);
+        }
+        let section = request.code(24);
+        let service = match section.as_str() {
+            "RAD" | "RX" | "CT" | "NMR" | "NMS" | "RUS" | "CUS" | "OUS" | "VUS" | "XRC" => "RAD",
+            "SP" | "PAT" | "CP" => "SP",
+            "GE" => "GE",
+            _ => "",
+        };
+        let system = format!("{TERMINOLOGY}/v2-0074");
+        draft.builder.push("category", builder::concept("", &system, service));
+        if section != service {
+            draft.builder.push("category", builder::concept("", "", &section));
+        }
+        draft.builder.add_detail("clinical information", &request.names(13), DetailType::Narrative);
+        draft.builder.add_detail("reason", &request.names(31), DetailType::Code);
+        let (specimen, parent) = (words(&request.text(15)), words(&request.text(26)));
+        let order = Order { service, specimen, parent, ..Order::default() };
+        self.open_order(draft, Order { name: name(&test).to_owned(), ..order })
+    }
+
+    pub(super) fn read_document(&mut self, header: &mut Segment<'_>) -> usize {
+        let kind = header.components(2);
+        let mut draft = report(&kind, Some(header.code(12)).filter(|number| !number.is_empty()));
+        draft.set_time(header.time(4));
+        draft.builder.set("issued", header.time(6));
+        draft.apply_status(&header.code(17), &DOCUMENT_STATES);
+        match header.code(19).as_str() {
+            "AV" => {}
+            other => {
+                draft.apply_status(other, &[("CA", State::Cancelled), ("OB", State::Superseded)])
+            }
+        }
+        let name = name(&kind).to_owned();
+        self.open_order(draft, Order { name, is_document: true, ..Order::default() })
+    }
+
+    pub(super) fn read_specimen(&mut self, specimen: &mut Segment<'_>) -> usize {
+        let Some(order) = &mut self.order else {
+            return self.add(Draft::new(Section::Other, specimen.concept(4)));
+        };
+        let parts = [std::mem::take(&mut order.specimen), specimen.names(4), specimen.names(8)];
+        order.specimen = words(&parts.join("^"));
+        if self.drafts[order.report].time.is_empty() {
+            self.drafts[order.report].set_time(specimen.time(17));
+        }
+        // A rejected or haemolysed sample matters to each of its results.
+        for (field, label) in [(21, "specimen rejected"), (24, "specimen condition")] {
+            let text = specimen.names(field);
+            for at in order.results.iter().chain([&order.report]) {
+                self.drafts[*at].builder.add_detail(label, &text, DetailType::Text);
+            }
+        }
+        order.report
+    }
+
+    pub(super) fn read_observation(&mut self, result: &mut Segment<'_>) -> usize {
+        let (ty, test, status) = (result.code(2), result.components(3), result.code(11));
+        let (values, part) = (result.repetitions(5), result.text(4));
+        let text = Vec::from_iter(values.iter().map(|parts| parts.join("^"))).join("\n");
+        let is_in_report = self.order.as_ref().is_some_and(|order| {
+            order.is_document || !order.service.is_empty() || order.heading == name(&test)
+        });
+        let is_prose = match ty.as_str() {
+            "TX" | "FT" => is_in_report || text.chars().count() > LONGEST_RESULT,
+            "ST" | "" => is_in_report,
+            _ => false,
+        };
+        let attachments = values.iter().filter_map(|parts| attachment(&ty, parts));
+        let mut attachments: Vec<_> = attachments.collect();
+        let is_report = is_prose || !attachments.is_empty();
+        if let Some(order) = &mut self.order
+            && is_report
+            && ["", "F", "P", "C"].contains(&status.as_str())
+        {
+            let report = &mut self.drafts[order.report];
+            report.apply_status(&status, &OBSERVATION_STATES);
+            attachments.into_iter().for_each(|it| report.builder.push("presentedForm", it));
+            let time = result.time(14);
+            if report.time.is_empty() {
+                report.set_time(time);
+            }
+            order.add_line(name(&test), if is_prose { &text } else { "" });
+            return order.report;
+        }
+
+        let section = if is_report { Section::Reports } else { Section::Results };
+        let mut draft = Draft::new(section, concept(&test));
+        draft.item.push_str(&part);
+        draft.set_time(result.time(14));
+        draft.builder.set("issued", result.time(19));
+        draft.apply_status(&status, &OBSERVATION_STATES);
+        if status == "U" && text.is_empty() {
+            // It has no value, so it must not replace the result that it confirms.
+            draft.item.push('U');
+        }
+        draft.is_revision = status == "C" || status == "A";
+        draft.builder.add_detail("group", &part, DetailType::Text);
+        if is_report {
+            attachments.extend(is_prose.then(|| plain_text(&text)));
+            draft.builder.set("presentedForm", attachments);
+        } else {
+            read_result(result, (&ty, &values), &mut draft.builder);
+        }
+        let added = self.add(draft);
+        self.order.iter_mut().for_each(|order| order.results.push(added));
+        added
+    }
+
+    /// Gives the results of the open order what they inherit from it.
+    pub(super) fn close_order(&mut self) {
+        let Some(order) = self.order.take() else { return };
+        let (before, later) = self.drafts.split_at_mut(order.report + 1);
+        let report = &mut before[order.report];
+        if !order.text.trim().is_empty() {
+            report.builder.push("presentedForm", plain_text(&order.text));
+        }
+        report.is_revision = report.state == Some(State::Corrected);
+        if !report.segments.contains("OBX") && order.results.is_empty() && !report.is_void() {
+            // Without content, it must not replace a report that has some.
+            report.item.push_str(if report.state.is_some() { "status" } else { "" });
+            report.state = report.state.or(Some(State::Ordered));
+        }
+        order.describe(&mut report.builder);
+        for at in &order.results {
+            let result = &mut later[at - order.report - 1];
+            let id = format!("v2-{}-{at}", self.number);
+            report.builder.push("result", result.builder.identify(&id));
+            result.group.clone_from(&report.group);
+            result.state = result.state.filter(|_| !report.is_void()).or(report.state);
+            if result.time.is_empty() {
+                result.set_time(report.time.clone());
+            }
+            let category = if order.service == "RAD" { "imaging" } else { order.service };
+            result.builder.push("category", builder::concept("", "", category));
+            result.builder.add_detail("panel", &order.name, DetailType::Text);
+            order.describe(&mut result.builder);
+        }
+    }
+
+    fn open_order(&mut self, draft: Draft, order: Order) -> usize {
+        self.close_order();
+        let report = self.add(draft);
+        self.order = Some(Order { report, ..order });
+        report
+    }
+}
+
+impl Order {
+    fn add_line(&mut self, heading: &str, line: &str) {
+        if heading != self.heading && heading != self.name && !heading.is_empty() {
+            self.text.extend([heading, ":\n"]);
+        }
+        heading.clone_into(&mut self.heading);
+        self.text.extend([line, "\n"]);
+    }
+
+    fn describe(&self, resource: &mut ResourceBuilder) {
+        resource.add_detail("specimen", &self.specimen, DetailType::Text);
+        resource.add_detail("parent result", &self.parent, DetailType::Text);
+    }
+}
+
+fn report(test: &[String], number: Option<String>) -> Draft {
+    let mut draft = Draft::new(Section::Reports, concept(test));
+    let test = std::mem::take(&mut draft.item);
+    draft.group = number.map_or_else(|| test.clone(), |number| format!("{NUMBERED}{number}{test}"));
+    draft
+}
+
+fn read_result(
+    result: &mut Segment<'_>,
+    (ty, values): (&str, &[Vec<String>]),
+    observation: &mut ResourceBuilder,
+) {
+    let unit = match &result.components(6)[..] {
+        // The power in `10^9/L` looks like a second component.
+        [base, rest @ ..] if base.ends_with("10") && !rest.is_empty() => {
+            format!("{base}^{}", rest[0])
+        }
+        [code, ..] if !code.is_empty() => code.clone(),
+        parts => name(parts).to_owned(),
+    };
+    let describe = |parts: &Vec<String>| match ty {
+        "CE" | "CWE" | "CNE" | "CF" => name(parts).to_owned(),
+        // A comparator, a number, a separator and a second number, as in `>^1^:^320`.
+        "SN" => parts.concat().trim_start_matches('=').to_owned(),
+        "NR" => parts.join(" – "),
+        "XAD" | "AD" | "XPN" | "PN" | "XCN" | "XTN" | "TN" | "CX" => builder::WITHHELD.to_owned(),
+        _ => parts.join("^"),
+    };
+    match (ty, values) {
+        ("CE" | "CWE" | "CNE", [single]) if unit.is_empty() => {
+            observation.set("valueCodeableConcept", concept(single));
+        }
+        ("DT" | "DTM" | "TS", [single]) => observation.set("valueDateTime", component(single, 1)),
+        _ => observation
+            .set_value(Vec::from_iter(values.iter().map(describe)).join("; ").trim(), &unit),
+    }
+    observation.push("referenceRange", json!({ "text": result.text(7) }));
+    for flag in result.repetitions(8) {
+        observation.push("interpretation", concept(&flag));
+    }
+    observation.set("method", result.concept(17));
+    observation.set("bodySite", result.concept(20));
+}
+
+/// Encapsulated data (ED), or a pointer to data elsewhere (RP).
+fn attachment(ty: &str, parts: &[String]) -> Option<Value> {
+    let media_type = format!("{}/{}", component(parts, 2), component(parts, 3)).to_lowercase();
+    let data = match (ty, component(parts, 4).to_lowercase().as_str()) {
+        ("ED", "base64") => component(parts, 5).to_owned(),
+        ("ED", "a") => STANDARD.encode(component(parts, 5)),
+        ("ED" | "RP", _) => return Some(json!({ "contentType": "application/octet-stream" })),
+        _ => return None,
+    };
+    Some(json!({ "contentType": media_type, "data": data }))
+}
+
+fn plain_text(text: &str) -> Value {
+    json!({ "contentType": "text/plain", "data": STANDARD.encode(text) })
+}
+
+/// The parts of a field, without their separators.
+fn words(field: &str) -> String {
+    Vec::from_iter(field.split(['^', '&']).filter(|part| !part.is_empty())).join(" ")
+}
