@@ -123,7 +123,7 @@ impl<T> ResourceSet<T> {
             let newest = newest.expect("a name has a resource");
             for &number in namesakes {
                 let (old, new) = (value(number), value(newest));
-                // Some exports number each Bundle's resources from 1, so an id alone proves nothing.
+                // Some exports number each Bundle's resources from 1, so an id proves nothing.
                 let is_same_subject = old["code"] == new["code"]
                     && old["medicationCodeableConcept"] == new["medicationCodeableConcept"];
                 let is_older = version(old) != (None, None) && version(old) < version(new);

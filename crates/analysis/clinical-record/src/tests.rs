@@ -71,7 +71,8 @@ fn a_drug_is_found_by_any_reference_or_flagged() {
         })
     };
     let bundle = json!({ "resourceType": "Bundle", "entry": [
-        { "resource": order("urn:uuid:7") }, { "fullUrl": "urn:uuid:7", "resource": drug("Apixaban") },
+        { "resource": order("urn:uuid:7") },
+        { "fullUrl": "urn:uuid:7", "resource": drug("Apixaban") },
     ]});
     for records in [
         vec![order("https://example.org/fhir/Medication/m/_history/2"), drug("Apixaban")],
@@ -189,8 +190,10 @@ fn a_result_is_abnormal_only_outside_all_its_ranges() {
 fn a_later_message_corrects_or_withdraws_a_result() {
     let message = |sent: &str, value: &str, status: &str| {
         format!(
-            "MSH|^~\\&|LAB||||20260309{sent}+0800\rPID|||7\rOBR|1||F1|E^Electrolytes|||202603090705\r\
-             OBX|1|SN|K^Potassium||{value}|mmol/L|3.5-5.3||0.9||{status}\rNTE|1||Haemolysed\rZK1|1\r"
+            "MSH|^~\\&|LAB||||20260309{sent}+0800\rPID|||7\r\
+             OBR|1||F1|E^Electrolytes|||202603090705\r\
+             OBX|1|SN|K^Potassium||{value}|mmol/L|3.5-5.3||0.9||{status}\r\
+             NTE|1||Haemolysed\rZK1|1\r"
         )
     };
     let first = message("0800", ">^9", "F");
@@ -234,7 +237,8 @@ fn spelt_result(minute: i64, offset: i64, spelling: u8, is_void: bool) -> Vec<Va
             let (zone, status) = (zone.replace(':', ""), if is_void { "W" } else { "F" });
             return from_messages(&[format!(
                 "MSH|^~\\&|LAB||||202604010000{zone}\r\
-                 OBX|1|NM|K^Potassium||{minute}|mmol/L|||||{status}|||202603{day:02}{hour:02}{minutes}\r"
+                 OBX|1|NM|K^Potassium||{minute}|mmol/L|||||{status}|||\
+                 202603{day:02}{hour:02}{minutes}\r"
             )]);
         }
     };
@@ -302,12 +306,13 @@ fn all_text(entry: &Entry) -> String {
 proptest! {
     #[test]
     fn the_latest_valid_result_is_the_true_one_in_any_order_zone_and_spelling(
-        results in prop::collection::btree_map(0..2880_i64, (-48..=56_i64, 0..5_u8, any::<bool>()), 1..8)
-            .prop_map(Vec::from_iter)
-            .prop_shuffle(),
+        results in prop::collection::btree_map(
+            0..2880_i64, (-48..=56_i64, 0..5_u8, any::<bool>()), 1..8,
+        ).prop_map(Vec::from_iter).prop_shuffle(),
     ) {
         let valid = results.iter().filter(|(_, (.., is_void))| !is_void);
-        let expected = Vec::from_iter(valid.map(|(minute, _)| *minute).max().map(|it| it.to_string()));
+        let last = valid.map(|(minute, _)| minute).max();
+        let expected = Vec::from_iter(last.map(i64::to_string));
         let records = results.iter().flat_map(|&(minute, (quarters, spelling, is_void))| {
             spelt_result(minute, 15 * quarters, spelling, is_void)
         });

@@ -6,8 +6,8 @@
 //! ```
 //!
 //! The links keep a version readable while the next one is indexed. Records that are not in their
-//! file byte for byte, such as the rows of Parquet, are stored in the index instead. So are the FHIR
-//! resources that patients share, such as drugs, under their `Type/id`.
+//! file byte for byte, such as the rows of Parquet, are stored in the index instead. So are the
+//! FHIR resources that patients share, such as drugs, under their `Type/id`.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};

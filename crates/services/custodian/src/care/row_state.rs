@@ -1,8 +1,9 @@
 //! What a cell says about the state of its row, such as that an order was cancelled.
 
 use medveil_clinical_record::{Standing, State};
-use medveil_deid_core::input::value::is_missing;
+use medveil_deid_core::input::value::{DateFormat, Problem, is_missing};
 use medveil_deid_core::kind::Kind;
+use medveil_schema::dates::is_placeholder;
 
 use super::masking::is_listed;
 use super::roles::Column;
@@ -13,7 +14,7 @@ const NO: &str = "no n false f 0 否";
 /// Parts of the headers of flags, and what a set flag means.
 const FLAGS: [(&str, State); 4] = [
     ("cancel 取消 撤销", State::Cancelled),
-    ("delete voided invalid inerror 作废 删除 无效", State::EnteredInError),
+    ("deleted delete voided invalid inerror 作废 删除 无效", State::EnteredInError),
     ("stopped discontinued 停用 停嘱 停药", State::Stopped),
     ("ruledout refuted", State::Refuted),
 ];
@@ -21,7 +22,9 @@ const FLAGS: [(&str, State); 4] = [
 /// What else the header of a row's own status may have. `smoking_status` is about something else.
 const OWN_STATUS: &str = "order result record clinical verification problem condition diagnosis \
                           allergy medication med drug prescription rx lab test report observation \
-                          procedure code name 医嘱 结果 记录 诊断 过敏 用药 处方 检验 报告 审核 执行";
+                          procedure code name flag date time is at \
+                          医嘱 结果 记录 诊断 过敏 用药 处方 检验 报告 审核 执行 \
+                          是否 标志 标记 日期 时间";
 
 /// The statement of a cell.
 pub(super) enum RowState {
@@ -45,9 +48,16 @@ pub(super) enum StateColumn {
 impl StateColumn {
     pub(super) fn detect(column: &Column) -> Option<Self> {
         let header = column.name.to_lowercase().replace(['_', ' ', '-'], "");
-        let flag = FLAGS.iter().find(|(parts, _)| parts.split(' ').any(|it| header.contains(it)));
-        let subject = header.replace("status", "").replace("状态", "");
-        let rest = OWN_STATUS.split(' ').fold(subject.clone(), |rest, word| rest.replace(word, ""));
+        let without = |words: &str, text: &str| {
+            words.split(' ').fold(text.to_owned(), |rest, word| rest.replace(word, ""))
+        };
+        let subject = without("status 状态", &header);
+        let is_own = |subject: &str| without(OWN_STATUS, subject).is_empty();
+        // `stopped_smoking` and `urine_voided` are findings.
+        let flag = FLAGS.iter().find(|(words, state)| {
+            let rest = without(words, &subject);
+            rest != subject && (*state == State::Cancelled || is_own(&rest))
+        });
         match flag {
             // A date on which a drug stops may lie in the future.
             Some((_, State::Stopped)) if column.kind == Some(Kind::EventDate) => None,
@@ -61,8 +71,8 @@ impl StateColumn {
             None if is_listed("active isactive activeflag", &header) => {
                 Some(Self::Unless(State::Inactive))
             }
-            None if subject == header => None,
-            None if rest.is_empty() => Some(Self::OwnStatus),
+            None if subject == header || column.kind == Some(Kind::EventDate) => None,
+            None if is_own(&subject) => Some(Self::OwnStatus),
             None => Some(Self::OtherStatus),
         }
     }
@@ -73,7 +83,10 @@ impl StateColumn {
         let state = match self {
             _ if is_missing(cell) => None,
             Self::Flag(state) => {
-                let is_set = is_listed(YES, &word) || column.kind == Some(Kind::EventDate);
+                let day = DateFormat::default().day(cell);
+                let is_dated = column.kind == Some(Kind::EventDate)
+                    && day.map_or_else(|why| why == Problem::Ambiguous, |day| !is_placeholder(day));
+                let is_set = is_listed(YES, &word) || is_dated;
                 (is_set || State::parse(cell) == Some(state)).then_some(state).or(void)
             }
             Self::Unless(state) => is_listed(NO, &word).then_some(state).or(void),

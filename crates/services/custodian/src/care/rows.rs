@@ -175,7 +175,8 @@ impl<'a> Row<'a> {
                 continue;
             }
             let is_visible = table.roles.details.contains(&at);
-            states.push((state, if is_visible { self.take(Some(at)) } else { WITHHELD }));
+            self.used.push(matches!(form, StateColumn::OwnStatus).then_some(at));
+            states.push((state, if is_visible { self.cell(Some(at)) } else { WITHHELD }));
         }
         states
     }

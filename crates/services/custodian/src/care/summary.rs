@@ -95,7 +95,9 @@ fn coded_resources(view: &CareView, subject: &Value) -> BTreeMap<usize, Value> {
             chosen.insert(number, states);
         } else if entry.alert && entry.standing == CareStanding::Negated {
             let code = concept(&format!("Must not be given or done: {}", entry.title), "", "");
-            let flag = json!({ "resourceType": "Flag", "status": "active", "code": code, "subject": subject });
+            let flag = json!({
+                "resourceType": "Flag", "status": "active", "code": code, "subject": subject,
+            });
             coded.insert(number, flag);
         }
     }
@@ -194,7 +196,8 @@ fn notes(view: &CareView, source: &str) -> Value {
     lines
         .push("Entries whose status is unclear are only in the text of their sections.".to_owned());
     let (title, lines) = ("About this summary", lines.iter().map(String::as_str));
-    json!({ "title": title, "code": { "text": title }, "text": ips::narrative("additional", lines) })
+    let text = ips::narrative("additional", lines);
+    json!({ "title": title, "code": { "text": title }, "text": text })
 }
 
 fn patient(patient: &CarePatient) -> Value {
@@ -206,7 +209,10 @@ fn patient(patient: &CarePatient) -> Value {
     });
     json!({
         "resourceType": "Patient",
-        "name": [{ "text": patient.name, "_text": patient.name.is_none().then(|| absent("unknown")) }],
+        "name": [{
+            "text": patient.name,
+            "_text": patient.name.is_none().then(|| absent("unknown")),
+        }],
         "gender": gender,
         "birthDate": patient.birth_date,
         "_birthDate": patient.birth_date.is_none().then(|| absent("unknown")),

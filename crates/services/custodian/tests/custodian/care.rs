@@ -258,7 +258,8 @@ fn a_summary_passes_on_the_sources_resources_without_what_is_withheld() {
             "resourceType": "MedicationRequest", "status": "active", "intent": "order",
             "subject": subject, "doNotPerform": is_forbidden, "identifier": [{ "value": "RX-77" }],
             "medicationReference": { "reference": format!("Medication/{drug}") },
-            "requester": { "display": "Dr Quill" }, "reasonReference": [{ "reference": "Condition/c" }],
+            "requester": { "display": "Dr Quill" },
+            "reasonReference": [{ "reference": "Condition/c" }],
             "note": [{ "text": "No syphilis. Check weekly. Call 13812345678." }],
             "extension": [{ "url": "http://example.org/target", "valueString": "INR 2.5" }],
         })

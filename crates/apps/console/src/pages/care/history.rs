@@ -185,7 +185,9 @@ fn by_name(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
                         details {
                             summary {
                                 (look.say("Earlier records: ", "更早的记录：")) (earlier.len())
-                                @if let Some(day) = &first.date { (look.say(", since ", "，始于 ")) (day) }
+                                @if let Some(day) = &first.date {
+                                    (look.say(", since ", "，始于 ")) (day)
+                                }
                             }
                             (list(look, &earlier, today))
                         }
@@ -216,7 +218,10 @@ fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
             (absence(look, view, CareSection::Reports))
             @for (position, report) in reports.enumerate() {
                 details .care-report open[position < OPEN_ENTRIES] {
-                    summary { (entry::headline(look, report)) " " small { (entry::dated(look, report, today)) } }
+                    summary {
+                        (entry::headline(look, report))
+                        " " small { (entry::dated(look, report, today)) }
+                    }
                     (entry::body(look, report))
                 }
             }
@@ -290,7 +295,9 @@ fn withdrawn(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
     html! {
         @if !void.is_empty() {
             details .care-group.care-apart.care-void {
-                summary { (look.text(&CareStanding::Void.title(CareSection::Other))) " (" (void.len()) ")" }
+                summary {
+                    (look.text(&CareStanding::Void.title(CareSection::Other))) " (" (void.len()) ")"
+                }
                 (list(look, &void, today))
             }
         }

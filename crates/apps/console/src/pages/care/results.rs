@@ -54,8 +54,11 @@ fn card(look: &Look, results: &[&CareEntry], today: NaiveDate) -> Markup {
                     summary {
                         @if lead.latest && rivals.is_empty() { (trend(lead, &valid)) }
                         @if let Some(before) = valid.first().filter(|it| it.date.is_some()) {
-                            (look.say(" before: ", " 上次：")) bdi { (before.value_in(look.language).unwrap_or("–")) }
-                            @if before.unit != lead.unit { " " (before.unit.as_deref().unwrap_or("?")) }
+                            (look.say(" before: ", " 上次："))
+                            bdi { (before.value_in(look.language).unwrap_or("–")) }
+                            @if before.unit != lead.unit {
+                                " " (before.unit.as_deref().unwrap_or("?"))
+                            }
                         } @else {
                             (look.say("Other results", "其他结果"))
                         }
