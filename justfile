@@ -72,7 +72,7 @@ s3:
 
 # Tests against PostgreSQL, MariaDB and SQLite. `servers.sh packages` names the Debian packages.
 odbc:
-    crates/deid/databases/tests/servers.sh cargo test --workspace --test databases --test custodian --test it -- --ignored odbc:: databases:: --skip rows_a_second
+    crates/deid/databases/tests/servers.sh cargo test --workspace --test databases --test custodian --test steward --test it -- --ignored odbc:: databases:: --skip rows_a_second
 
 # Rows a second from PostgreSQL by ODBC.
 odbc-speed:

@@ -1,4 +1,4 @@
-//! The commands of `medveil`: arguments, calls to the libraries, and output in both languages.
+//! The commands that `medveil` adds to those of `medveil-steward`, which it re-exports.
 //!
 //! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
@@ -6,21 +6,16 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `args`, `node_args` | arguments |
 //! | `command` | the commands, one file each |
-//! | `console`, `logging` | terminal output; the log of a node |
-//! | `failure`, `node_failure` | failures and exit codes; errors of nodes as failures |
-//! | `database`, `pacs` | a database or a PACS among the inputs |
+//! | `steward` | the modules of `medveil-steward`, extended for a consortium |
+//! | `node_args`, `node_failure` | the options that name a node; its errors as failures |
+//! | `logging` | the log of a node |
+//! | `pacs` | a PACS among the inputs |
 //! | `signer`, `custody_client` | `medveil-client` with a command's options and messages |
-//! | `resources` | the CPU time and memory of a run |
 
-pub mod args;
 pub mod command;
-pub mod console;
 #[cfg(feature = "node")]
 pub mod custody_client;
-pub mod database;
-pub mod failure;
 #[cfg(feature = "node")]
 mod logging;
 #[cfg(feature = "node")]
@@ -29,8 +24,13 @@ pub mod node_args;
 pub mod node_failure;
 #[cfg(feature = "node")]
 mod pacs;
-pub mod resources;
-#[doc(hidden)]
-pub mod signals;
 #[cfg(feature = "node")]
 pub mod signer;
+mod steward;
+
+#[doc(hidden)]
+pub use medveil_steward::signals;
+pub use medveil_steward::{console, failure, resources};
+#[doc(hidden)]
+pub use steward::ThisBuild;
+pub use steward::{args, database};

@@ -33,7 +33,8 @@ impl NodeArgs {
     pub fn client(&self) -> Result<Client, Failure> {
         let identity = |file| Identity { key: Key::File(file), account: self.account_id };
         let named = self.node.clone().or_else(|| std::env::var("MEDVEIL_NODE").ok());
-        let client = Client::new(named.as_deref().unwrap_or(DEFAULT_NODE))?;
+        let client =
+            Client::new(named.as_deref().unwrap_or(DEFAULT_NODE)).map_err(Failure::unusable)?;
         client.saw(self.after.unwrap_or(0));
         Ok(client.signing_in(self.key_file().map(identity)))
     }

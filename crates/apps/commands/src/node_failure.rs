@@ -1,7 +1,7 @@
 //! Turns errors of a node, its folder and its clients into failures of a command, in the user's
 //! language.
 
-use medveil_client::{AddressError, ClientError, Problem, RuleRefusal, SignerError};
+use medveil_client::{ClientError, Problem, RuleRefusal, SignerError};
 use medveil_node::Refusal;
 
 use crate::console::Console;
@@ -116,12 +116,6 @@ fn advice(refusal: &str, console: &Console) -> &'static str {
              将您加入项目组。",
         ),
         _ => "",
-    }
-}
-
-impl From<AddressError> for Failure {
-    fn from(error: AddressError) -> Self {
-        Failure::unusable(error)
     }
 }
 

@@ -26,12 +26,6 @@ pub fn refuse_secret(argument: &str) -> Result<(), Failure> {
     }
 }
 
-/// Whether an input is the address of a PACS.
-pub fn is_pacs(input: &Path) -> bool {
-    let input = input.to_string_lossy();
-    input.starts_with(Address::SCHEME) || input.starts_with(medveil_dimse::Address::SCHEME)
-}
-
 /// Saves the studies of a PACS into the folder of `--save-extract`, as a whole or not at all, and
 /// returns that folder.
 ///

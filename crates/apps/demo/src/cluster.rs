@@ -90,7 +90,7 @@ impl Member {
     /// # Errors
     /// None in practice, since the address is valid.
     pub fn client(&self) -> Result<Client, Failure> {
-        Ok(Client::after(&self.url(), &self.seen)?)
+        Client::after(&self.url(), &self.seen).map_err(Failure::unusable)
     }
 
     /// The id of its process, if it runs.

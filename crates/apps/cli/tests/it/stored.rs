@@ -1,35 +1,15 @@
 //! What released programs stored still opens. The archives in `tests/stored` were written by the
 //! commits in their names, from synthetic data and with keys that serve nothing else.
 
-use std::process::Command;
-
 use super::Home;
 #[cfg(feature = "node")]
 use super::nodes::Network;
-
-fn unpack(home: &Home, name: &str) {
-    let archive = format!("{}/tests/stored/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
-    let status = Command::new("tar").arg("-xzf").arg(archive).current_dir(home.path("")).status();
-    assert!(status.unwrap().success());
-}
-
-#[test]
-fn stored_releases_are_repeated_from_their_raw_data() {
-    for archive in ["releases-1e283d49", "releases-52e9655f"] {
-        let home = Home::new();
-        unpack(&home, archive);
-        for release in ["hipaa-limited-data-set", "hipaa-safe-harbor"] {
-            let receipt = format!("{release}/receipt.json");
-            home.ok(&["verify", &receipt, "--raw", "raw", "--key", "test-key"]);
-        }
-    }
-}
 
 #[cfg(feature = "node")]
 #[test]
 fn a_receipt_of_parquet_has_the_registered_root() {
     let home = Home::new();
-    unpack(&home, "releases-52e9655f");
+    home.unpack("steward", "releases-52e9655f");
     let root = |out: &str| {
         let receipt = home.text(&format!("{out}/receipt.json"));
         serde_json::from_str::<serde_json::Value>(&receipt).unwrap()["input_root"].clone()
@@ -66,7 +46,7 @@ fn continue_network(archive: &str, third_block: &str) {
     let settings = |network: &Network| network.home.text("network/hospital-1/node.toml");
     let fresh: toml::Table = settings(&network).parse().unwrap();
     std::fs::remove_dir_all(network.home.path("network")).unwrap();
-    unpack(&network.home, archive);
+    network.home.unpack("cli", archive);
     let stored: toml::Table = settings(&network).parse().unwrap();
     for name in ["listen", "http"] {
         let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());

@@ -178,7 +178,8 @@ fn watched(
         }
     };
     let send = move |device: u64, token: &str| -> Result<u64, Failure> {
-        let (client, bearer, mut sent) = (Client::new(address)?, format!("Bearer {token}"), 0);
+        let (client, bearer, mut sent) =
+            (Client::new(address).map_err(Failure::unusable)?, format!("Bearer {token}"), 0);
         while !stop.load(SeqCst) {
             let due_ms = from_ms + (sent * DEVICES + device) * 1000 / rate;
             std::thread::sleep(Duration::from_millis(due_ms.saturating_sub(now_ms())));

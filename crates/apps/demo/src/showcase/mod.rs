@@ -60,7 +60,7 @@ impl Showcase {
     }
 
     fn client(&self, member: &str) -> Result<Client, Failure> {
-        Ok(Client::new(&format!("http://{}", self.node(member)?))?)
+        Client::new(&format!("http://{}", self.node(member)?)).map_err(Failure::unusable)
     }
 
     /// Waits until a person's node has every block that another node has.

@@ -11,9 +11,9 @@ const MAY_RECALL: &[(&str, &str)] = &[
     ("analysis/jobs/src/error.rs", "JobError"),
     ("analysis/jobs/src/query.rs", "Query::parse_with"),
     ("analysis/syndromes/src/counts/mod.rs", "CountsError"),
-    ("apps/cli/src/parser/chinese_errors.rs", "clap's errors"),
-    ("apps/commands/src/command/verify.rs", "Check"),
-    ("apps/commands/src/console.rs", "the strings of this list, to print them"),
+    ("apps/steward/src/parser/chinese_errors.rs", "clap's errors"),
+    ("apps/steward/src/command/verify.rs", "Check"),
+    ("apps/steward/src/console.rs", "the strings of this list, to print them"),
     ("apps/desk/src/columns.rs", "ScannedInputs"),
     ("apps/desk/src/tools.rs", "Failed, DatasetError"),
     ("chain/protocol/src/refusal.rs", "Refusal"),
@@ -44,8 +44,8 @@ const MAY_RECALL: &[(&str, &str)] = &[
 /// The code that may match on the language. It defines the choice, or its two cases differ in
 /// structure.
 const MAY_BRANCH: &[&str] = &[
-    "apps/cli/src/parser/mod.rs",
-    "apps/commands/src/console.rs",
+    "apps/steward/src/parser/mod.rs",
+    "apps/steward/src/console.rs",
     "apps/console/src/pages/wallet/phrases.rs",
     "base/i18n/src/lib.rs",
     "base/web/src/",

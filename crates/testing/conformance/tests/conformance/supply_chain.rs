@@ -37,10 +37,36 @@ fn every_dependency_comes_from_crates_io() {
 /// this takes minutes.
 #[test]
 fn the_demo_has_the_features_of_the_tests() {
-    let tests = tree(&["--workspace", "-e", "all"]);
+    let tests = tree(&["--workspace", "-e", "normal,build,dev"]);
     let only: Vec<String> =
         tree(&["-p", "medveil", "-e", "normal,build"]).difference(&tests).cloned().collect();
     assert!(only.is_empty(), "compiled a second time, without what the tests add: {only:#?}");
+}
+
+#[test]
+fn the_steward_and_the_wheel_share_the_build_of_medveil() {
+    let build = |selection: &[&str]| tree(&[selection, &["-e", "normal,build"]].concat());
+    let whole = build(&["-p", "medveil", "-p", "medveil-python", "--all-features"]);
+    for selection in [
+        &["-p", "medveil"][..],
+        &["-p", "medveil-steward"],
+        &["-p", "medveil-python", "--all-features"],
+    ] {
+        let part = build(selection);
+        assert!(part.iter().any(|line| line.starts_with("target medveil-table ")));
+        assert!(part.iter().any(|line| line.starts_with("host syn ")));
+        let twice: Vec<_> = part.difference(&whole).collect();
+        assert!(twice.is_empty(), "add their features to base/workspace-features: {twice:#?}");
+    }
+}
+
+#[test]
+fn the_steward_builds_without_the_ledger() {
+    for line in tree(&["-p", "medveil-steward"]) {
+        for name in [" medveil-ledger ", " cedar-policy", " commonware", " aws-lc"] {
+            assert!(!line.contains(name), "the steward depends on {line}");
+        }
+    }
 }
 
 #[test]
@@ -153,10 +179,12 @@ fn metadata(more: &[&str]) -> Result<Value, String> {
     }
 }
 
-/// The packages, with the features with which they are compiled.
+/// The packages, with the features with which they are compiled. Macros and build scripts have
+/// their own copies, so each line begins with `host` or `target`.
 fn tree(selection: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
-        .args(["tree", "--locked", "--offline", "--prefix", "none", "--format", "{p} {f}"])
+        .args(["tree", "--locked", "--offline", "--charset", "ascii", "--format", "{p} {f}"])
+        .args(["--color", "never"])
         // Without an explicit target, the copy of a package that macros use may hide the program's.
         .args(["--target", &host()])
         .args(selection)
@@ -165,7 +193,23 @@ fn tree(selection: &[&str]) -> BTreeSet<String> {
         .expect("cargo runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).expect("cargo writes UTF-8");
-    text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    let mut packages = BTreeSet::new();
+    // The indentation of the macro or the heading below which everything is built for the host.
+    let mut host_indent = None;
+    for line in text.lines().filter(|line| !line.is_empty()) {
+        let entry = line.trim_start_matches([' ', '|', '`', '-']);
+        let indent = line.len() - entry.len();
+        let is_heading = entry.starts_with('[');
+        host_indent = host_indent.filter(|outer| indent > *outer);
+        if entry == "[build-dependencies]" || entry.contains("(proc-macro)") {
+            host_indent.get_or_insert(indent);
+        }
+        if !is_heading {
+            let platform = if host_indent.is_some() { "host" } else { "target" };
+            packages.insert(format!("{platform} {}", entry.trim_end_matches(" (*)")));
+        }
+    }
+    packages
 }
 
 fn host() -> String {

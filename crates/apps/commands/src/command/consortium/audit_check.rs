@@ -91,7 +91,7 @@ pub fn run(args: &CheckArgs, console: &Console) -> Result<(), Failure> {
     let (id, here) = (args.challenge, Path::new(""));
     let openings = match (&args.openings, &args.owner_node) {
         (Some(file), _) => Openings::File(file.clone()),
-        (None, Some(url)) => Openings::Node(signer.client().at(url)?),
+        (None, Some(url)) => Openings::Node(signer.client().at(url).map_err(Failure::unusable)?),
         (None, None) => Openings::Node(signer.client().clone()),
     };
     let plan = Check {

@@ -370,7 +370,7 @@ fn replace(
 pub(super) fn check_forks(network: &Network, console: &Console) -> Result<(usize, usize), Failure> {
     let mut digests: BTreeMap<u64, Vec<String>> = BTreeMap::new();
     for member in network.members().iter().filter(|member| member.pid().is_some()) {
-        let client = medveil_client::Client::new(&member.url())?;
+        let client = medveil_client::Client::new(&member.url()).map_err(Failure::unusable)?;
         let mut cursor = String::new();
         loop {
             let page = client

@@ -137,7 +137,7 @@ impl Network {
 
     /// A client that shows the present state of a member's node, even if the node is behind.
     pub fn observer(&self, index: usize) -> Result<Client, Failure> {
-        Ok(Client::new(&self.cluster.members[index].url())?)
+        Client::new(&self.cluster.members[index].url()).map_err(Failure::unusable)
     }
 
     /// A member's administrator.

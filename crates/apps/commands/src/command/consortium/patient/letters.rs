@@ -26,7 +26,7 @@ use serde_json::json;
 
 use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, bounded, parse_span};
-use crate::command::consortium::register::{Hospital, some_rows};
+use crate::command::consortium::register::{Hospital, failed, some_rows};
 use crate::command::consortium::{evidence, output};
 use crate::command::write_new;
 use crate::console::Console;
@@ -77,7 +77,8 @@ struct Letter {
 
 pub(super) fn run(args: &LettersArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
-    let mut ids = patient_ids(&args.file, &crate::command::job(&args.run, &never, &|_| ()))?;
+    let mut ids = patient_ids(&args.file, &crate::command::job(&args.run, &never, &|_| ()))
+        .map_err(failed)?;
     let mut unknown: HashSet<String> = ids.iter().cloned().collect();
     if unknown.len() > MAX_LETTERS {
         return Err(Failure::invalid(message!(

@@ -12,7 +12,7 @@ use medveil_protocol::register::RegisterExtract;
 use medveil_protocol::{StateValue, WithProof, build, paths};
 use serde_json::json;
 
-use super::Hospital;
+use super::{Hospital, failed};
 use crate::command::consortium::output::get;
 use crate::command::write_new;
 use crate::console::Console;
@@ -59,10 +59,10 @@ pub fn extract(args: &ExtractArgs, console: &Console) -> Result<(), Failure> {
     let (value, proof) = state.body.value.zip(state.proof).ok_or_else(nothing)?;
     let value = hex::decode(value).map_err(Failure::unusable)?;
     let posted = Versioned::<Register>::decode(&value).map_err(Failure::unusable)?;
-    let view = View::open(&settings.folder, &posted)?;
+    let view = View::open(&settings.folder, &posted).map_err(failed)?;
     let entries = match &args.record {
-        Some(patient) => vec![view.entry(patient)?.0],
-        None => view.sample(args.seed.as_deref().unwrap_or_default(), args.size)?,
+        Some(patient) => vec![view.entry(patient).map_err(failed)?.0],
+        None => view.sample(args.seed.as_deref().unwrap_or_default(), args.size).map_err(failed)?,
     };
     if entries.iter().all(|entry| entry.decisions.is_empty()) {
         return Err(nothing());

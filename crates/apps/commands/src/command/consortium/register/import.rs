@@ -21,7 +21,7 @@ use medveil_ledger::state::patient::Patient;
 use medveil_protocol::{Record, paths};
 use serde::Serialize;
 
-use super::{Hospital, note_unchecked_ids, some_rows};
+use super::{Hospital, failed, note_unchecked_ids, some_rows};
 use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, digest_of};
 use crate::console::Console;
@@ -160,21 +160,22 @@ fn run(
     defaults.digest = args.form_of.as_deref().map(digest_of).transpose()?;
     let (names, store) = (names(&signer, console)?, hospital.store()?);
 
-    let recorder = Recorder::open(&hospital.settings, &hospital.ledger, hospital.id)?;
-    if let Some(interrupted) = recorder.pending()? {
+    let recorder =
+        Recorder::open(&hospital.settings, &hospital.ledger, hospital.id).map_err(failed)?;
+    if let Some(interrupted) = recorder.pending().map_err(failed)? {
         // A refusal is harmless if the interrupted command's own transaction came first.
         let refused = refusal(&signer.ask(interrupted, console)?, console);
-        if let (Some(refused), Some(_)) = (refused, recorder.pending()?) {
+        if let (Some(refused), Some(_)) = (refused, recorder.pending().map_err(failed)?) {
             return Err(refused);
         }
     }
-    let mut import = Import::begin(&recorder, &store, &defaults, &names)?;
+    let mut import = Import::begin(&recorder, &store, &defaults, &names).map_err(failed)?;
     import.keeps_broader = args.keep_broader;
     let read = read(&mut import);
     let skipped = import.skipped_parts().map(|part| part.describe());
     let skipped = Vec::from_iter(skipped.map(|it| it.in_language(console.language()).to_owned()));
     skipped.iter().for_each(|part| console.note(part));
-    let recorded = read.map_err(Failure::from).and_then(|()| {
+    let recorded = read.map_err(failed).and_then(|()| {
         if import.skipped_parts().any(|part| part.is_suspect) {
             return Err(Failure::invalid(message!(
                 "consent.skipped_part",
@@ -191,17 +192,19 @@ fn run(
                 "未记录任何内容：无效的记录可能是拒绝或撤回"
             )));
         }
-        Ok((import.store(accept_loss)?, post(&recorder, &signer, console)?))
+        Ok((import.store(accept_loss).map_err(failed)?, post(&recorder, &signer, console)?))
     });
     let (summary, height) = match recorded {
         Ok(recorded) => recorded,
         Err(failure) => {
-            findings(import.reject()?, files).iter().for_each(|finding| finding.print(console));
+            findings(import.reject().map_err(failed)?, files)
+                .iter()
+                .for_each(|finding| finding.print(console));
             note_holds(faulty_rows(&store)?, console);
             return Err(failure);
         }
     };
-    let mut found = import.finish(&summary)?;
+    let mut found = import.finish(&summary).map_err(failed)?;
     drop(recorder);
     check_patients(&mut found, &hospital, &store, console)?;
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
@@ -227,7 +230,7 @@ fn post(
     signer: &Signer,
     console: &Console,
 ) -> Result<Option<u64>, Failure> {
-    let Some(action) = recorder.pending()? else { return Ok(None) };
+    let Some(action) = recorder.pending().map_err(failed)? else { return Ok(None) };
     let answer = signer.ask(action, console).inspect_err(|_| {
         console.note(console.text(
             "the decisions are stored; the node will post them as soon as it can",
@@ -235,7 +238,7 @@ fn post(
         ));
     })?;
     if let Some(refused) = refusal(&answer, console) {
-        recorder.discard()?;
+        recorder.discard().map_err(failed)?;
         return Err(refused);
     }
     Ok(answer.height())
@@ -250,7 +253,7 @@ fn check_patients(
 ) -> Result<(), Failure> {
     let spellings = hospital.spellings(found.patients())?;
     if spellings.is_complete() {
-        found.check_ids(&spellings, store)?;
+        found.check_ids(&spellings, store).map_err(failed)?;
     } else {
         note_unchecked_ids(console);
     }

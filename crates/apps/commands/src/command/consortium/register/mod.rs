@@ -95,22 +95,21 @@ fn note_unchecked_ids(console: &Console) {
     ));
 }
 
-impl From<RegisterError> for Failure {
-    fn from(error: RegisterError) -> Self {
-        match error {
-            RegisterError::Invalid(message) => Failure::invalid(message),
-            RegisterError::Table(error) => error.into(),
-            RegisterError::Incomplete { batch } => Failure::refusal(message!(
-                "custodian.register_incomplete",
-                "the consent register does not match batch {batch} on the ledger; nothing was \
-                 changed. First repeat the imports and records since the backup, in their order. \
-                 If some are lost, use `consent import --accept-loss`",
-                "知情同意登记簿与账本上的第 {batch} 批不符，未作任何更改。\
-                 请先按原顺序重做备份之后的导入和代录；\
-                 如有记录无法找回，请用 `consent import --accept-loss`"
-            )),
-            error => Failure::unusable(error),
-        }
+/// An error of the consent register as the failure of a command.
+pub(super) fn failed(error: RegisterError) -> Failure {
+    match error {
+        RegisterError::Invalid(message) => Failure::invalid(message),
+        RegisterError::Table(error) => error.into(),
+        RegisterError::Incomplete { batch } => Failure::refusal(message!(
+            "custodian.register_incomplete",
+            "the consent register does not match batch {batch} on the ledger; nothing was \
+             changed. First repeat the imports and records since the backup, in their order. \
+             If some are lost, use `consent import --accept-loss`",
+            "知情同意登记簿与账本上的第 {batch} 批不符，未作任何更改。\
+             请先按原顺序重做备份之后的导入和代录；\
+             如有记录无法找回，请用 `consent import --accept-loss`"
+        )),
+        error => Failure::unusable(error),
     }
 }
 

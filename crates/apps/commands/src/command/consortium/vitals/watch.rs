@@ -55,7 +55,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const LINE: u64 = 4096;
 
 pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
-    let gateway = Client::new(&args.gateway)?;
+    let gateway = Client::new(&args.gateway).map_err(Failure::unusable)?;
     if args.gateway.strip_prefix("http://").is_some_and(|place| !is_here(place)) {
         return Err(Failure::unusable(
             console.text("a remote gateway needs https://", "其他机器上的网关须使用 https://"),

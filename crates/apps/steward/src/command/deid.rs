@@ -1,0 +1,497 @@
+//! `medveil deid`.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+
+use clap::Args;
+use medveil_deid_core::assess::Joined;
+use medveil_deid_core::decisions::Decisions;
+use medveil_deid_core::detect::{Strength, detect_value, hidden_identifier};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::linked_codes::LinkedPatients;
+use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::study::Study;
+use medveil_errors::{Message, message};
+use medveil_report::{Document, Report, Warning, counted};
+use medveil_run::{
+    self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
+};
+use serde_json::json;
+
+use super::explanation::Explanation;
+use super::plan_file::{load_plan, load_schema, plan_folder, version_of_study};
+use super::{extract_summary, image_review};
+use super::{job, known, read_key, total_size, write_new};
+use crate::args::DeidArgs;
+use crate::console::{Console, interruptible, wrap};
+use crate::database;
+use crate::extension::Extension;
+use crate::failure::Failure;
+use crate::resources::Resources;
+
+/// Finds mistakes in the arguments that show without the data.
+///
+/// # Errors
+/// As [`run`].
+pub fn check(args: &DeidArgs<impl Args>) -> Result<(), Failure> {
+    if let Some(model) = load_plan(&args.plan)?.population_model() {
+        return Err(DatasetError::NoPopulation { model: model.to_owned() }.into());
+    }
+    image_review::with_decisions(load_plan(&args.plan)?, args.image_decisions.as_deref())?;
+    args.key.as_deref().map(read_key).transpose()?;
+    args.known.as_deref().map(known::open).transpose()?;
+    let stage = Stage::new(&args.out, &[], args.overwrite);
+    stage.map(drop).map_err(Failure::invalid)
+}
+
+const STAGES: [(&str, &str); 3] = [
+    ("studying the data", "分析数据"),
+    ("de-identifying", "去标识化"),
+    ("measuring and checking", "度量与核查"),
+];
+
+/// De-identifies files or folders.
+pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Result<(), Failure> {
+    let start = Instant::now();
+    let plan = load_plan(&args.plan)?;
+    let options = options(args)?;
+    let plan = version_of_study(plan, &args.plan, &options, console);
+    let plan = image_review::with_decisions(plan, args.image_decisions.as_deref())?;
+    let plan = options.apply(plan).map_err(Failure::invalid)?;
+    if plan.links() {
+        // Before anything is taken from a quota.
+        check(args)?;
+        E::link(args, &plan, console)?;
+    }
+    let decisions = options.decisions.clone();
+    let run = Run::new(plan, options).map_err(Failure::invalid)?;
+    let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
+    let Request { plan, study, .. } = request;
+    if let Some((list, path)) = study.known().zip(args.known.as_deref()) {
+        known::report(list, path, console);
+    }
+    if let Some(roster) = study.roster() {
+        console.report(roster.report());
+    }
+    let explanation = begin_explanation(args)?;
+    let cancelled = interruptible();
+    let bar = console.stages(total_size(&args.inputs), STAGES);
+    let progress = |bytes| bar.inc(bytes);
+    let target = args.into.as_deref().map(database::open).transpose()?;
+    let mut deliver = |receipt: &Receipt, folder: &Path| {
+        if args.by_patient {
+            dataset::group_images_by_patient(receipt, folder).map_err(|error| {
+                String::from(message!(error, "--by-patient: {error}", "--by-patient：{error}"))
+            })?;
+        }
+        let piped = match (args.stdout, &receipt.files[..]) {
+            (false, _) => None,
+            (true, [file]) => Some(folder.join(&file.path)),
+            (true, files) => {
+                return Err(message!(
+                    "output.delivery",
+                    "--stdout is for one file, and the release has {}",
+                    "--stdout 只适用于单个文件，而发布包有 {} 个",
+                    files.len()
+                )
+                .into());
+            }
+        };
+        if let Some(target) = &target {
+            target.write(receipt, folder, args.overwrite)?;
+        }
+        piped.map_or(Ok(()), |path| {
+            console.copy(&path).map_err(|error| {
+                message!(error, "standard output: {error}", "标准输出：{error}").into()
+            })
+        })
+    };
+    let job = job(&args.run, &cancelled, &progress);
+    let released =
+        dataset::deidentify_and_deliver(&request, &args.out, args.overwrite, &job, &mut deliver);
+    bar.finish_and_clear();
+    let released = match released {
+        Err(DatasetError::Refused { reasons, report }) => {
+            return Err(refused(&reasons, &report, study, args, console));
+        }
+        other => other?,
+    };
+    if let Some((mut explanation, decisions)) = explanation.zip(decisions) {
+        explanation.add_run(&decisions, &released.receipt)?;
+        explanation.finish()?;
+    }
+    let document = Document::new(&released.report, study);
+    let steward = write_for_steward(&document, args, console)?;
+    let sheet = beside_release(&args.out, ".images.steward.html");
+    let sheet = image_review::write_sheet(plan, study, sheet, console)?;
+    let (receipt, figures) = (&released.receipt, &released.figures);
+    if args.json {
+        return console.json(&json!({
+            "out": args.out,
+            "plan": plan.head.name,
+            "plan_version": plan.head.version,
+            "plan_sha256": hex(&receipt.plan_sha256),
+            "study": study.id(),
+            "day": receipt.day,
+            "files": figures.files,
+            "output_root": hex(&receipt.output_root),
+            "risk": figures.risk,
+            "linked": receipt.linked,
+            "earlier": receipt.earlier,
+            "linkage": released.report.linkage,
+            "utility": figures.utility,
+            "conclusion": document.conclusion,
+            "grading": document.grading,
+            "lost_columns": document.lost_columns,
+            "workload": document.workload,
+            "steward_report": steward,
+            "contact_sheet": sheet,
+            "skipped": released.skipped,
+            "verdict": released.report.verdict,
+            "open_questions": released.report.warnings(Warning::QUESTION).count(),
+            "review": extract_summary::review(&released.report),
+            "notes": released.notes.iter().map(|(file, notes)| (file.clone(), json!(notes)))
+                .collect::<serde_json::Map<_, _>>(),
+            "warnings": released.report.files.iter().map(|file| {
+                let urgent = file.warnings.iter().filter(|warning| is_urgent(warning));
+                (file.path.clone(), json!(urgent.collect::<Vec<_>>()))
+            }).collect::<serde_json::Map<_, _>>(),
+            "unused_rules": released.unused.iter().map(|rule| rule + 1).collect::<Vec<_>>(),
+            "resources": Resources::since(start),
+        }));
+    }
+    summary(&released, plan, console);
+    extract_summary::losses(&document, console);
+    console.note("");
+    if warnings(&released, plan, console) {
+        console.note("");
+    }
+    extract_summary::risk(&document, console);
+    places(args, plan, study, (&steward, sheet.as_deref()), console);
+    extract_summary::conclusion(&document, &released.report, console);
+    next_step(&document, args, &steward, console);
+    Ok(())
+}
+
+/// Prints where the release and the steward's files are, and what a later run must know.
+fn places(
+    args: &DeidArgs<impl Args>,
+    plan: &Plan,
+    study: &Study,
+    (steward, sheet): (&Path, Option<&Path>),
+    console: &Console,
+) {
+    console.note("");
+    if args.key.is_none() {
+        console.wrapped(console.text(
+            "no key file was given: this release cannot be extended, restored or proven later",
+            "未提供密钥文件：此发布包日后无法追加、还原或证明",
+        ));
+    }
+    if plan.reckons_ages() {
+        console.note(format_args!(
+            "{} {}",
+            console.text("ages are calculated as of", "年龄计算基准日："),
+            study.day().to_iso(),
+        ));
+    }
+    console.note(format_args!("{} {}", console.text("release:", "发布包："), args.out.display()));
+    let label =
+        console.text("confidential report, for the steward only:", "内部报告（请勿外传）：");
+    console.warn(format_args!("{label} {}", steward.display()));
+    if let Some(sheet) = sheet {
+        let label =
+            console.text("images to review, with patient data:", "待审核的图像（含患者数据）：");
+        console.warn(format_args!("{label} {}", sheet.display()));
+        if args.key.is_none() {
+            console.wrapped(console.text(
+                "  decisions can only be applied if this run has --key; repeat it before review",
+                "  本次运行须带 --key，审核决定才能生效；请先重新运行，再审核",
+            ));
+        }
+    }
+}
+
+fn next_step(document: &Document, args: &DeidArgs<impl Args>, steward: &Path, console: &Console) {
+    let has_questions = document.conclusion.as_ref().is_some_and(|found| found.open_questions > 0);
+    let (steward, out) = (steward.display(), args.out.display());
+    let (en, zh) = if document.sharing().is_refusal() {
+        (
+            format!("Next: read {steward}, change the plan, and run again."),
+            format!("下一步：阅读 {steward}，修改方案后重新运行。"),
+        )
+    } else if has_questions && args.key.is_some() {
+        (
+            "Next: answer the questions with `medveil review` and the same --key and --study, and \
+             run again."
+                .to_owned(),
+            "下一步：用 `medveil review` 答复问题（指定相同的 --key 和 --study），再重新运行。"
+                .to_owned(),
+        )
+    } else if has_questions {
+        (
+            "Next: answer the questions with `medveil review`, and run again.".to_owned(),
+            "下一步：用 `medveil review` 答复问题，再重新运行。".to_owned(),
+        )
+    } else {
+        (
+            format!("Next: have {steward} signed before you hand over {out}."),
+            format!("下一步：请负责人签署 {steward}，之后才可交付 {out}。"),
+        )
+    };
+    console.note(wrap(console.text(&en, &zh), 0));
+}
+
+fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
+    let mut options = RunOptions::default();
+    options.key.clone_from(&args.key);
+    options.known.clone_from(&args.known);
+    options.patients.clone_from(&args.patients);
+    options.crosswalk.clone_from(&args.crosswalk);
+    options.study.clone_from(&args.study);
+    options.subject.clone_from(&args.subject);
+    options.need.clone_from(&args.need);
+    options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
+    options.require_reviewed = args.require_reviewed;
+    options.seed = args.seed.as_ref().map(|seed| seed.0);
+    options.recipient = args.recipient.unwrap_or_default();
+    options.workload.clone_from(&args.workload);
+    options.decisions = args.explain.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
+    options.review_images = true;
+    options.plan_folder = plan_folder(&args.plan).map(Path::to_path_buf);
+    options.earlier.clone_from(&args.earlier);
+    options.trial.clone_from(&args.trial);
+    Ok(options)
+}
+
+/// Begins the file of `--explain`, if it is asked for.
+fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, Failure> {
+    let plan = PathBuf::from(&args.plan);
+    let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
+    let read = read.chain(&args.patients).chain(&args.crosswalk);
+    let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
+    args.explain.as_deref().map(begin).transpose()
+}
+
+/// Writes the report with exact figures about the raw data. It is beside the release and not in it,
+/// and only this user can read it.
+fn write_for_steward(
+    report: &Document,
+    args: &DeidArgs<impl Args>,
+    console: &Console,
+) -> Result<PathBuf, Failure> {
+    let beside = || beside_release(&args.out, ".steward.html");
+    let path = args.steward_report.clone().unwrap_or_else(beside);
+    let text = match path.extension().is_some_and(|ending| ending == "json") {
+        true => report.to_json_text(),
+        false => report.to_html(console.language()),
+    };
+    // A report at the default path belongs to the previous release, so it may be replaced.
+    let overwrite = args.overwrite || args.steward_report.is_none();
+    write_new(&path, text.as_bytes(), overwrite, true)?;
+    Ok(path)
+}
+
+/// The path of the release with a suffix.
+fn beside_release(out: &Path, suffix: &str) -> PathBuf {
+    // `.` and `..` do not contain the name of the folder.
+    let named = out.file_name().map(|_| out.to_owned());
+    let folder = named.or_else(|| out.canonicalize().ok()).unwrap_or_default();
+    let mut name = folder.file_name().unwrap_or_default().to_owned();
+    name.push(suffix);
+    folder.with_file_name(name)
+}
+
+/// Reports that nothing is released. The report on the refused release shows where the risk lies,
+/// so that the plan can be changed.
+fn refused(
+    reasons: &[String],
+    report: &Report,
+    study: &Study,
+    args: &DeidArgs<impl Args>,
+    console: &Console,
+) -> Failure {
+    let mut message = console.text("the release is refused", "拒绝发布").to_owned();
+    for reason in reasons {
+        message += "\n  ";
+        // Only the refusal for open questions comes before any file is read to its end.
+        match report.files.is_empty() {
+            true => message += &wrap(&format!("  {reason}"), 4)[2..],
+            false => message += reason,
+        }
+    }
+    // The residual check gives its own advice.
+    if report.reasons.is_empty() && report.files.iter().all(|file| file.reasons.is_empty()) {
+        return Failure::refusal(Message::verbatim(message).or_code("release.refused"));
+    }
+    message += "\n";
+    match &args.refused_report {
+        None if !args.need.is_empty() => {
+            message += console
+                .text("--refused-report FILE writes a report", "--refused-report FILE 可写出报告");
+        }
+        None => {
+            message += console.text(
+                "generalise or drop more quasi-identifiers in the plan; --refused-report FILE \
+                 writes a report on where the risk lies",
+                "请在方案中进一步泛化或删除准标识符；--refused-report FILE \
+                 可写出说明风险所在的报告",
+            );
+        }
+        Some(path) => {
+            let html = Document::new(report, study).to_html(console.language());
+            match write_new(path, html.as_bytes(), args.overwrite, false) {
+                Err(failure) => return failure,
+                Ok(()) => {
+                    message += console.text("where the risk lies: ", "风险所在：");
+                    message += &path.display().to_string();
+                }
+            }
+        }
+    }
+    Failure::refusal(Message::verbatim(message).or_code("release.refused"))
+}
+
+/// Prints what the run did to files and columns. The report has the details.
+fn summary(released: &Released, plan: &Plan, console: &Console) {
+    extract_summary::records(released, console);
+    for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
+        console.wrapped(note.words.in_language(console.language()));
+    }
+    extract_summary::joins(&released.report, console);
+    if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
+        console.wrapped(console.say(
+            format!(
+                "pseudonyms of the consortium: {} by identity number, {by_name} by name and birth \
+                 date; {} nobody elsewhere",
+                counted(by_id, "patient", "patients"),
+                counted(unidentified, "has neither and matches", "have neither and match")
+            ),
+            format!(
+                "联盟假名：{by_id} 名患者按身份证号，{by_name} 名按姓名与出生日期；\
+                 {unidentified} 名两者皆无，与他院均不匹配"
+            ),
+        ));
+    }
+    if let Some(earlier) = &released.receipt.earlier {
+        let Joined { patients, min_class, .. } = earlier.joined;
+        console.wrapped(format_args!(
+            "{}{}{}{}",
+            console.text("with earlier releases: ", "与历次发布联合："),
+            console.count(patients, ["patient", "patients", "名患者"]),
+            console.text("; smallest joined class: ", "；最小联合等价类："),
+            console.count(min_class, ["patient", "patients", "名"]),
+        ));
+    }
+    idle_rules(&released.unused, plan, console);
+    super::left_out::print_unreleased(released, console);
+    console.note("");
+    for (title, names) in released.report.treated_columns() {
+        let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
+        console.wrapped(format_args!("{title}{colon}{}", console.list(&names, 40)));
+    }
+}
+
+/// Prints what the steward must look at. Returns whether there was anything.
+fn warnings(released: &Released, plan: &Plan, console: &Console) -> bool {
+    let mut lines = urgent(&released.report, console);
+    lines.extend(extract_summary::attention(&released.report, console));
+    lines.extend(extract_summary::remarks(released, console));
+    let names_person = |file: &&FileReceipt| names_person(&file.path);
+    if let Some(file) = released.receipt.files.iter().find(names_person) {
+        let advice = console.text(
+            ": the name seems to identify a person, and is kept; rename the file or sheet and run \
+             again",
+            "：名称疑似含个人信息且会保留：请重命名文件或工作表后再运行",
+        );
+        lines.push(format!("{}{advice}", file.path));
+    }
+    let formats = released.receipt.files.iter().map(|file| Format::described(&file.format));
+    if !plan.infers_schema()
+        && formats.flatten().any(|format| format.facts().is_named_after_patients)
+    {
+        let advice = console.text(
+            "file names are kept: if they name patients, rename the inputs and run again",
+            "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",
+        );
+        lines.push(advice.to_owned());
+    }
+    lines.extend(extract_summary::unsettled(&released.report, console));
+    if !lines.is_empty() {
+        console.note(console.text("Check before you sign:", "签署前请核对："));
+    }
+    lines.iter().for_each(|line| console.warn(format_args!("  {line}")));
+    !lines.is_empty()
+}
+
+/// Whether the name of a file seems to be that of a person, or holds an identifier.
+fn names_person(path: &str) -> bool {
+    let name = Path::new(path).file_stem().unwrap_or_default().to_string_lossy();
+    // A single English word may be a surname or a subject: `rose`, `waters`.
+    let is_clear = !name.is_ascii() || name.contains(' ');
+    let mut kinds = detect_value(&name).into_iter();
+    hidden_identifier(&name).is_some()
+        || is_clear
+            && kinds.any(|(kind, sure)| kind == Kind::PersonName && sure >= Strength::Pattern)
+}
+
+/// Whether a warning also appears on the console.
+fn is_urgent(warning: &Warning) -> bool {
+    warning.is_urgent() || warning.code == "direct-identifiers-kept"
+}
+
+/// The urgent warnings, each once with its files.
+fn urgent(report: &Report, console: &Console) -> Vec<String> {
+    const FEW: usize = 3;
+    let mut told: Vec<(&str, Vec<&str>)> = Vec::new();
+    for file in &report.files {
+        for warning in file.warnings.iter().filter(|warning| is_urgent(warning)) {
+            let words = warning.words.in_language(console.language());
+            match told.iter_mut().find(|(said, _)| *said == words) {
+                Some((_, files)) => files.push(&file.path),
+                None => told.push((words, vec![&file.path])),
+            }
+        }
+    }
+    let line = |(words, files): (&str, Vec<&str>)| {
+        let files = match files.len() {
+            ..=FEW => files.join(", "),
+            many => format!("{many} {}", console.text("files", "个文件")),
+        };
+        format!("{files}: {words}")
+    };
+    told.into_iter().map(line).collect()
+}
+
+/// Prints the rules that matched nothing and may be misspelt. A general plan has many rules for
+/// data that an extract lacks, and only the report lists those.
+fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
+    const FEW: usize = 8;
+    let mut rules = rules.to_vec();
+    if rules.len() > FEW {
+        rules.retain(|rule| matches!(plan.rules[*rule].matcher, Match::Column(_)));
+    }
+    for rule in rules.iter().take(FEW) {
+        let matcher = &plan.rules[*rule].matcher;
+        console.warn(format_args!(
+            "{} {} ({matcher}): {}",
+            console.text("rule", "规则"),
+            rule + 1,
+            match matcher {
+                Match::Column(_) => console.text("no column has this name", "没有此名称的列"),
+                Match::Kind(_) => console.text("no column is of this kind", "没有此种类的列"),
+                _ => console.text("it matched nothing", "未匹配任何元素"),
+            },
+        ));
+    }
+    if let Some(more) = extract_summary::more(rules.len().saturating_sub(FEW), console) {
+        console.warn(format_args!("  {more}"));
+    }
+}
+
+fn hex(hash: &[u8; 32]) -> String {
+    hash.iter().map(|byte| format!("{byte:02x}")).collect()
+}

@@ -1,0 +1,479 @@
+//! The Chinese help of the steward's commands, arguments and values.
+//!
+//! The English help is on the arguments themselves, where clap reads it. Tests of `medveil` check
+//! that every item has a text, and every text an item.
+
+/// A program's Chinese help: that of the steward's commands, and these groups of tables.
+#[derive(Clone, Copy)]
+pub struct ChineseHelp(pub &'static [&'static [&'static [Texts]]]);
+
+impl ChineseHelp {
+    /// The text of an item of a command.
+    pub fn text(self, path: &str, item: &str) -> Option<&'static str> {
+        self.find(path, item).map(|(_, text)| text)
+    }
+
+    /// The text of an item, with the path where it was found: its command's, or [`SHARED`].
+    pub fn find(self, path: &str, item: &str) -> Option<(&'static str, &'static str)> {
+        [path, SHARED].into_iter().find_map(|wanted| {
+            self.texts().filter(|(command, _)| *command == wanted).find_map(|(command, items)| {
+                items.iter().find(|(name, _)| *name == item).map(|(_, text)| (*command, *text))
+            })
+        })
+    }
+
+    /// Every command with its texts.
+    pub fn texts(self) -> impl Iterator<Item = &'static Texts> {
+        TEXTS.iter().chain(self.0.iter().copied().flatten().copied().flatten())
+    }
+}
+
+/// The path of a command, with the texts of its items.
+pub type Texts = (&'static str, &'static [(&'static str, &'static str)]);
+
+/// The path that stands for every command.
+pub const SHARED: &str = "*";
+
+/// The texts of all commands. An item is `about`, `long` (which `--help` shows instead of `about`),
+/// `after`, the id of an argument, or `id=value` for one of its values. The path of the root is
+/// empty.
+const TEXTS: &[Texts] = &[
+    (
+        SHARED,
+        &[
+            ("lang", "提示信息的语言 [默认：随系统区域设置]"),
+            ("lang=zh", "中文"),
+            ("lang=en", "英文"),
+            ("help", "显示帮助（-h 为简要，--help 为详细）"),
+            ("version", "显示版本"),
+            ("json", "以一个 JSON 对象输出结果"),
+            ("overwrite", "覆盖已有文件"),
+            ("key", "密钥文件"),
+            ("threads", "工作线程数 [默认：全部处理器核心]"),
+            ("memory", "处理中的数据最多占用的内存，如 200MB"),
+            ("max_record", "单条记录的最大长度"),
+            (
+                "encoding",
+                "CSV 文件的编码，如 gb18030、big5、shift_jis、windows-1252、utf-16 [默认：\
+                 自动识别]",
+            ),
+            ("delimiter", r"CSV 文件的分隔符，如 ';' 或 '\t' [默认：自动识别]"),
+            ("no_header", "CSV 文件没有标题行；各列依次称为 column1、column2……"),
+            ("skip_rows", "CSV 文件标题行之上的行数，如大标题 [默认：自动识别]"),
+            (
+                "query",
+                "向 INPUT 所指数据库（odbc:DSN=..）提出的查询：SQL 文件，或存放此类文件的文件夹，\
+                 每个文件得到一个表",
+            ),
+            ("time_zone", "以 UTC 存储的 Parquet 时间戳所属的时区，如 Asia/Shanghai"),
+            (
+                "input_formats",
+                "全部文件或匹配文件的格式，如 '*.txt=text'：csv、parquet、fhir-json、fhir-ndjson、\
+                 hl7、dicom、text、auto（按内容识别）或 skip（跳过）[默认：自动识别]",
+            ),
+            ("table", "该数据库中的一个表，全部读取"),
+            (
+                "save_extract",
+                "把数据库或 PACS 给出的数据（患者数据）保存在此文件夹，以便日后重做处理",
+            ),
+            ("date_order", "03/04/2024 这类日期的读法 [默认：依同列其他日期判断]"),
+            ("date_order=day-first", "4 月 3 日"),
+            ("date_order=month-first", "3 月 4 日"),
+            ("date_order=year-first", "两位数年份在前：03/04/05 为 2003 年 4 月 5 日"),
+        ],
+    ),
+    (
+        "",
+        &[(
+            "after",
+            "示例，从零开始到一份经过核验的发布包：
+  medveil synth --patients 1000 --seed 1 --out hospital
+  medveil scan hospital/visits.csv
+  medveil key new --out hospital.key
+  medveil deid hospital/visits.csv --plan hipaa-safe-harbor --key hospital.key --out release
+  medveil verify release/receipt.json
+
+退出码：0 完成；1 被拒绝或核验不通过；2 用法有误或输入无法读取；3 须由其他版本判定。",
+        )],
+    ),
+    ("help", &[("about", "显示帮助，或某个命令的帮助")]),
+    (
+        "scan",
+        &[
+            ("about", "识别数据中有什么，并起草方案"),
+            (
+                "after",
+                "示例：\n  medveil scan extract.csv --write-plan draft.toml\
+                 \n  medveil scan extract.csv --write-hierarchies hierarchies",
+            ),
+            (
+                "inputs",
+                "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；\
+                 dicomweb:URL 或 dimse:AE_TITLE@HOST:PORT 表示 PACS",
+            ),
+            ("write_plan", "把方案草案写入此文件"),
+            ("write_schema", "写出推断的结构文件，核对后交给 `deid --schema`"),
+            ("schema", "结构文件；未写明的部分自动推断"),
+            ("write_hierarchies", "为每个准标识符写出泛化层次文件（ARX 格式）；其中含有数据中的值"),
+            ("quasi_identifiers", "为哪些列写出泛化层次 [默认：识别为准标识符的列]"),
+            ("full", "用全部规则检查每一个值，而不是抽样"),
+            ("evidence", "逐个文件列出每一列，以及其种类的置信度和依据"),
+        ],
+    ),
+    (
+        "review",
+        &[
+            ("about", "列出数据中存疑的列与关联键，并记录您的回答"),
+            (
+                "after",
+                "示例：
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml \\
+      --answer visits.yrs=age
+
+在终端中，指定 --schema 而不加 --answer 时会逐一提问。输出中含有患者数据。",
+            ),
+            ("inputs", "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库"),
+            ("plan", "发布所用的方案：方案文件，或内置方案的名称"),
+            ("schema", "保存回答的结构文件；不存在则新建，否则改写"),
+            ("answer", "回答，写作 表.列=回答；只写 表.列 表示采用建议，表.列=all 表示整组采用"),
+            ("key", "发布所用的密钥文件；指定后，也列出本研究此前的发布引出的问题"),
+            ("study", "研究编号 [默认：方案名称]"),
+            ("earlier", "此前发布的文件夹，与 `deid` 的同名选项相同"),
+            ("subject", "标识患者的列，可写作 表.列 [默认：按方案，否则自动推断]"),
+        ],
+    ),
+    (
+        "deid",
+        &[
+            ("require_reviewed", "仍有关于列的问题待确认时拒绝发布（见 `medveil review`）"),
+            ("need", "研究必需的列，可写列名或类别；其他列优先泛化"),
+            ("about", "按方案对文件或文件夹去标识化"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil deid extract/ --plan gbt-37964-controlled --key hospital.key --study \
+                 dm-2026 --out release\n\n\
+                 PLAN 是方案文件，或内置方案的名称（见 `medveil plan list`）。",
+            ),
+            (
+                "inputs",
+                "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；\
+                 dicomweb:URL 或 dimse:AE_TITLE@HOST:PORT 表示 PACS",
+            ),
+            ("plan", "方案文件，或内置方案的名称"),
+            ("out", "发布包写入此文件夹"),
+            ("into", "同时把发布的表写入数据库：odbc:DSN=.."),
+            ("by_patient", "按发布后的患者编号，将图像写为 患者/检查/序列/实例.dcm"),
+            ("stdout", "同时把发布的数据写到标准输出（仅限单个文件）"),
+            ("key", "密钥文件 [默认：临时密钥，用后即弃]"),
+            ("study", "研究编号：假名与日期平移仅在同一研究内一致 [默认：方案名称]"),
+            ("subject", "标识患者的列，可写作 表.列 [默认：按方案，否则自动推断]"),
+            ("schema", "由 `scan --write-schema` 写出的结构文件；未写明的部分自动推断"),
+            ("seed", "64 位十六进制数，用以改变噪声 [默认：由密钥与研究得出]"),
+            ("earlier", "此前向同一接收方发布的文件夹（须用同一密钥生成）：一并检查，并沿用其选择"),
+            ("trial", "供工作台预览使用：将本次运行的选择写入此文件，而不写入研究记录"),
+            ("known", "需在自由文本中查找的姓名、号码与地址清单，每行一个：员工"),
+            ("patients", "患者对照表（CSV）：供 `lookup` 使用的受试者编号，或此前导出的对照表"),
+            ("crosswalk", "将患者标识符及其假名写入此 CSV 文件，交可信第三方保管"),
+            ("explain", "将对自由文本的每项判定的位置、类别、识别层与理由写入此文件"),
+            ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
+            (
+                "recipient",
+                "用于 GB/T 42460 定级的接收方情况，如 controls=high,motive=low,prevalence=0.001 \
+                 [默认：最不利情形]",
+            ),
+            (
+                "workload",
+                "度量某项分析的损失并写入数据管理员报告：target=列、associations、\
+                 regression=因变量~A+B、survival=时间:事件=取值:分组；可给出多个",
+            ),
+            ("image_decisions", "从图像审核页 OUT.images.steward.html 保存的决定"),
+            ("refused_report", "因风险而被拒绝发布时，报告写入何处"),
+            (
+                "steward_report",
+                "含原始数据精确指标、仅供数据管理员的报告写入何处 [默认：OUT.steward.html]",
+            ),
+        ],
+    ),
+    (
+        "anonymize",
+        &[
+            ("about", "在隐私模型下寻找信息损失最小的泛化方案"),
+            (
+                "after",
+                "示例：
+  medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
+  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
+  --sensitive occupation \\
+      --model k=5 --model distinct-l=3 --suppression 0.02 --explain --out release.csv
+
+MODEL 可为：k、k-map、max-risk、average-risk、population-uniques、delta-presence、distinct-l、\
+entropy-l、
+recursive-cl、t、ordered-t、hierarchical-t、beta-likeness、enhanced-beta-likeness、\
+delta-disclosure，
+后接 `=` 与参数；`diagnosis:t=0.2` 只针对一个敏感列。
+METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、average-class-size。
+没有泛化层次文件的列会自动起草。被抑制的记录保留其行，其准标识符写为 `*`。",
+            ),
+            ("input", "表格文件：CSV、工作簿或 Parquet；`-` 或 --stdin 表示标准输入"),
+            (
+                "hierarchies",
+                "泛化层次文件所在文件夹，文件名为 NAME_hierarchy_COLUMN.csv 或 COLUMN.csv（见 \
+                 `medveil scan --write-hierarchies`）",
+            ),
+            ("quasi_identifiers", "准标识符：攻击者可能已经知道的列"),
+            ("sensitive", "敏感属性：攻击者想要得知的列"),
+            ("drop", "不发布的列"),
+            ("keep", "看似直接标识符、但仍原样发布的列"),
+            ("subject", "标识患者的列：每个等价类须有足够多的患者 [默认：按内容识别]"),
+            ("model", "每个等价类必须满足的隐私模型，如 k=5；可给出多个"),
+            ("suppression", "最多可抑制的记录比例"),
+            ("metric", "要使之最小的信息损失度量"),
+            ("weight", "某个准标识符的损失所占权重，如 age=2；默认为 1"),
+            ("local", "局部泛化：每条记录只泛化到其等价类所需的程度，而不是每列统一到一个级别"),
+            (
+                "population_table",
+                "总体的表（输入是其一部分），准标识符相同；用于 k-map 与 delta-presence",
+            ),
+            ("deadline", "搜索至多这么多秒，给出已找到的最好方案及其与最优值的最大差距"),
+            ("explain", "说明此方案为何胜出，以及每个准标识符的代价"),
+            ("frontier", "说明其他 k 与抑制上限的代价"),
+            (
+                "workload",
+                "度量某项分析的损失，如 target=列、associations、regression=因变量~A+B、\
+                 survival=时间:事件=取值:分组；可给出多个",
+            ),
+            ("out", "写入的文件，格式与输入相同；`-` 表示标准输出"),
+            (
+                "report",
+                "另写一份报告：中英文 HTML 单页；若给出 --explain 与 --frontier，则一并写入",
+            ),
+        ],
+    ),
+    (
+        "assess",
+        &[
+            ("about", "按表格的现状度量重标识风险"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                 district --sensitive diagnosis\
+                 \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                 district --population 1200000",
+            ),
+            ("input", "表格文件；`-` 或 --stdin 表示标准输入"),
+            ("quasi_identifiers", "准标识符：攻击者可能已经知道的列；据此划分等价类"),
+            ("sensitive", "敏感属性：攻击者想要得知的列"),
+            ("subject", "标识患者的列 [默认：按内容识别]"),
+            ("release_model", "发布模型（共享类型）：谁会看到此表"),
+            ("release_model=public", "完全公开共享：任何人"),
+            ("release_model=controlled", "受控公开共享：签约的特定接收方"),
+            ("release_model=enclave", "领地公开共享：数据不出域，仅结果可带出"),
+            ("population", "总体人数（记录是该总体的随机样本）：据此估计总体中的唯一者"),
+            ("sampling_fraction", "同上，以记录占总体的比例给出"),
+            ("population_table", "总体的表，列名与取值写法须与此表相同：在其中直接计数，不作估计"),
+        ],
+    ),
+    ("plan", &[("about", "列出、查看、检查和导入方案")]),
+    ("plan list", &[("about", "列出内置方案")]),
+    (
+        "plan show",
+        &[
+            ("about", "输出一个内置方案"),
+            ("after", "示例：\n  medveil plan show hipaa-safe-harbor > mine.toml"),
+            ("name", "方案名称"),
+            ("json", "输出规范的 JSON 形式"),
+        ],
+    ),
+    (
+        "plan check",
+        &[
+            ("about", "检查方案文件"),
+            ("after", "示例：\n  medveil plan check mine.toml"),
+            ("file", "方案文件"),
+        ],
+    ),
+    (
+        "plan import",
+        &[
+            ("about", "把其他工具的配置转换为方案"),
+            (
+                "after",
+                "示例：\n  medveil plan import --from microsoft configuration.json > plan.toml",
+            ),
+            ("from", "来源工具"),
+            ("from=microsoft", "微软 FHIR 匿名化工具（Tools for Health Data Anonymization）"),
+            ("file", "该工具的配置文件"),
+        ],
+    ),
+    ("plan schema", &[("about", "输出方案的 JSON Schema")]),
+    (
+        "plan actions",
+        &[("about", "说明规则可用的各种处理方法"), ("name", "只说明这一种 [默认：全部]")],
+    ),
+    ("key", &[("about", "生成密钥文件")]),
+    (
+        "key new",
+        &[
+            ("about", "生成新的密钥文件，仅本人可读"),
+            (
+                "after",
+                "示例：\n  medveil key new --out hospital.key\n\n\
+                 持有密钥者可以还原假名、日期平移和噪声：请按原始数据的等级保管。",
+            ),
+            ("out", "写入此密钥文件"),
+            ("overwrite", "覆盖已有密钥：用旧密钥生成的发布包将无法再追加、还原或证明"),
+        ],
+    ),
+    (
+        "reidentify",
+        &[
+            ("about", "还原可逆假名（须经授权，需要密钥）"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil reidentify release/visits.csv --key hospital.key --out \
+                 restored.csv\n\n\
+                 研究编号取自 INPUT 同一文件夹中的 receipt.json，也可用 --study 指定。",
+            ),
+            ("input", "发布包中的一个文件"),
+            ("out", "还原结果写入此文件"),
+            ("study", "研究编号 [默认：取自 INPUT 同一文件夹中的 receipt.json]"),
+        ],
+    ),
+    (
+        "verify",
+        &[
+            (
+                "about",
+                "核验回执与发布包是否相符（有原始数据和密钥时核验整个处理过程），\
+                 或依创世文件核验账本证据",
+            ),
+            (
+                "after",
+                "示例：\n  medveil verify release/receipt.json\
+                 \n  medveil verify release/receipt.json --raw extract/ --key hospital.key\
+                 \n  medveil verify dataset.evidence --genesis genesis.toml",
+            ),
+            ("file", "回执文件，或账本的证据文件"),
+            ("genesis", "证据所属链的创世文件：核验只依赖它"),
+            ("raw", "原始数据，须与当时处理的输入相同"),
+            ("seed", "当时指定的种子（如有）"),
+            ("hierarchies", "方案所引用的泛化层次文件所在文件夹（如有）"),
+            ("known", "当时指定的已知人员清单（如有）"),
+            ("patients", "当时指定的患者对照表（如有）"),
+            ("earlier", "当时指定的历次发布包（如有）"),
+        ],
+    ),
+    (
+        "clean-text",
+        &[
+            ("about", "从文书中移除可识别个人的内容"),
+            (
+                "after",
+                "示例：\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\
+                 表格、FHIR 与 HL7 v2 中的文本由 `deid` 按方案中的 `action = \"clean-text\"` \
+                 处理。",
+            ),
+            ("inputs", "文件或文件夹：纯文本、DOCX、RTF、HTML、PDF、CDA、JSON Lines"),
+            ("out", "存放处理后文本的文件夹"),
+            (
+                "known",
+                "已知姓名、号码与地址的清单，每行一个；也可写 `保留：`、`格式：`、`错别字：是`",
+            ),
+            ("caution", "对存疑词语的谨慎程度，0 至 100"),
+            ("language_model", "用 bert-base-chinese 找出更多中文姓名；须先安装该模型，速度较慢"),
+            ("english_model", "用已安装的 BERT 标注模型（如 dslim/bert-base-NER）找出更多英文姓名"),
+            ("encoding", "文本文件的编码，如 gb18030、windows-1252、big5 [默认：自动识别]"),
+            ("explain", "将每项判定的位置、类别、识别层与理由写入此文件（JSON Lines）"),
+            ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
+        ],
+    ),
+    #[cfg(feature = "desk")]
+    (
+        "desk",
+        &[
+            ("about", "在浏览器页面中为文件去标识化，仅限本机"),
+            ("after", "示例：\n  medveil desk --open"),
+            ("port", "127.0.0.1 上的端口 [默认：任一空闲端口]"),
+            ("open", "在浏览器中打开页面"),
+            ("home", "密钥文件 medveil.key 所在的目录 [默认：用户主目录]"),
+            ("dir", "本机运行中的节点的目录，用于登记数据集"),
+            ("node", "节点地址 [默认：取自其 node.toml]"),
+            ("account", "签名账户的密钥文件 [默认：MEDVEIL_ACCOUNT，或 --dir 中的管理员密钥]"),
+        ],
+    ),
+    (
+        "synth",
+        &[
+            ("about", "生成一家虚构的中国医院的合成数据"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil synth --patients 1000 --seed 1 --out hospital --formats csv,fhir",
+            ),
+            ("patients", "患者人数"),
+            ("seed", "种子：相同的种子生成相同的医院"),
+            ("split", "将患者分到三家医院，数据分别为中文表、FHIR 和 OMOP"),
+            ("out", "写入此文件夹"),
+            (
+                "formats",
+                "格式：csv、fhir、hl7v2、dicom（CT）、ultrasound（超声，像素中带文字）、\
+                 notes（带标注的文书）",
+            ),
+        ],
+    ),
+    (
+        "completions",
+        &[
+            ("about", "输出在 shell 中补全命令和参数的脚本"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil completions bash > ~/.local/share/bash-completion/completions/medveil",
+            ),
+            ("shell", "shell 名称"),
+            ("shell=bash", "Bash"),
+            ("shell=elvish", "Elvish"),
+            ("shell=fish", "Fish"),
+            ("shell=powershell", "PowerShell"),
+            ("shell=zsh", "Zsh"),
+        ],
+    ),
+    (
+        "manual",
+        &[
+            ("about", "写出全部命令的手册页"),
+            ("after", "示例：\n  medveil manual --out ~/.local/share/man/man1"),
+            ("out", "存放手册页的文件夹"),
+        ],
+    ),
+    (
+        "quickstart",
+        &[
+            ("about", "对一家虚构医院的数据去标识化，并核验发布包"),
+            (
+                "out",
+                "存放数据、密钥、发布包和报告的新文件夹 [默认：medveil-quickstart，重名时加序号]",
+            ),
+        ],
+    ),
+];
+
+/// How `medveil-steward` introduces itself.
+pub(crate) const STEWARD: &[Texts] = &[(
+    "",
+    &[
+        ("about", "对医疗数据去标识化，并核验发布包"),
+        (
+            "long",
+            "对医疗数据去标识化，并核验发布包。\n\n\
+             按方案对表格（CSV、工作簿、Parquet、数据库）、FHIR、HL7 v2、\
+             DICOM 和病历文本去标识化，度量剩余的重标识风险，并出具可核验的回执。\n\
+             各命令与手册和提示信息中 `medveil` 的同名命令相同。\
+             连接 PACS 或节点、核验账本证据，请使用 `medveil`。",
+        ),
+    ],
+)];

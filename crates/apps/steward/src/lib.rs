@@ -1,0 +1,41 @@
+//! The commands of a data steward: de-identification, review, verification, synthetic data and the
+//! desk. Alone they are the program `medveil-steward`, and `medveil` adds the consortium's.
+//!
+//! **Internal:** it serves these two programs, and has no stable interface.
+//!
+//! Nothing here depends on the ledger. `medveil` extends the commands through a trait rather than a
+//! Cargo feature, so that one compiled library serves both programs.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `command_line`, `args`, `command` | the list of commands, their arguments, and one file each |
+//! | `program`, `extension` | the `main` of both programs; the steps that `medveil` adds |
+//! | `parser`, `help` | parsing in the user's language; Chinese help |
+//! | `console`, `failure`, `signals` | terminal output; exit codes; interruption |
+//! | `database` | a database or a PACS among the inputs |
+//! | `resources` | the CPU time and memory of a run |
+
+#[doc(hidden)]
+pub mod args;
+#[doc(hidden)]
+pub mod command;
+#[doc(hidden)]
+pub mod command_line;
+#[doc(hidden)]
+pub mod console;
+#[doc(hidden)]
+pub mod database;
+#[doc(hidden)]
+pub mod extension;
+#[doc(hidden)]
+pub mod failure;
+#[doc(hidden)]
+pub mod help;
+#[doc(hidden)]
+pub mod parser;
+#[doc(hidden)]
+pub mod program;
+#[doc(hidden)]
+pub mod resources;
+#[doc(hidden)]
+pub mod signals;

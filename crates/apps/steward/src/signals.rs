@@ -1,0 +1,109 @@
+//! Ctrl-C, SIGTERM and SIGHUP, for all commands.
+//!
+//! | the command | the first signal | a second signal |
+//! |---|---|---|
+//! | has not asked for signals | removes the temporary folders, and ends the process | |
+//! | watches [`interruptible`] | sets that flag | removes the folders, and ends the process |
+//! | is a [`service`] | sets the flag, and wakes [`stopped`] | the same |
+//!
+//! `timeout` and a closed terminal send only one signal, and a command may be blocked in a read.
+//! So after SIGTERM or SIGHUP, only a service may take longer than a few seconds.
+
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicI32};
+use std::sync::{Arc, LazyLock, Once};
+use std::time::Duration;
+
+use medveil_run::temporary;
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+use signal_hook::low_level::emulate_default_handler;
+
+static FLAG: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+static IS_WATCHED: AtomicBool = AtomicBool::new(false);
+static IS_SERVICE: AtomicBool = AtomicBool::new(false);
+/// The first signal; 0 before it.
+static RECEIVED: AtomicI32 = AtomicI32::new(0);
+#[cfg(feature = "tokio")]
+static STOP: tokio::sync::SetOnce<&str> = tokio::sync::SetOnce::const_new();
+
+/// Starts the thread that handles signals, unless it runs already.
+pub fn install() {
+    static INSTALLED: Once = Once::new();
+    INSTALLED.call_once(|| {
+        // `nohup` ignores SIGHUP. Where the system does not say whether it is, it is left alone.
+        let hangup = (was_ignored(SIGHUP) == Some(false)).then_some(SIGHUP);
+        // A shell starts background jobs with SIGINT ignored. Scripts still stop services with it.
+        let is_in_background = was_ignored(SIGINT) == Some(true);
+        // Without the thread a signal still ends the process, and a later run cleans up.
+        let Ok(mut signals) = Signals::new([SIGINT, SIGTERM].into_iter().chain(hangup)) else {
+            return;
+        };
+        let counts =
+            move |signal: &i32| *signal != SIGINT || !is_in_background || IS_WATCHED.load(SeqCst);
+        std::thread::spawn(move || signals.forever().filter(counts).for_each(handle));
+    });
+}
+
+/// A flag that a signal sets. The command must watch it, and then stop.
+pub fn interruptible() -> Arc<AtomicBool> {
+    IS_WATCHED.store(true, SeqCst);
+    install();
+    Arc::clone(&FLAG)
+}
+
+/// Declares that the command runs until it is stopped, and may take its time to shut down.
+pub fn service() -> Arc<AtomicBool> {
+    IS_SERVICE.store(true, SeqCst);
+    interruptible()
+}
+
+/// Waits for the signal that stops a [`service`], and returns its name.
+#[cfg(feature = "tokio")]
+pub async fn stopped() -> &'static str {
+    STOP.wait().await
+}
+
+/// After a command has failed: if SIGTERM or SIGHUP made it stop, the process ends by that signal,
+/// as its sender expects.
+pub fn pass_on() {
+    let signal = RECEIVED.load(SeqCst);
+    if [SIGTERM, SIGHUP].contains(&signal) && !IS_SERVICE.load(SeqCst) {
+        end(signal);
+    }
+}
+
+fn handle(signal: i32) {
+    /// How long a command has to notice the flag.
+    const GRACE: Duration = Duration::from_secs(5);
+    if !IS_WATCHED.load(SeqCst) {
+        return end(signal);
+    }
+    if RECEIVED.compare_exchange(0, signal, SeqCst, SeqCst).is_err() {
+        // A closed terminal can send SIGHUP twice, and `timeout` signals both child and group.
+        if signal == SIGINT || signal == SIGTERM && IS_SERVICE.load(SeqCst) {
+            temporary::remove_all(|| std::process::exit(130));
+        }
+        return;
+    }
+    FLAG.store(true, SeqCst);
+    #[cfg(feature = "tokio")]
+    let _ = STOP.set(signal_hook::low_level::signal_name(signal).unwrap_or("a signal"));
+    if signal != SIGINT && !IS_SERVICE.load(SeqCst) {
+        std::thread::spawn(move || {
+            std::thread::sleep(GRACE);
+            end(signal);
+        });
+    }
+}
+
+fn end(signal: i32) {
+    temporary::remove_all(|| drop(emulate_default_handler(signal)));
+}
+
+/// Whether the process ignores a signal; `None` on systems without `/proc`.
+fn was_ignored(signal: i32) -> Option<bool> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    Some(u64::from_str_radix(mask.trim(), 16).ok()? & (1 << (signal - 1)) != 0)
+}

@@ -1,0 +1,30 @@
+//! Tests of the steward's commands as people run them: with files, exit codes and printed text.
+#![allow(clippy::unwrap_used, reason = "a test stops where something is missing")]
+
+mod anonymize;
+mod bad_input;
+mod databases;
+mod documents;
+mod error_codes;
+mod hierarchies;
+mod home;
+mod identity;
+mod image_review;
+mod images;
+mod life;
+mod notes;
+mod overwrite;
+mod plans;
+mod population;
+mod privacy;
+mod program;
+mod recoding;
+mod reports;
+mod sheets;
+mod stored;
+mod tampering;
+mod untidy;
+
+use home::{Home, PLAN, Said, names};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_medveil-steward");

@@ -1,0 +1,44 @@
+//! The quick start, and the limits of a program without the ledger.
+
+use super::Home;
+
+#[test]
+fn the_quickstart_verifies_a_release_and_names_its_report() {
+    let home = Home::new();
+    home.write("medveil-quickstart", "taken");
+    let said = home.ok(&["quickstart"]);
+    assert!(said.stdout.contains("The release is exactly"), "{}", said.all());
+    let report = said.stdout.split_whitespace().last().unwrap();
+    assert_eq!(report, "medveil-quickstart-2/release.steward.html");
+    assert!(home.text(report).contains("research-cohort"));
+}
+
+#[test]
+fn the_quickstart_leaves_an_existing_folder_alone() {
+    let home = Home::new();
+    let before = home.names();
+    assert_eq!(home.run(&["quickstart", "--out", "."]).code, Some(2));
+    assert_eq!(home.names(), before);
+}
+
+#[test]
+fn what_needs_the_full_program_says_so_without_repeating_a_password() {
+    let home = Home::new();
+    for line in [
+        "verify note.evidence --genesis genesis.toml",
+        "desk --dir hospital-1",
+        "scan dicomweb:https://anna:s3cret@pacs.invalid",
+    ] {
+        let said = home.run(&line.split(' ').collect::<Vec<_>>());
+        assert_eq!(said.code, Some(2), "{line}");
+        assert!(said.stderr.contains("needs the full program"), "{}", said.stderr);
+        assert!(!said.all().contains("s3cret"));
+    }
+}
+
+#[test]
+fn examples_and_completions_name_this_program() {
+    let home = Home::new();
+    assert!(home.ok(&["deid", "--help"]).stdout.contains("  medveil-steward deid extract/"));
+    assert!(home.ok(&["completions", "fish"]).stdout.contains("complete -c medveil-steward "));
+}
