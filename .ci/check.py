@@ -3,6 +3,10 @@
 
 It formats and lints the changed files and their dependants, and runs the tests of the changed
 crates and of their dependants in the same layer. `.ci/run` also tests the layers above.
+
+A change within de-identification builds no node. It is linted on the steward's crates, and also
+tested with the steward's commands, the pinned releases, and one custodian's release and its audit.
+
 With `--dry-run`, it prints the commands instead.
 """
 
@@ -22,9 +26,15 @@ ROOT = Path(__file__).resolve().parents[1]
 OWNERS = {"plans/*": "medveil-deid-core", "docs/spec/*": "medveil-ledger"}
 SHARED = ("Cargo.toml", "Cargo.lock", ".cargo/*", "clippy.toml", "rustfmt.toml")
 
+STEWARD = "medveil-steward"
+# `run` holds the pinned releases, and the steward those that earlier versions stored.
+RELEASE_CRATES = {"medveil-run", STEWARD}
+CUSTODIAN_TEST = "audits::an_honest_release_passes_and_the_sample_s_strength_is_told"
+
 # The sections of the gate that check files other than Rust.
 SECTIONS = {
     "scripts": ("*.sh", "*.js", "*.mjs", ".ci/*", ".github/*"),
+    "links": ("*.md",),
     "manual": ("*.md", "packaging/manual.py"),
     "browser": ("*.js", "*.mjs"),
     "python": ("*.py", "*.pyi", "crates/apps/python/*"),
@@ -42,6 +52,10 @@ class Crate:
     @property
     def layer(self) -> str:
         return self.folder.split("/")[1]
+
+    @property
+    def is_deidentification(self) -> bool:
+        return self.layer == "deid" or self.name in (STEWARD, "medveil-desk", "medveil-identifiers")
 
 
 def output(*command: str) -> str:
@@ -91,23 +105,55 @@ def with_dependants(changed: set[Crate], crates: list[Crate]) -> set[Crate]:
 
 def commands(files: list[str], crates: list[Crate]) -> list[list[str]]:
     steps = []
+    sections = [name for name, patterns in SECTIONS.items() if matches(files, patterns)]
     if changed := changed_crates(files, crates):
-        layers = {crate.layer for crate in changed}
         affected = with_dependants(changed, crates)
-        tested = {crate.name for crate in affected if crate.layer in layers and crate.has_tests}
-        packages = [f"--package={name}" for name in sorted(tested)]
-        steps += [
-            ["cargo", "fmt", "--all", "--check"],
+        steps.append(["cargo", "fmt", "--all", "--check"])
+        if all(crate.is_deidentification for crate in changed):
+            steps += deidentification_checks(affected, crates)
+            # Its command reference needs the whole program.
+            sections = [name for name in sections if name != "manual"]
+        else:
+            layers = {crate.layer for crate in changed}
             # Cargo itself skips the crates that the change does not reach.
-            ["cargo", "clippy", "--workspace", "--all-targets", "--quiet", "--", "-Dwarnings"],
-        ]
-        if tested:
-            # With the program selected too, dependencies keep their features and are not rebuilt.
-            selection = ["--package=medveil", *packages, *targets(tested, crates)]
-            steps.append(["cargo", "test", "--quiet", *selection])
-    if sections := [name for name, patterns in SECTIONS.items() if matches(files, patterns)]:
-        steps.append([".ci/run", *sections])
+            steps.append(lint(["--workspace"]))
+            nearest = {crate for crate in affected if crate.layer in layers}
+            if tested := {crate.name for crate in nearest if crate.has_tests}:
+                steps.append(test(tested, targets(tested, crates)))
+    if sections:
+        steps.append([".ci/run", "--here", *sections])
     return steps
+
+
+def deidentification_checks(affected: set[Crate], crates: list[Crate]) -> list[list[str]]:
+    names = {crate.name for crate in affected if crate.is_deidentification} | RELEASE_CRATES
+    return [
+        lint(packages(names)),
+        test(names, targets(names, crates)),
+        test({"medveil-custodian"}, ["--test=custodian", "--", "--exact", custodian_test()]),
+    ]
+
+
+def custodian_test() -> str:
+    """Checks that the test exists, because a filter that matches nothing passes."""
+    module, name = CUSTODIAN_TEST.split("::")
+    source = ROOT / f"crates/services/custodian/tests/custodian/{module}.rs"
+    if f"fn {name}()" not in source.read_text("utf-8"):
+        sys.exit(f"{CUSTODIAN_TEST} does not exist: update {__file__}")
+    return CUSTODIAN_TEST
+
+
+def lint(selection: list[str]) -> list[str]:
+    return ["cargo", "clippy", *selection, "--all-targets", "--quiet", "--", "-Dwarnings"]
+
+
+def test(names: set[str], arguments: list[str]) -> list[str]:
+    # With the program selected too, dependencies keep their features and are not rebuilt.
+    return ["cargo", "test", "--quiet", *packages(names | {"medveil"}), *arguments]
+
+
+def packages(names: set[str]) -> list[str]:
+    return [f"--package={name}" for name in sorted(names)]
 
 
 def targets(tested: set[str], crates: list[Crate]) -> list[str]:
