@@ -5,9 +5,14 @@ set shell := ["bash", "-euo", "pipefail", "-c"]
 _default:
     @just --list --unsorted
 
-# The README's first example: one study in a synthetic consortium.
-demo:
-    @awk '$0 == "```sh demo" { on = 1; next } /^```/ { on = 0 } on' README.md | bash -euxo pipefail
+# The README's first example: a verified release of a synthetic hospital.
+demo: (_readme "demo")
+
+# The README's second example: one study in a synthetic consortium.
+study: (_readme "study")
+
+_readme BLOCK:
+    @awk '$0 == "```sh {{ BLOCK }}" { on = 1; next } /^```/ { on = 0 } on' README.md | bash -euxo pipefail
 
 # The README's test command.
 test:
@@ -15,7 +20,7 @@ test:
 
 # The tests of the de-identification crates alone.
 test-deid *ARGUMENTS:
-    cargo test -p=medveil-{words,errors,lanes,privacy,identifiers,detect,schema,anonymity,encoder,textspot,notes,deid-core,report,run,deid,clinical,synth,table,fhir,hl7,dicom,sheets,documents,databases,dicomweb,dimse} {{ ARGUMENTS }}
+    cargo test -p=medveil-{words,errors,lanes,privacy,identifiers,detect,schema,anonymity,encoder,textspot,notes,deid-core,risk,report,run,deid,clinical,synth,table,fhir,hl7,dicom,sheets,documents,databases,dicomweb,dimse,steward} {{ ARGUMENTS }}
 
 # Checks what the uncommitted change can affect; `--dry-run` only lists the commands.
 check *OPTIONS:
