@@ -32,9 +32,10 @@ def cargo(*arguments: str) -> str:
 
 
 def dependencies(package: str) -> list[dict[str, Any]]:
-    """The third-party crates of a package, on this platform and with its default features."""
+    """The third-party crates of a package, on this platform and with all its features."""
     # `cargo metadata` alone would combine the features of the whole workspace.
-    tree = cargo("tree", f"--package={package}", "--edges=normal", "--prefix=none", "--color=never")
+    options = ("--all-features", "--edges=normal", "--prefix=none", "--color=never")
+    tree = cargo("tree", f"--package={package}", *options)
     used = {(name, version) for name, version, *_ in map(str.split, tree.splitlines())}
     host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
     metadata = json.loads(cargo("metadata", "--format-version=1", f"--filter-platform={host}"))

@@ -42,7 +42,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: manual
-          path: target/manual
+          path: target/ci/target/manual
           if-no-files-found: error
 
   packages:
@@ -63,6 +63,7 @@ jobs:
         env:
           CARGO_TARGET_DIR: ${{ github.workspace }}/target
           MEDVEIL: ${{ github.workspace }}/target/dist/medveil
+          PROFILE: dist
       - uses: actions/upload-artifact@v4
         with:
           name: packages

@@ -4,7 +4,7 @@
 # FOLDER keeps the environment with the other packages for the next run. MEDVEIL names the command,
 # beside which some tests put the package. MODULE names the compiled module, if the sources shall be
 # tested with it instead of a wheel. SPARK=false leaves out the Spark tests. Ends with 75 if the
-# other packages cannot be installed.
+# other packages cannot be installed. With PROFILE, the wheel shares that build of the program.
 set -euo pipefail
 folder=$(mkdir -p "$1" && realpath "$1")
 python=${2:-python3}
@@ -28,9 +28,11 @@ if [[ -n ${MODULE-} ]]; then
 build_backend.prepare_metadata_for_build_wheel(sys.argv[1])' "$folder/sources"
   export PYTHONPATH=$folder/sources
 else
+  build=(--release)
+  [[ -z ${PROFILE-} ]] || build=(--profile "$PROFILE" --features shared-build)
   rm -rf "$folder/wheels"
   "$bin/python" build_backend.py
-  MATURIN_NO_MISSING_BUILD_BACKEND_WARNING=1 "$bin/maturin" build --quiet --release --locked \
+  MATURIN_NO_MISSING_BUILD_BACKEND_WARNING=1 "$bin/maturin" build --quiet --locked "${build[@]}" \
     --interpreter "$bin/python" --out "$folder/wheels"
   install --force-reinstall --no-deps "$folder"/wheels/*.whl
 fi
