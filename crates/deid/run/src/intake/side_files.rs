@@ -32,8 +32,9 @@ pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
     match name.rsplit('/').next().unwrap_or(name) {
         INCOMPLETE_FOLDER => false,
         ".DS_Store" | "Thumbs.db" | "desktop.ini" | "_SUCCESS" => true,
-        "receipt.json" | "schema.toml" | "coverage.toml" | "delivery.toml" => true,
-        "report.html" => path.with_file_name("receipt.json").exists(),
+        "receipt.json" | "schema.toml" | "delivery.toml" => true,
+        "common-model.toml" | "coverage.toml" => true,
+        "report.html" | "report.json" => path.with_file_name("receipt.json").exists(),
         _ => by_name(name),
     }
 }

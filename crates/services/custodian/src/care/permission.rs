@@ -53,8 +53,7 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
     ) -> Result<Vec<Permission>, CareError> {
         let (ledger, store) = (&self.custodian.ledger, &self.custodian.store);
         let (tip, patient) = (ledger.tip()?, identity(&scope.patient));
-        let mut held = store.holds()?.into_iter().filter_map(|hold| hold.patient);
-        if held.any(|written| identity(&written) == patient) {
+        if store.holds()?.iter().any(|hold| hold.may_name(&patient)) {
             return Ok(Vec::new());
         }
         let (decisions, batches) = match latest::<Register>(ledger, &ledger.organisation())? {

@@ -101,6 +101,11 @@ impl Hold {
         matches!(self.cause, HoldCause::UnknownPatient | HoldCause::PossibleDuplicate)
     }
 
+    /// Whether it has this id in any spelling, as its patient or in a skipped part.
+    pub(crate) fn may_name(&self, patient: &str) -> bool {
+        self.patient.iter().chain(&self.possible_ids).any(|id| loose(id) == loose(patient))
+    }
+
     /// Whether a dismissal lasts. A failed import must hold releases each time that it fails.
     fn stays_dismissed(&self) -> bool {
         use HoldCause::{PossibleDuplicate, SkippedPart, SkippedRow, UnknownPatient, UnknownStudy};

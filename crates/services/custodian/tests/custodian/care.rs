@@ -366,3 +366,16 @@ fn a_view_keeps_to_its_consent_and_a_later_one_does_not_revive_it() {
     hospital.world.chain().consent(handle, 1, provision);
     assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
 }
+
+#[test]
+fn a_patient_named_under_a_list_of_consents_is_not_referred() {
+    let hospital = hospital();
+    for number in [1, 2] {
+        hospital.form(number, "consent", Purpose::Referral);
+    }
+    let list =
+        "patient,decision,date,purpose\nP0002,consent,2025-03-01,referral\nNote: not p0001\n";
+    crate::latest_refusal::import(&hospital.world, "forms.csv", list).unwrap_err();
+    assert!(hospital.refer(1, Purpose::Referral).is_err());
+    assert!(hospital.refer(2, Purpose::Referral).is_ok());
+}

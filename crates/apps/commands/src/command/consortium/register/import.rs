@@ -297,8 +297,10 @@ impl Finding<'_> {
     fn print(&self, console: &Console) {
         let text = match self.issue {
             Issue::Unreadable(_) => console.text("missing or invalid field", "字段缺失或无效"),
-            Issue::Skipped("date") => console
-                .text("consent skipped: invalid or future", "同意记录已跳过：日期无效或在未来"),
+            Issue::Skipped("date") => console.text(
+                "consent skipped: invalid, future or ambiguous (see --date-order)",
+                "同意记录已跳过：日期无效、在未来或有歧义（见 --date-order）",
+            ),
             Issue::Skipped("status") => {
                 console.text("skipped: not in force by its", "尚未生效，已跳过：")
             }
