@@ -56,10 +56,10 @@ impl Store {
         Ok(!self.entries(number)?.is_empty())
     }
 
-    /// The numbers that are merged with another, or share an identity number.
+    /// The numbers that are linked to another, or share an identity number.
     pub(crate) fn duplicate_records(&self) -> Result<HashSet<String>, StoreError> {
         let mut query = self.db.prepare(
-            "SELECT number FROM person_link WHERE is_merge
+            "SELECT number FROM person_link
              UNION SELECT number FROM person WHERE identity IN (
                  SELECT identity FROM person WHERE identity NOT NULL
                  GROUP BY identity HAVING count(*) > 1

@@ -32,7 +32,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut replaced: Vec<_> = (narrowings(&forms, &owners).into_iter())
             .map(|(later, earlier)| (later, owner(earlier), forms[earlier].provision.clone()))
             .collect();
-        for number in &numbers {
+        let has_others_forms = |number: &&String| (0..forms.len()).any(|at| owner(at) != *number);
+        for number in numbers.iter().filter(has_others_forms) {
             for (permit, signed_ms) in self.signed_provisions(number)? {
                 let narrower = forms.iter().enumerate().filter(|(_, form)| {
                     form.kind.effect() == Effect::Permit

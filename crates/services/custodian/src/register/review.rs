@@ -252,6 +252,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if duplicates != self.review.duplicates {
             // Forms that were read as two people's may narrow each other.
             (self.review.duplicates, self.review.batch) = (duplicates, 0);
+            self.review.doubtful.clear();
+            self.review.checked.clear();
         }
         Ok(is_complete)
     }

@@ -168,10 +168,12 @@ fn write_evidence(world: &World, histories: &[History]) {
 /// Lives through the histories of the first patients, from some days after the genesis.
 fn live_through(world: &mut World, histories: &[History], first_day: usize) {
     write_evidence(world, histories);
+    // A wallet serves at one hospital only.
+    let first_wallet = 50 * (world.book.member - HOSPITAL);
     let mut keeper = world.keeper();
     keeper.turn().unwrap();
     for (number, history) in (1..).zip(histories) {
-        enrol_as(world, number, &spelt(number, history.handle_spelling));
+        enrol_as(world, first_wallet + number, &spelt(number, history.handle_spelling));
     }
     let others = all_numbers(histories).into_iter().filter(|n| usize::from(*n) > histories.len());
     let others =
@@ -181,7 +183,8 @@ fn live_through(world: &mut World, histories: &[History], first_day: usize) {
     for day in 0..DAYS {
         for ((number, history), open) in (1..).zip(histories).zip(&mut signed) {
             let Some(&(step, spelling, batch)) = history.steps.get(day) else { continue };
-            let (handle, days) = (world.handles[&number], (first_day + 3 * day) as u64);
+            let signer = first_wallet + number;
+            let (handle, days) = (world.handles[&signer], (first_day + 3 * day) as u64);
             let names_duplicate = history.duplicate.is_some() && history.names_duplicate[day];
             let refuser = spelt(number + DUPLICATE * u8::from(names_duplicate), spelling);
             match step {
@@ -198,11 +201,11 @@ fn live_through(world: &mut World, histories: &[History], first_day: usize) {
                 }
                 Step::SignedConsent => {
                     let provision = permit(&world.chain(), Purpose::HealthResearch);
-                    open.push(world.chain().consent(handle, number, provision));
+                    open.push(world.chain().consent(handle, signer, provision));
                 }
-                Step::SignedDenial => deny(world, handle, number),
+                Step::SignedDenial => deny(world, handle, signer),
                 Step::SignedWithdrawal => open.drain(..).for_each(|consent| {
-                    world.chain().apply_as(handle, &wallet(number), ConsentWithdraw { consent });
+                    world.chain().apply_as(handle, &wallet(signer), ConsentWithdraw { consent });
                 }),
             }
         }
