@@ -157,7 +157,11 @@ async fn address(
 
 async fn subscribers(node: &Node) -> Result<Vec<Subscriber>, Box<dyn Error + Send + Sync>> {
     let directory = node.staff();
-    let people = spawn_blocking(move || directory.people()).await??;
+    // A damaged directory must not silence the webhook and the contacts too.
+    let people = spawn_blocking(move || directory.people())
+        .await?
+        .inspect_err(|error| tracing::error!(%error, "staff get no e-mail"))
+        .unwrap_or_default();
     let (ids, emails): (Vec<_>, Vec<_>) =
         people.into_iter().filter_map(|(id, person)| Some((id, person.email?))).unzip();
     let accounts = node.latest_of::<Account>(&ids).await?;
