@@ -126,7 +126,7 @@ impl ResourceBuilder {
     }
 
     /// Adds a value that cannot be put into clinical words.
-    pub(crate) fn add_unread(&mut self, label: &str, text: &str, detail_type: DetailType) {
+    pub fn add_unread(&mut self, label: &str, text: &str, detail_type: DetailType) {
         self.add_labelled(UNREAD, label, text, detail_type);
     }
 

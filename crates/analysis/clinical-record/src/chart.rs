@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::value::LOINC;
 use crate::{ClinicalTime, Concept, Entry, Section, Standing, State, Warning};
 
+/// Some vendors add this LOINC code to every vital sign.
+const VITAL_SIGNS: &str = "8716-3";
+
 /// An entry in its place among the others.
 #[non_exhaustive]
 pub struct ChartEntry {
@@ -80,7 +83,7 @@ fn finality(entry: &Entry) -> i8 {
 
 /// The positions of the results of each test.
 ///
-/// A LOINC code identifies a test. Otherwise name, code and sample must agree, since glucose in
+/// LOINC codes identify a test. Otherwise name, code and sample must agree, since glucose in
 /// blood and in urine may have one name. A result without a code joins the only test of its name.
 fn series(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
     let results = chart.iter().map(|placed| &placed.entry).enumerate();
@@ -92,9 +95,11 @@ fn series(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
     let coded_key = |entry: &Entry| {
         let codings = entry.concept.codings.iter();
         let loinc = codings.filter(|coding| coding.system == LOINC && !coding.code.is_empty());
-        match loinc.map(|coding| &coding.code).min() {
-            Some(code) => Some(code.clone()),
-            None => Some(format!("{}|{}", name(entry), entry.concept.coding()?.code)),
+        let mut codes = BTreeSet::from_iter(loinc.map(|coding| coding.code.as_str()));
+        codes.remove(VITAL_SIGNS);
+        match codes.is_empty() {
+            true => Some(format!("{}|{}", name(entry), entry.concept.coding()?.code)),
+            false => Some(Vec::from_iter(codes).join(" ")),
         }
     };
     let mut keys_by_name = BTreeMap::<String, BTreeSet<String>>::new();

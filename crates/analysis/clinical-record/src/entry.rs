@@ -41,6 +41,8 @@ pub struct Entry {
     pub ranges: Vec<ReferenceRange>,
     /// The source's judgements of the value.
     pub interpretations: Vec<Concept>,
+    /// How the observation of which this is a component is abnormal as a whole.
+    pub parent_abnormality: Option<Abnormality>,
     /// The specimen and body site, which tell tests of one name apart.
     pub sample: String,
     /// The severe ones first.
@@ -156,7 +158,7 @@ impl Entry {
             flag.codings.iter().map(|coding| coding.code.as_str()).chain([flag.name()])
         });
         flags.filter_map(Abnormality::parse).max().or_else(|| {
-            let result = self.quantity()?;
+            let result = self.value.as_ref()?;
             let normal = self.ranges.iter().filter(|range| range.is_normal);
             let mut sides = normal.map(|range| range.compare(result));
             sides.next()?.filter(|first| sides.all(|side| side == Some(*first)))
@@ -227,8 +229,8 @@ impl Warning {
                 "该项目各次结果的单位不同，未作换算。",
             ),
             Self::UnknownOrder => words(
-                "The times do not tell which result of this test is the latest.",
-                "无法根据时间判断该项目哪一次结果最新。",
+                "This test has several results that the times do not put in order. Read all.",
+                "该项目有多个结果，无法按时间区分先后，请一并查看。",
             ),
         }
     }

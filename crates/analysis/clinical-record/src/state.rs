@@ -86,7 +86,8 @@ states! {
     NotDone, "not-done", Negated, "not done", "未执行";
     NotTaken, "not-taken", Negated, "not taken", "未服用";
     Forbidden, "forbidden", Negated, "must not be given or done", "禁止使用或实施";
-    Unrecognised, "unrecognised", Uncertain, "status unclear", "状态不明";
+    Unrecognised, "unrecognised", Uncertain, "unclear", "状态不明";
+    NoInformation, "no-information", Uncertain, "no information", "未采集";
     Cancelled, "cancelled", Void, "cancelled", "已取消";
     Superseded, "superseded", Void, "replaced by a later version", "已被新版本取代";
     EnteredInError, "entered-in-error", Void, "entered in error", "录入错误";

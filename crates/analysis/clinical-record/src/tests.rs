@@ -182,6 +182,7 @@ fn a_result_is_abnormal_only_outside_all_its_ranges() {
     };
     assert_eq!(judge("125", &["130-175", "115-150"]), None);
     assert_eq!(judge("98,5", &["130--175", "115~150 g/L"]), Some(Abnormality::Low));
+    assert_eq!(judge("阳性", &["阴性"]), Some(Abnormality::Abnormal));
     assert_eq!(judge("<10", &["<5"]), None);
     assert_eq!(judge(">5", &["≤5"]), Some(Abnormality::High));
 }
@@ -205,6 +206,21 @@ fn a_later_message_corrects_or_withdraws_a_result() {
     assert_eq!([&entry.unread[0].path, &entry.unread[0].value], ["OBX-9", "0.9"]);
     assert_eq!(hl7::convert(&[first.as_bytes()]).skipped, [(0, "ZK1".to_owned())]);
     assert!(latest(&chart_from(from_messages(&[first, message("0900", "", "W")]))).is_empty());
+}
+
+#[test]
+fn the_wrapped_lines_of_a_report_stay_together() {
+    for ty in ["TX", "ST"] {
+        let message = format!(
+            "MSH|^~\\&|RIS\rOBR|1||F2|^Head CT\r\
+             OBX|1|{ty}|IMP|1|No sign of||||||F\rOBX|2|{ty}|IMP|2|bleeding.||||||F\r"
+        );
+        let chart = chart_from(from_messages(&[message]));
+        assert!(
+            chart.iter().any(|it| all_text(&it.entry).contains("No sign of\nbleeding.")),
+            "{ty}"
+        );
+    }
 }
 
 #[test]

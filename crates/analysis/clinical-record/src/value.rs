@@ -137,8 +137,26 @@ impl ReferenceRange {
         }
     }
 
-    /// On which side of this range a result lies for certain.
-    pub(crate) fn compare(&self, result: &Quantity) -> Option<Abnormality> {
+    /// How a result lies outside this range for certain.
+    pub(crate) fn compare(&self, result: &ResultValue) -> Option<Abnormality> {
+        let finding = match result {
+            ResultValue::Quantity(quantity) if number(&quantity.number).is_some() => {
+                return self.compare_number(quantity);
+            }
+            ResultValue::Quantity(Quantity { number: text, .. }) | ResultValue::Text(text) => text,
+            ResultValue::Concept(concept) => concept.name(),
+            ResultValue::Boolean(_) => return None,
+        };
+        let begins =
+            |text: &str, words: &[&str]| words.iter().any(|it| text.to_lowercase().starts_with(it));
+        let is_positive = begins(finding, &["pos", "reactive", "detected", "阳", "弱阳"])
+            || finding.ends_with('+');
+        let expects_none =
+            begins(&self.text, &["neg", "non", "not detected", "阴"]) || self.text == "-";
+        (is_positive && expects_none).then_some(Abnormality::Abnormal)
+    }
+
+    fn compare_number(&self, result: &Quantity) -> Option<Abnormality> {
         let limit = |limit: &Quantity| {
             number(&limit.number)
                 .filter(|_| limit.unit_name().is_empty() || limit.has_same_unit(result))

@@ -11,7 +11,7 @@ use super::vocabulary::{COMMA, SEMICOLON, SPACE, describe_concept, join, label, 
 use super::{facts, states, timing};
 use crate::builder::PARTIAL_TEXT;
 use crate::json::{self, model_type, resource_type, type_name};
-use crate::resources::target;
+use crate::resources::{drug_targets, target};
 use crate::{Concept, Detail, Entry, Prominence, Standing, State, Warning};
 
 /// The most drugs and ingredients that one entry follows. They may refer to each other in a circle.
@@ -55,8 +55,9 @@ impl<'a> Describer<'a> {
                 continue;
             }
             let warnings = self.entry.warnings.len();
-            let values: Vec<_> =
+            let mut values: Vec<_> =
                 member.items().map(|item| self.value(item, element.name, element.ty)).collect();
+            values.dedup();
             if prominence == Prominence::Minor && !["result", "hasMember"].contains(&element.name) {
                 // A missing order is named in its detail. It casts no doubt on the entry.
                 self.entry.warnings.truncate(warnings);
@@ -71,8 +72,20 @@ impl<'a> Describer<'a> {
 
     /// Reads an object as one phrase.
     pub(super) fn group(&mut self, mut object: Element<'_>, ty: TypeId) -> Words {
-        let separator = if type_name(ty) == "Composition.section" { LINE } else { COMMA };
-        phrase(self.details(&mut object, ty), separator)
+        let has_text = object.peek()["text"].is_string();
+        let mut details = self.details(&mut object, ty);
+        match type_name(ty) {
+            "Composition.section" => phrase(details, LINE),
+            // The prescriber's words stand above the coded form, so that no dose is counted twice.
+            "Dosage" | "MedicationAdministration.dosage" if has_text && details.len() > 1 => {
+                let text = details.remove(0).value;
+                details.retain(|it| !it.label.en.is_empty() || it.value.en != text.en);
+                let Words { en, zh } = phrase(details, COMMA);
+                let coded = (!en.is_empty()).then(|| words!("({en})", "（{zh}）"));
+                join([text].into_iter().chain(coded), LINE)
+            }
+            _ => phrase(details, COMMA),
+        }
     }
 
     /// Reads a reference to a drug or a substance, with all that is known about that.
@@ -162,7 +175,10 @@ impl<'a> Describer<'a> {
             self.entry.warn(Warning::UnresolvedReference);
             return join([verbatim(display), words("(record missing)", "（记录缺失）")], SPACE);
         };
-        let fact = facts::read(&mut Element::new(&mut resource.clone()));
+        let mut fact = facts::read(&mut Element::new(&mut resource.clone()));
+        if let Some(drug) = drug_targets(resource).find_map(|at| self.resources.get(at)) {
+            fact.concept = super::concept(drug);
+        }
         let title = match fact.concept.name() {
             "" if display.is_empty() => super::type_title(resource_type(resource)),
             "" => verbatim(display),

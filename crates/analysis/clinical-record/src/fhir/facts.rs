@@ -106,6 +106,7 @@ pub(super) fn read_component(component: &mut Element<'_>, whole: &Entry) -> Entr
         end: whole.end,
         recorded: whole.recorded,
         value: read_value(component),
+        parent_abnormality: whole.abnormality().filter(|_| whole.value.is_none()),
         sample: whole.sample.clone(),
         warnings: whole.warnings.clone(),
         ..Entry::default()

@@ -18,16 +18,20 @@ use element::Element;
 use medveil_fhir::model::TypeId;
 use medveil_words::{Words, words};
 use serde_json::Value;
-use vocabulary::{SEMICOLON, join, term, verbatim};
+use vocabulary::{SEMICOLON, describe_concept, join, term, verbatim};
 
 use crate::builder::{DETAIL, PATIENT, UNREAD, labelled};
 use crate::json::{items, member_type, model_type, resource_type};
 use crate::resources::target;
 use crate::value::SNOMED;
 use crate::{
-    Concept, Detail, Dose, Entry, Prominence, Reaction, ReferenceRange, ResultValue, Section,
-    SourceElement, Standing, Warning,
+    Concept, Detail, Dose, Entry, Prominence, Quantity, Reaction, ReferenceRange, ResultValue,
+    Section, SourceElement, Standing, Warning,
 };
+
+/// What laboratories write in the place of a number.
+const NO_RESULT: &str = "moly|clot|insufficient|qns|tnp|pending|cancel|see |error|not done|\
+                         溶血|凝|不足|未做|未检测|待|备注";
 
 /// Whether resources of this type give entries.
 pub fn is_readable(kind: &str) -> bool {
@@ -85,7 +89,11 @@ pub fn read(resources: &[Value], number: usize) -> Vec<Entry> {
     collect_unread(&remainder, "", &mut whole.unread);
     let is_panel = !entries.is_empty() || !source["hasMember"].is_null();
     let is_heading = is_panel && whole.value.is_none();
-    let is_judged = !whole.interpretations.is_empty() || !whole.ranges.is_empty();
+    if is_heading && !entries.is_empty() {
+        let flags = whole.interpretations.iter().map(|it| describe_concept("interpretation", it));
+        let (label, value) = (words("as a whole", "整体判读"), join(flags, SEMICOLON));
+        whole.details.push(Detail { label, value, prominence: Prominence::Normal });
+    }
     for component in &mut entries {
         component.unread.extend(whole.unread.iter().filter(|_| is_heading).cloned());
         component.details.extend(whole.details.iter().filter(|_| is_heading).cloned());
@@ -94,10 +102,17 @@ pub fn read(resources: &[Value], number: usize) -> Vec<Entry> {
     if is_heading || is_imaging && matches!(whole.value, Some(ResultValue::Text(_))) {
         whole.section = Section::Reports;
     }
-    if entries.is_empty() || !is_heading || is_judged {
+    if entries.is_empty() || !is_heading || !whole.ranges.is_empty() {
         entries.insert(0, whole);
     }
     entries.iter_mut().for_each(warn_of_gaps);
+    for element in entries.iter_mut().flat_map(|entry| &mut entry.unread) {
+        if let Some(linked) =
+            target(&element.value.as_str().into()).and_then(|at| resources.get(at))
+        {
+            element.value = format!("{}: {}", resource_type(linked), concept(linked).name());
+        }
+    }
     entries
 }
 
@@ -207,6 +222,10 @@ impl Describer<'_> {
         {
             self.entry.sample.push_str(text);
         }
+        if key == "parent_result" || key == "group" && text.contains(' ') {
+            // The organism of a susceptibility test.
+            self.entry.sample.push_str(text);
+        }
         let is_narrative = !column["extension"][1]["valueMarkdown"].is_null();
         let prominence = if is_narrative { Prominence::Narrative } else { Prominence::Normal };
         self.entry.details.push(Detail { label, value, prominence });
@@ -226,7 +245,12 @@ fn other_codings(concept: &Concept) -> Option<Detail> {
 
 fn warn_of_gaps(entry: &mut Entry) {
     let is_expected = entry.standing() < Standing::Planned;
-    if entry.section == Section::Results && entry.value.is_none() && is_expected {
+    let is_excuse = |quantity: &Quantity| {
+        let text = quantity.number.to_lowercase();
+        !text.contains(char::is_numeric) && NO_RESULT.split('|').any(|word| text.contains(word))
+    };
+    let lacks_value = entry.value.is_none() || entry.quantity().is_some_and(is_excuse);
+    if entry.section == Section::Results && lacks_value && is_expected {
         entry.warn(Warning::NoValue);
     }
     let needs_name = !matches!(entry.section, Section::Visits | Section::Reports | Section::Other);

@@ -19,12 +19,20 @@ const FOREIGN_MODIFIERS: [&str; 7] =
 const NONE_KNOWN: [&str; 6] =
     ["716186003", "409137002", "429625007", "428607008", "160245001", "787481004"];
 
+/// SNOMED CT's "patient not asked", and the codes of IPS 1 for a list that is not known.
+const NO_INFORMATION: [&str; 4] =
+    ["1631000175102", "no-allergy-info", "no-problem-info", "no-medication-info"];
+
 /// Whole answers that deny. A longer one may go on to name an exception.
 const DENIALS: &str = "no|n|0|false|none|nil|nka|nkda|denied|none known|no known allergy|\
                        no known allergies|no known drug allergy|no known drug allergies|\
-                       无|否|否认|未发现|无过敏史|无药物过敏史|否认过敏史|否认药物过敏史";
+                       无|否|否认|未发现";
 
 pub(super) fn read(resource: &mut Element<'_>, kind: &str, entry: &mut Entry) {
+    // An advance directive, such as one against resuscitation, is in force and not a plan.
+    if kind == "ServiceRequest" && resource.peek()["intent"] == "directive" {
+        entry.section = Section::Alerts;
+    }
     for name in STATUSES {
         let status = resource.get(name).concept();
         match parse(&status) {
@@ -73,6 +81,9 @@ pub(super) fn read(resource: &mut Element<'_>, kind: &str, entry: &mut Entry) {
     if lists.contains(&entry.section) && denies(&entry.concept) {
         entry.add_state(State::NoneKnown);
     }
+    if entry.concept.has_code(&NO_INFORMATION) {
+        entry.add_state(State::NoInformation);
+    }
 }
 
 /// Marks an entry whose meaning is not known.
@@ -104,7 +115,7 @@ fn add(state: State, kind: &str, entry: &mut Entry) {
         (State::Completed, "MedicationAdministration" | "Immunization") => State::Given,
         (State::Completed, "MedicationDispense") => State::Dispensed,
         (State::Completed, "Observation" | "DiagnosticReport") => State::Final,
-        (State::Active, "ServiceRequest") => State::Ordered,
+        (State::Active, "ServiceRequest") if entry.section != Section::Alerts => State::Ordered,
         // These are about the record, and do not say that its content still applies.
         (State::Active, "DocumentReference" | "Observation") => return,
         (State::Completed | State::Preliminary, "FamilyMemberHistory") => return,
@@ -123,5 +134,9 @@ fn denies(concept: &Concept) -> bool {
             || coding.code.starts_with("no-known-")
     });
     let answer = concept.text.rsplit(": ").next().unwrap_or_default().to_lowercase();
-    is_coded || DENIALS.split('|').any(|denial| denial == answer.trim_end_matches(['.', '。']))
+    let answer = answer.trim_end_matches(['.', '。']);
+    let subject = ["否认", "无", "未发现"].iter().find_map(|word| answer.strip_prefix(word));
+    let denies_allergies = subject
+        .is_some_and(|it| it.chars().all(|letter| "食物药品及和与、已知过敏史".contains(letter)));
+    is_coded || denies_allergies || DENIALS.split('|').any(|denial| denial == answer)
 }

@@ -21,7 +21,10 @@ pub(super) fn person(segment: &mut Segment<'_>) -> Value {
     let mut all = |fields: &[usize], read: fn(&[String]) -> Value| -> Vec<Value> {
         fields.iter().flat_map(|field| segment.repetitions(*field)).map(|it| read(&it)).collect()
     };
-    let name = |it: &[String]| json!({ "family": component(it, 1), "given": [component(it, 2)] });
+    let name = |parts: &[String]| {
+        let surname = component(parts, 1).split('&').next();
+        json!({ "family": surname, "given": [component(parts, 2)] })
+    };
     let address = |parts: &[String]| json!({ "line": [component(parts, 1)] });
     let number = |parts: &[String]| json!({ "value": component(parts, 1) });
     let mut person = if is_patient {
@@ -99,7 +102,7 @@ pub(super) fn procedure(segment: &mut Segment<'_>) -> Draft {
 }
 
 /// Names the drug, and leaves the rest unread. Whether an order still runs follows from a dialogue
-/// of messages that differs between hospitals, so no state is derived.
+/// of messages that differs between hospitals, so only an administration gets a state.
 pub(super) fn drug(segment: &mut Segment<'_>, control: &[String; 2]) -> Draft {
     let field = match segment.name.as_str() {
         "RXO" => 1,
@@ -110,6 +113,16 @@ pub(super) fn drug(segment: &mut Segment<'_>, control: &[String; 2]) -> Draft {
     let mut draft = Draft::new(Section::Medications, segment.concept(field));
     if matches!(segment.name.as_str(), "RXA" | "RXD") {
         draft.set_time(segment.time(3));
+    }
+    if segment.name == "RXA" {
+        // 999 stands for an unknown amount.
+        let amount = Some(segment.code(6)).filter(|amount| amount != "999");
+        draft.builder.set_value(&amount.unwrap_or_default(), &segment.code(7));
+        let states = [("CP", State::Given), ("RE NA", State::NotDone)];
+        let status = Some(segment.code(20)).filter(|code| !code.is_empty());
+        draft.apply_status(status.as_deref().unwrap_or("CP"), &states);
+        draft.apply_action(&segment.code(21));
+        return draft;
     }
     draft.builder.add_unknown_state(format!("{} {}", segment.name, control.join(" ")).trim());
     draft

@@ -86,7 +86,7 @@ pub fn convert(messages: &[&[u8]]) -> Conversion {
         let sent = sent(&segments);
         let zone = sent.find(['+', '-']).map_or("", |sign| &sent[sign..]);
         let mut reader = MessageReader { number, ..MessageReader::default() };
-        for segment in segments {
+        for segment in results::join_wrapped_lines(segments) {
             reader.read(Segment::new(segment, zone), &mut conversion);
         }
         reader.close_order();

@@ -1,7 +1,10 @@
 //! Orders (OBR), documents (TXA), and their observations (OBX) and specimens (SPM).
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use medveil_hl7::DecodedSegment;
 use serde_json::{Value, json};
 
 use super::segment::{Segment, component, concept, name};
@@ -53,6 +56,8 @@ pub(super) struct Order {
     results: Vec<usize>,
     text: String,
     heading: String,
+    /// The first finding under each sub-ID, such as the organism of an isolate.
+    groups: BTreeMap<String, String>,
 }
 
 impl MessageReader {
@@ -126,10 +131,14 @@ impl MessageReader {
         let (values, part) = (result.repetitions(5), result.text(4));
         let text = Vec::from_iter(values.iter().map(|parts| parts.join("^"))).join("\n");
         let is_in_report = self.order.as_ref().is_some_and(|order| {
-            order.is_document || !order.service.is_empty() || order.heading == name(&test)
+            order.is_document
+                || !order.service.is_empty()
+                || ty != "ST" && !order.text.trim().is_empty()
         });
         let is_prose = match ty.as_str() {
-            "TX" | "FT" => is_in_report || text.chars().count() > LONGEST_RESULT,
+            "TX" | "FT" => {
+                is_in_report || values.len() > 1 || text.chars().count() > LONGEST_RESULT
+            }
             "ST" | "" => is_in_report,
             _ => false,
         };
@@ -162,7 +171,8 @@ impl MessageReader {
             draft.item.push('U');
         }
         draft.is_revision = status == "C" || status == "A";
-        draft.builder.add_detail("group", &part, DetailType::Text);
+        let group = self.order.as_mut().map(|order| order.group(&part, &ty, &values));
+        draft.builder.add_detail("group", &group.unwrap_or(part), DetailType::Text);
         if is_report {
             attachments.extend(is_prose.then(|| plain_text(&text)));
             draft.builder.set("presentedForm", attachments);
@@ -214,6 +224,20 @@ impl MessageReader {
 }
 
 impl Order {
+    /// The name of a sub-ID. The susceptibilities of one isolate must not pass for another's.
+    fn group(&mut self, sub_id: &str, ty: &str, values: &[Vec<String>]) -> String {
+        let root = sub_id.split('.').next().unwrap_or_default();
+        if let Some(finding) = self.groups.get(root) {
+            return format!("{sub_id} {finding}");
+        }
+        let is_isolate = ["culture", "培养"].iter().any(|it| self.name.to_lowercase().contains(it));
+        let finding = values.first().filter(|_| is_isolate && ["CE", "CWE", "ST"].contains(&ty));
+        if let Some(finding) = finding.filter(|_| !root.is_empty()) {
+            self.groups.insert(root.to_owned(), name(finding).to_owned());
+        }
+        sub_id.to_owned()
+    }
+
     fn add_line(&mut self, heading: &str, line: &str) {
         if heading != self.heading && heading != self.name && !heading.is_empty() {
             self.text.extend([heading, ":\n"]);
@@ -226,6 +250,36 @@ impl Order {
         resource.add_detail("specimen", &self.specimen, DetailType::Text);
         resource.add_detail("parent result", &self.parent, DetailType::Text);
     }
+}
+
+/// Makes one observation of a text that was sent with a segment for each line. Read alone, the line
+/// after "no evidence of" would be a finding.
+pub(super) fn join_wrapped_lines(segments: Vec<DecodedSegment>) -> Vec<DecodedSegment> {
+    let field = |segment: &DecodedSegment, number: usize| -> String {
+        segment.fields.iter().skip(number).take(1).flatten().flatten().map(String::as_str).collect()
+    };
+    let is_line = |segment: &DecodedSegment| {
+        segment.name == "OBX"
+            && segment.fields.len() > 5
+            && ["TX", "FT", "ST"].contains(&field(segment, 2).as_str())
+            && field(segment, 6).is_empty()
+    };
+    let mut joined = Vec::<DecodedSegment>::new();
+    for mut segment in segments {
+        let continues = |previous: &&mut DecodedSegment| {
+            let repeats = |number| {
+                [String::new(), field(previous, number)].contains(&field(&segment, number))
+            };
+            is_line(previous)
+                && is_line(&segment)
+                && (6..segment.fields.len()).chain([3]).all(repeats)
+        };
+        match joined.last_mut().filter(continues) {
+            Some(previous) => previous.fields[5].append(&mut segment.fields[5]),
+            None => joined.push(segment),
+        }
+    }
+    joined
 }
 
 fn report(test: &[String], number: Option<String>) -> Draft {
@@ -256,13 +310,14 @@ fn read_result(
         "XAD" | "AD" | "XPN" | "PN" | "XCN" | "XTN" | "TN" | "CX" => builder::WITHHELD.to_owned(),
         _ => parts.join("^"),
     };
+    let separator = if ty == "ST" { "\n" } else { "; " };
     match (ty, values) {
         ("CE" | "CWE" | "CNE", [single]) if unit.is_empty() => {
             observation.set("valueCodeableConcept", concept(single));
         }
         ("DT" | "DTM" | "TS", [single]) => observation.set("valueDateTime", component(single, 1)),
         _ => observation
-            .set_value(Vec::from_iter(values.iter().map(describe)).join("; ").trim(), &unit),
+            .set_value(Vec::from_iter(values.iter().map(describe)).join(separator).trim(), &unit),
     }
     observation.push("referenceRange", json!({ "text": result.text(7) }));
     for flag in result.repetitions(8) {

@@ -65,7 +65,10 @@ impl<'a> Segment<'a> {
 
     /// Reads a time as ISO 8601. An unreadable one stays as it was written.
     pub(super) fn time(&mut self, field: usize) -> String {
-        let text = self.code(field);
+        let mut text = self.code(field);
+        if text.len() == "YYYYMM".len() && text.is_ascii() {
+            text.insert(4, '-');
+        }
         let zone = if text.len() > 8 && !text.contains(['+', '-']) { self.zone } else { "" };
         ClinicalTime::parse(&format!("{text}{zone}")).map_or(text, ClinicalTime::to_iso)
     }

@@ -111,6 +111,8 @@ fn details(entry: &Entry) -> Vec<CareDetail> {
     };
     if let Some(abnormality) = entry.abnormality() {
         add(Abnormal, Words::default(), abnormality.title().into());
+    } else if let Some(Text { en, zh }) = entry.parent_abnormality.map(Abnormality::title) {
+        add(Abnormal, Words::default(), words!("{en} as a whole", "{zh}（整体）"));
     }
     for state in entry.states.iter().filter(|state| **state != State::Final) {
         // The `active` of a refuted allergy or a prohibition must not read as if it applied.

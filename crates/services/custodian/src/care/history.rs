@@ -108,12 +108,9 @@ impl History {
         let names = names.unwrap_or_else(|| file.column_names().map(str::to_owned).collect());
         let columns =
             Vec::from_iter(names.into_iter().map(|name| Column::new(file, name, patient)));
-        let clinical = columns.iter().enumerate().filter(|(_, column)| column.is_clinical);
-        let (visible, hidden): (Vec<_>, Vec<_>) =
-            clinical.partition(|(_, column)| permits(&self.classes, column.classes.as_ref()));
-        let table = Table::new(file, &columns, visible);
-        let unclassified = hidden.iter().filter(|(_, column)| column.classes.is_none());
-        self.unclassified.extend(unclassified.map(|(_, it)| format!("{}.{}", table.name, it.name)));
+        let table = Table::new(file, &columns, &self.classes);
+        let unclassified = table.unclassified.iter().map(|at| &columns[*at].name);
+        self.unclassified.extend(unclassified.map(|name| format!("{}.{name}", table.name)));
         for record in &found.records {
             let Some(cells) = layout.access().cells(layout, record) else {
                 self.count_unshown(file, "");

@@ -18,7 +18,8 @@ use super::person::Person;
 use super::{attachments, classes, restricted};
 
 /// Contact details and identity numbers, which no view shows.
-const ALWAYS_MASKED: [Kind; 9] = [
+const ALWAYS_MASKED: [Kind; 10] = [
+    Kind::UniqueId,
     Kind::Phone,
     Kind::Email,
     Kind::Address,
@@ -87,6 +88,9 @@ impl<'a> Masker<'a> {
             false => kind.class() == Class::DirectIdentifier || kind == Kind::BirthDate,
         };
         let identifiers = person.identifiers.iter().filter(|(kind, _)| is_masked(*kind));
+        // A short record number such as 1000 is more likely to be a dose.
+        let identifiers = identifiers
+            .filter(|(kind, id)| !is_identified || *kind != Kind::UniqueId || id.len() > 6);
         let known = Known::new(identifiers.map(|(kind, value)| (*kind, value.as_str())));
         let kept = Kind::ALL.iter().copied().filter(|kind| !is_masked(*kind)).collect();
         Self { resources, classes, kept, known }
@@ -105,14 +109,19 @@ impl<'a> Masker<'a> {
         if matches!(parent, "Observation" | "Observation.component") {
             self.mask_identifying_result(object);
         }
-        // A generated narrative only repeats other elements, together with the patient's name.
-        let is_repeated = parent != "Composition.section" || !object["entry"].is_null();
+        let is_section = parent == "Composition.section";
+        if is_section && items(&object["entry"]).iter().any(|it| self.leads_to_withheld(it)) {
+            object["text"] = json!({ "div": WITHHELD });
+        }
         for (name, member) in object.as_object_mut().into_iter().flatten() {
             let ty = member_type(ty, name);
             let is_removed = match (parent, name.as_str()) {
                 ("FamilyMemberHistory", "name") | ("Device", "url") => true,
                 ("", "data" | "reference" | "name" | "family" | "given") => true,
-                (_, "text") => is_repeated && member["status"] == "generated",
+                // A generated narrative only repeats the elements, and says who the patient is.
+                (_, "text") if !is_section => {
+                    member["status"] == "generated" || member["status"] == "extensions"
+                }
                 _ => is_listed(REMOVED_ELEMENTS, name) || is_listed(REMOVED_TYPES, type_name(ty)),
             };
             if is_removed {
@@ -160,9 +169,10 @@ impl<'a> Masker<'a> {
                 }
                 _ => {
                     self.object(element, ty);
+                    let is_party = element["valueReference"] == absent("masked");
                     let is_bare = json::prune(element)
                         && element.as_object().is_some_and(|members| members.len() == 1);
-                    if name == "extension" && is_bare {
+                    if name == "extension" && (is_bare || is_party) {
                         *element = Value::Null;
                     }
                 }

@@ -40,6 +40,8 @@ pub(super) struct Person {
     births: BTreeSet<i32>,
     numbers: BTreeSet<(Kind, String)>,
     sex: Option<String>,
+    /// As FHIR gave it, which may be a year alone.
+    written_birth: Option<String>,
     pub(super) is_deceased: bool,
     /// Every identifying value, to mask it in text.
     pub(super) identifiers: BTreeSet<(Kind, String)>,
@@ -82,7 +84,9 @@ impl Person {
                 }
                 // A code such as `1` means nothing without its list.
                 Kind::Sex if is_own() && cell.contains(char::is_alphabetic) => {
-                    self.sex = Some(cell.clone());
+                    // Other columns of single letters may have been taken for a sex.
+                    let known = self.sex.take().filter(|_| !column.has("sex gender 性别"));
+                    self.sex = known.or_else(|| Some(cell.clone()));
                 }
                 _ => {}
             }
@@ -97,6 +101,10 @@ impl Person {
         self.add_name(source, official.map(whole_name).unwrap_or_default());
         let born = patient["birthDate"].as_str();
         self.identifiers.extend(born.map(|text| (Kind::BirthDate, text.to_owned())));
+        self.written_birth = born
+            .and_then(ClinicalTime::parse)
+            .map(ClinicalTime::date_text)
+            .or(self.written_birth.take());
         let born = born.and_then(|text| DateFormat::default().day(text).ok());
         self.births.extend(born.map(Date::day_number));
         self.sex = patient["gender"].as_str().map(str::to_owned).or(self.sex.take());
@@ -158,7 +166,7 @@ impl Person {
         if is_identified {
             let names = self.names.values().max_by_key(|names| names.len());
             patient.name = names.map(|names| Vec::from_iter(names.iter().cloned()).join(" / "));
-            patient.birth_date = born.map(Date::to_iso);
+            patient.birth_date = born.map(Date::to_iso).or_else(|| self.written_birth.clone());
             patient.identity_number = self.numbers.last().map(|(_, number)| {
                 let hidden = number.chars().count().saturating_sub(4).max(4);
                 "*".repeat(hidden) + &number.chars().skip(hidden).collect::<String>()

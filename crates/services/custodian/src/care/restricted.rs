@@ -9,10 +9,17 @@ use medveil_clinical_record::{Concept, fhir};
 use serde_json::Value;
 
 const WORDS: &str = "syphili gonorrh gonococc treponem immunodeficiencyvirus \
+                     tegravir efavirenz nevirapine zidovudine abacavir \
+                     依非韦伦 奈韦拉平 齐多夫定 阿巴卡韦 多替拉韦 \
                      艾滋 梅毒 淋病 淋球菌 尖锐湿疣 免疫缺陷病毒";
+
+/// These count only as whole words. The last four are tests for syphilis.
+const ACRONYMS: [&str; 6] = ["hiv", "hivab", "tppa", "tpha", "rpr", "vdrl"];
 
 /// SNOMED CT's HIV infection, AIDS, HIV positive, syphilis and gonorrhoea.
 const SNOMED_CODES: [&str; 5] = ["86406008", "62479008", "165816005", "76272004", "15628003"];
+
+const CLAUSE_ENDS: [char; 7] = ['，', ',', '。', '.', '；', ';', '\n'];
 
 /// Whether a resource, or a component of one, is about such a disease as a whole.
 pub(super) fn is_about_restricted(resource: &Value) -> bool {
@@ -65,13 +72,19 @@ fn mask(sentences: Vec<&str>) -> String {
     masked
 }
 
-/// A heading or a question stays with its answer.
+/// A heading or a question stays with its answer. A clause about an allergy counts as a sentence,
+/// since a routine history lists allergies and infections in one breath.
 fn sentences(text: &str, ends_with_line: bool) -> Vec<&str> {
     let (mut sentences, mut start, mut is_open) = (Vec::new(), 0, false);
     for (at, letter) in text.char_indices() {
         let end = at + letter.len_utf8();
         let is_end = match letter {
             '。' | '！' | '；' | ';' => true,
+            '，' | ',' => {
+                let clauses =
+                    [text[..at].rsplit(CLAUSE_ENDS).next(), text[end..].split(CLAUSE_ENDS).next()];
+                clauses.iter().flatten().any(|it| it.contains("过敏") || it.contains("llerg"))
+            }
             '.' | '!' => text[end..].starts_with(char::is_whitespace),
             '\n' => ends_with_line && !is_open,
             _ => false,
@@ -98,7 +111,7 @@ pub(super) fn is_named(text: &str) -> bool {
     let joined = text.to_lowercase().replace(char::is_whitespace, "");
     let mut words = text.split(|letter: char| !letter.is_ascii_alphabetic());
     WORDS.split_whitespace().any(|word| joined.contains(word))
-        || words.any(|word| word == "AIDS" || ["hiv", "hivab"].contains(&&*word.to_lowercase()))
+        || words.any(|word| word == "AIDS" || ACRONYMS.contains(&&*word.to_lowercase()))
 }
 
 /// Whether one of the ICD-10 codes in a cell is of these diseases.
@@ -139,6 +152,7 @@ mod tests {
     fn a_note_loses_only_the_sentences_that_name_such_a_disease() {
         for (note, masked) in [
             ("胸痛两天。否认梅毒史。对碘过敏。", "胸痛两天。[withheld]对碘过敏。"),
+            ("否认梅毒史，对碘过敏，曾休克。", "[withheld]对碘过敏，曾休克。"),
             ("Pain. HIV RNA 1.5 log. Fasting.", "Pain. [withheld] Fasting."),
             ("Syphilis:\n reactive\nK 4.0", "[withheld]\nK 4.0"),
             ("Well. Has immunodeficiency\nvirus. Walks.", "Well. [withheld] Walks."),

@@ -123,10 +123,11 @@ impl Unassigned<'_> {
 }
 
 /// Whether a table's diseases and drugs must not be listed as the patient's own, because they are
-/// a relative's or did harm.
+/// a relative's, did harm, or are not drugs at all.
 fn is_apart(file: &str) -> bool {
     let name = table_name(file);
-    has_word(name, "family 家族") || has_word(name, HARM) && !has_word(name, ALLERGY)
+    has_word(name, "family non nondrug 家族 非药")
+        || has_word(name, HARM) && !has_word(name, ALLERGY)
 }
 
 /// The section of a table's rows. It does not depend on what is withheld.

@@ -77,6 +77,11 @@ impl StateColumn {
         }
     }
 
+    /// Whether a flag says only that nothing has happened to the row.
+    pub(super) fn is_unset(self, cell: &str) -> bool {
+        matches!(self, Self::Flag(_)) && is_listed(NO, &cell.to_lowercase())
+    }
+
     pub(super) fn read(self, column: &Column, cell: &str) -> Option<RowState> {
         let word = cell.to_lowercase();
         let void = State::parse(cell).filter(|state| state.standing() == Standing::Void);

@@ -5,21 +5,27 @@ use medveil_clinical_record::{ClinicalTime, Section, Standing, State};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::input::value::{DateFormat, is_missing};
 use medveil_deid_core::kind::Kind;
+use medveil_ledger::vocabulary::DataClasses;
 use medveil_protocol::care::CareSection;
 use medveil_schema::dates::{day_of, is_placeholder};
 use medveil_schema::{ValueType, table_name};
 use serde_json::{Value, json};
 
+use super::classes::permits;
+use super::masking::is_listed;
 use super::roles::{self, Column, Extra, Roles};
 use super::row_state::{RowState, StateColumn, is_suspected};
 use crate::layout::SchemaFile;
 
+const REACTION: &str = "reaction reactions manifestation 反应 过敏反应 症状 过敏症状";
 const END: &str = "end stop discontinu resolved abatement 结束 停止 停药 停嘱";
 
 /// A table whose columns have their roles.
 pub(super) struct Table<'a> {
     pub(super) name: &'a str,
     pub(super) dates: DateFormat,
+    /// The columns that are withheld because they have no class.
+    pub(super) unclassified: Vec<usize>,
     section: CareSection,
     columns: &'a [Column],
     roles: Roles,
@@ -49,14 +55,23 @@ pub(super) fn read_time(column: &Column, cell: &str, dates: DateFormat) -> Optio
 }
 
 impl<'a> Table<'a> {
-    pub(super) fn new(
-        file: &'a SchemaFile,
-        columns: &'a [Column],
-        visible: Vec<(usize, &Column)>,
-    ) -> Self {
+    pub(super) fn new(file: &'a SchemaFile, columns: &'a [Column], classes: &DataClasses) -> Self {
+        let clinical = columns.iter().enumerate().filter(|(_, column)| column.is_clinical);
+        let (visible, hidden): (Vec<_>, Vec<_>) =
+            clinical.partition(|(_, column)| permits(classes, column.classes.as_ref()));
+        let unclassified = hidden.iter().filter(|(_, column)| column.classes.is_none());
         let order = file.latest_model().and_then(|model| model.date_order);
         let section = roles::section(file, columns);
         let mut roles = Roles::assign(section, visible, &file.path);
+        // The reason for a visit is no new diagnosis, and a flag is no result.
+        let is_aside = |extra: &mut Extra| {
+            let column = &columns[extra.column];
+            extra.section == CareSection::Diagnoses && column.has("reason")
+                || extra.section == CareSection::Results && StateColumn::detect(column).is_some()
+        };
+        roles.details.extend(roles.extras.extract_if(.., is_aside).map(|extra| extra.column));
+        roles.details.sort_unstable();
+        roles.details.dedup();
         let is_counter = |column: &Column| column.value_type == ValueType::DayNumber;
         roles.details.extend(roles.date.take_if(|at| is_counter(&columns[*at])));
         let only = |fits: &dyn Fn(&Column) -> bool| {
@@ -79,6 +94,7 @@ impl<'a> Table<'a> {
         roles.title = roles.title.or(title);
         let states = columns.iter().enumerate();
         Self {
+            unclassified: unclassified.map(|(at, _)| *at).collect(),
             name: table_name(&file.path),
             dates: order.map_or_else(DateFormat::default, DateFormat::declared),
             states: states.filter_map(|(at, it)| Some((at, StateColumn::detect(it)?))).collect(),
@@ -168,7 +184,10 @@ impl<'a> Row<'a> {
     fn states(&mut self) -> Vec<(RowState, &'a str)> {
         let (table, mut states) = (self.table, Vec::new());
         for &(at, form) in &table.states {
-            let Some(state) = form.read(&table.columns[at], self.cell(Some(at))) else { continue };
+            let Some(state) = form.read(&table.columns[at], self.cell(Some(at))) else {
+                self.used.push(form.is_unset(self.cell(Some(at))).then_some(at));
+                continue;
+            };
             // The status of a visit or of an unknown table may be anything, such as `alive`.
             let is_open_ended = matches!(table.section, CareSection::Visits | CareSection::Other);
             if matches!(state, RowState::Unknown) && is_open_ended {
@@ -218,7 +237,15 @@ impl<'a> Row<'a> {
         for at in details.filter(|at| !self.used.contains(&Some(*at))) {
             let (column, text) = (&columns[at], self.cell(Some(at)));
             has_content |= !text.is_empty();
-            resource.add_detail(&column.name, text, detail_type(column, text));
+            if kind == CareSection::Allergies && is_listed(REACTION, &column.name.to_lowercase()) {
+                resource.push("reaction", json!({ "manifestation": [{ "text": text }] }));
+            } else {
+                resource.add_detail(&column.name, text, detail_type(column, text));
+            }
+        }
+        // A dose without its frequency must not look complete.
+        for at in &self.table.unclassified {
+            resource.add_unread(&columns[*at].name, WITHHELD, DetailType::Text);
         }
         has_content.then_some(resource)
     }

@@ -23,6 +23,7 @@ const EMPTY_REASONS: &str = "http://terminology.hl7.org/CodeSystem/list-empty-re
 type Heading = (&'static str, &'static str);
 
 const ALERTS: Heading = ("Alerts", "104605-1");
+const DIRECTIVES: Heading = ("Directives and other alerts", "");
 const IMMUNISATIONS: Heading = ("Immunisations", "11369-6");
 const VITAL_SIGNS: Heading = ("Vital signs", "8716-3");
 const SOCIAL_HISTORY: Heading = ("Social history", "29762-2");
@@ -43,7 +44,9 @@ pub fn summary(view: &CareView, source: &str) -> String {
     let usual = CareSection::ALL.map(|section| (heading(section), Some(section)));
     let optional = [PAST_PROBLEMS, IMMUNISATIONS, VITAL_SIGNS, SOCIAL_HISTORY, DEVICES, PLANS];
     let optional = optional.into_iter().chain([WITHDRAWN]).map(|heading| (heading, None));
-    for (heading, usual) in [(ALERTS, None)].into_iter().chain(usual).chain(optional) {
+    for (heading, usual) in
+        [(ALERTS, None), (DIRECTIVES, None)].into_iter().chain(usual).chain(optional)
+    {
         let entries = Vec::from_iter(view.entries.iter().filter(|it| place(view, it) == heading));
         if usual.is_some() || !entries.is_empty() {
             let class = usual.and_then(CareSection::class);
@@ -86,19 +89,13 @@ pub fn summary(view: &CareView, source: &str) -> String {
 
 /// The resources that can be imported, with the drugs that they refer to.
 fn coded_resources(view: &CareView, subject: &Value) -> BTreeMap<usize, Value> {
-    let (mut chosen, mut coded) = (BTreeMap::new(), BTreeMap::new());
+    let mut chosen = BTreeMap::new();
     for entry in &view.entries {
         let Some(number) = entry.resource else { continue };
         let state = |code: &String| State::from_code(code).unwrap_or(State::Unrecognised);
         let states = Vec::from_iter(entry.states.iter().map(state));
         if ips::is_importable(resource(view, number), &states) {
             chosen.insert(number, states);
-        } else if entry.alert && entry.standing == CareStanding::Negated {
-            let code = concept(&format!("Must not be given or done: {}", entry.title), "", "");
-            let flag = json!({
-                "resourceType": "Flag", "status": "active", "code": code, "subject": subject,
-            });
-            coded.insert(number, flag);
         }
     }
     let mut pending = Vec::from_iter(chosen.keys().copied());
@@ -116,10 +113,8 @@ fn coded_resources(view: &CareView, subject: &Value) -> BTreeMap<usize, Value> {
             chosen.contains_key(&number).then(|| uuid(view.transaction, FIRST_RESOURCE + number))
         }
     };
-    for (&number, states) in &chosen {
-        coded.insert(number, ips::conform(resource(view, number), states, &url));
-    }
-    coded
+    let conform = |number, states: &[State]| ips::conform(resource(view, number), states, &url);
+    chosen.iter().map(|(&number, states)| (number, conform(number, states))).collect()
 }
 
 fn resource(view: &CareView, number: usize) -> &Value {
@@ -135,7 +130,8 @@ fn place(view: &CareView, entry: &CareEntry) -> Heading {
     };
     match (resource_type(resource), entry.standing) {
         (_, CareStanding::Void) => WITHDRAWN,
-        (kind, _) if entry.alert && kind != "DetectedIssue" => ALERTS,
+        ("Flag", _) | (_, CareStanding::Negated) if entry.alert => ALERTS,
+        _ if entry.alert => DIRECTIVES,
         ("Condition", CareStanding::Past) => PAST_PROBLEMS,
         ("Immunization", _) => IMMUNISATIONS,
         ("Observation", _) if has_category("vital-signs") => VITAL_SIGNS,

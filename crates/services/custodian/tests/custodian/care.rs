@@ -260,6 +260,7 @@ fn a_summary_passes_on_the_sources_resources_without_what_is_withheld() {
             "medicationReference": { "reference": format!("Medication/{drug}") },
             "requester": { "display": "Dr Quill" },
             "reasonReference": [{ "reference": "Condition/c" }],
+            "text": { "status": "extensions", "div": "<div>RX-77</div>" },
             "note": [{ "text": "No syphilis. Check weekly. Call 13812345678." }],
             "extension": [{ "url": "http://example.org/target", "valueString": "INR 2.5" }],
         })
@@ -316,7 +317,8 @@ fn a_summary_passes_on_the_sources_resources_without_what_is_withheld() {
     assert_eq!(request["medicationReference"]["reference"], only("Medication")["fullUrl"]);
     assert_eq!(request["extension"][0]["valueString"], "INR 2.5");
     assert!(request["note"][0]["text"].as_str().unwrap().starts_with("[withheld] Check weekly."));
-    assert_eq!(only("Flag")["resource"]["code"]["text"], "Must not be given or done: naproxen");
+    let alerts = &only("Composition")["resource"]["section"][1];
+    assert!(alerts["text"]["div"].as_str().unwrap().contains("naproxen  N  status: must not be"));
 }
 
 #[test]

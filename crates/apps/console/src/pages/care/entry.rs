@@ -49,6 +49,7 @@ pub(super) fn headline(look: &Look, entry: &CareEntry) -> Markup {
         @if let Some(code) = code.filter(|_| entry.section == CareSection::Diagnoses) {
             " " code { (code) }
         }
+        @if entry.value.is_some() { (look.say(":", "：")) }
         " " (value(look, entry))
     }
 }
@@ -83,6 +84,7 @@ pub(super) fn value(look: &Look, entry: &CareEntry) -> Markup {
 /// Warnings and details. Minor ones, and what has no clinical wording, can be opened.
 pub(super) fn body(look: &Look, entry: &CareEntry) -> Markup {
     let all = |role| html! { @for one in entry.details_with(role) { (detail(look, one)) } };
+    let term = entry.details_with(DetailRole::Source).find(|it| it.label.ends_with(".display"));
     let has = |role| entry.details_with(role).next().is_some();
     let code = entry.code.as_ref().filter(|_| entry.section != CareSection::Diagnoses);
     html! {
@@ -99,7 +101,10 @@ pub(super) fn body(look: &Look, entry: &CareEntry) -> Markup {
         (all(DetailRole::Narrative))
         @if has(DetailRole::Source) {
             details .care-incomplete {
-                summary { (look.text(&CareEntry::INCOMPLETE)) }
+                summary {
+                    (look.text(&CareEntry::INCOMPLETE))
+                    @if let Some(term) = term { " · " bdi { (term.value) } }
+                }
                 (all(DetailRole::Source))
             }
         }
@@ -124,7 +129,7 @@ fn detail(look: &Look, detail: &CareDetail) -> Markup {
 }
 
 fn is_long(value: &str) -> bool {
-    value.chars().count() > LONGEST_VALUE
+    value.chars().count() > LONGEST_VALUE || value.contains('\n')
 }
 
 fn age(entry: &CareEntry, today: NaiveDate) -> Option<i64> {

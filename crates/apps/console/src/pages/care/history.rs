@@ -37,8 +37,8 @@ pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
                 " · " (parts::time(view.opened_ms))
             }
             (heading(look, names, view))
-            (gaps(look, view))
             (alerts(look, view, today))
+            (gaps(look, view))
             div .care-first {
                 @for section in &CareSection::ALL[..3] { (overview(look, view, *section, today)) }
             }
@@ -215,7 +215,9 @@ fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
     html! {
         section {
             h2 { (look.say("Notes and reports", "病历文书与检查报告")) }
-            (absence(look, view, CareSection::Reports))
+            @if view.entries.iter().all(|entry| !has_findings(entry)) {
+                p .note { (look.say("No text was shared.", "没有共享的文书正文。")) }
+            }
             @for (position, report) in reports.enumerate() {
                 details .care-report open[position < OPEN_ENTRIES] {
                     summary {
@@ -238,7 +240,7 @@ fn timeline(look: &Look, view: &CareView) -> Markup {
     days.sort_by_key(|entries| entries[0].date.is_some() || entries[0].when.is_some());
     let (recent, earlier) = days.split_at(days.len().min(OPEN_DAYS));
     html! {
-        (absence(look, view, CareSection::Visits))
+        @if days.is_empty() { (absence(look, view, CareSection::Visits)) }
         @for entries in recent { (day(look, entries)) }
         @if !earlier.is_empty() {
             details {
