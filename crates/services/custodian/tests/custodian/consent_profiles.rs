@@ -120,6 +120,8 @@ fn a_broad_consent_without_an_equivalent_is_left_out_whole() {
         vec![limited],
         vec![permit(&[8]), deny(&[999])],
         vec![permit(&[8]), deny(&[7])],
+        vec![permit(&[8]), deny(&[46])],
+        vec![permit(&[8]), deny(&[49])],
         vec![permit(&[64, 65])],
         vec![deny(&[22])],
     ] {

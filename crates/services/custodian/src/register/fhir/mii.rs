@@ -23,6 +23,9 @@ const KNOWN_POLICIES: RangeInclusive<u32> = 1..=124;
 const MEDICAL_DATA: &[u32] = &[1, 6, 7, 8, 9];
 /// The scientific use of medical data, as a policy or by its module.
 const RESEARCH: &[u32] = &[8, 1];
+/// The use of earlier data, and by recipients outside the EU's level of protection. A recorded
+/// consent cannot except either.
+const INSEPARABLE: &[u32] = &[44, 45, 46, 48, 49];
 /// The further permissions that a class needs: past and future insurance data, and biomaterial.
 const OPTIONAL: [(DataClass, &[u32]); 3] = [
     (DataClass::Claims, &[13, 10]),
@@ -72,7 +75,8 @@ pub(super) fn read(consent: &Consent, fields: Fields<'_>, defaults: &Defaults) -
     if permits.is_empty() && is_refused || versions(consent).any(|it| REFUSALS.contains(&it)) {
         return Form::whole(vec![refusal(DecisionKind::Objection, "", RESEARCH)]);
     }
-    if permits.is_empty() || !is_understood || has(Effect::Deny, MEDICAL_DATA) {
+    let has_exception = has(Effect::Deny, MEDICAL_DATA) || has(Effect::Deny, INSEPARABLE);
+    if permits.is_empty() || !is_understood || has_exception {
         return Form::unsupported();
     }
     let mut rows = Vec::new();
