@@ -44,6 +44,8 @@ pub(super) struct History {
     unshown: BTreeMap<String, u64>,
     is_mapped: bool,
     has_unattributed: bool,
+    /// Whether the patient has further record numbers, which this consent does not cover.
+    pub(super) has_other_numbers: bool,
 }
 
 /// What a view shows of a history.
@@ -69,6 +71,7 @@ impl History {
             unshown: BTreeMap::new(),
             is_mapped: false,
             has_unattributed: false,
+            has_other_numbers: false,
         }
     }
 
@@ -230,6 +233,13 @@ impl History {
             notices.push(words!(
                 "The source also has records that cannot be shown here: {en}.",
                 "来源医院另有无法在此显示的记录：{zh}。"
+            ));
+        }
+        if self.has_other_numbers {
+            notices.push(words(
+                "The patient also has another record number at the source. Any records under it \
+                 are not shown, and need a referral of their own.",
+                "该患者在来源医院还有其他病案号，其下的记录未显示，须另行办理转诊调阅。",
             ));
         }
         if self.is_mapped {

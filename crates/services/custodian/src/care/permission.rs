@@ -53,7 +53,8 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
     ) -> Result<Vec<Permission>, CareError> {
         let (ledger, store) = (&self.custodian.ledger, &self.custodian.store);
         let (tip, patient) = (ledger.tip()?, identity(&scope.patient));
-        if store.holds()?.iter().any(|hold| hold.may_name(&patient)) {
+        let numbers = store.person([patient.to_string()])?.numbers;
+        if store.holds()?.iter().any(|hold| numbers.iter().any(|number| hold.may_name(number))) {
             return Ok(Vec::new());
         }
         let (decisions, batches) = match latest::<Register>(ledger, &ledger.organisation())? {

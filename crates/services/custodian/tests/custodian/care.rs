@@ -322,6 +322,24 @@ fn a_summary_passes_on_the_sources_resources_without_what_is_withheld() {
 }
 
 #[test]
+fn a_second_record_number_is_announced_and_its_withdrawal_ends_the_view() {
+    let survivor = json!({ "reference": format!("Patient/{}", patient(1)) });
+    let link = json!({ "type": "replaced-by", "other": survivor });
+    let merged = [
+        json!({ "resourceType": "Patient", "id": patient(1) }),
+        json!({ "resourceType": "Patient", "id": patient(9), "link": [link] }),
+    ];
+    let hospital =
+        hospital_with(&[("Patient.ndjson", merged.map(|it| format!("{it}\n")).concat())]);
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let notices = hospital.open(code).unwrap().notices.unwrap();
+    assert!(notices.iter().any(|notice| notice.value.contains("another record number")));
+    hospital.form(9, "withdrawal", Purpose::Referral);
+    assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
+}
+
+#[test]
 fn a_code_serves_one_doctor_of_one_hospital_for_a_limited_time() {
     let hospital = hospital();
     hospital.form(1, "consent", Purpose::Referral);
