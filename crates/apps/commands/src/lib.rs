@@ -14,17 +14,17 @@
 //! | `signer`, `custody_client` | `medveil-client` with a command's options and messages |
 
 pub mod command;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod custody_client;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 mod logging;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod node_args;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod node_failure;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 mod pacs;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod signer;
 mod steward;
 

@@ -12,6 +12,7 @@
 //! | `program`, `extension` | the `main` of both programs; the steps that `medveil` adds |
 //! | `parser`, `help` | parsing in the user's language; Chinese help |
 //! | `console`, `failure`, `signals` | terminal output; exit codes; interruption |
+//! | `node_errors` | conversions for other programs that use `medveil-commands` |
 //! | `database` | a database or a PACS among the inputs |
 //! | `resources` | the CPU time and memory of a run |
 
@@ -31,6 +32,8 @@ pub mod extension;
 pub mod failure;
 #[doc(hidden)]
 pub mod help;
+#[doc(hidden)]
+pub mod node_errors;
 #[doc(hidden)]
 pub mod parser;
 #[doc(hidden)]

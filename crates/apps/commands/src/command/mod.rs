@@ -1,33 +1,33 @@
 //! The commands, each in its own file. Those of the consortium are in `consortium/`.
 
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod consortium;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub(crate) mod extension;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod job;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 mod job_args;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod job_failure;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 mod job_joint;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod omop;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod outbreaks;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod pacs;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub mod syndromes;
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 mod syndromes_contract;
 
 pub use medveil_steward::command::{
     anonymize, assess, clean_text, cores, key, plan, plan_file, random, read_key, reidentify,
     review, scan, synth, write_new,
 };
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 use medveil_steward::command::{extract_summary, job, left_out, text_file, total_size};
 
 #[cfg(feature = "desk")]

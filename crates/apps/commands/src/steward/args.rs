@@ -10,7 +10,7 @@ use super::ThisBuild;
 pub type DeidArgs = medveil_steward::args::DeidArgs<<ThisBuild as Extension>::LinkArgs>;
 
 /// The arguments of `medveil deid` for a plan that links.
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 #[derive(clap::Args, Debug)]
 pub struct LinkArgs {
     /// The node and the signing account.
@@ -46,9 +46,9 @@ pub enum BenchName {
     Text,
     /// Statistical queries: a cohort among `--size` / 100 rows, a regression on a tenth of them,
     /// and a round of federated learning at five hospitals.
-    #[cfg(feature = "node")]
+    #[cfg(feature = "consortium")]
     Jobs,
     /// The time from a message to the chart of `syndromes`, at 200 messages a second.
-    #[cfg(feature = "node")]
+    #[cfg(feature = "consortium")]
     Syndromes,
 }

@@ -2,10 +2,10 @@
 
 pub mod args;
 
-#[cfg(not(feature = "node"))]
+#[cfg(not(feature = "consortium"))]
 pub use medveil_steward::extension::Standalone as ThisBuild;
 
-#[cfg(feature = "node")]
+#[cfg(feature = "consortium")]
 pub use crate::command::extension::Connected as ThisBuild;
 use crate::console::Console;
 use crate::failure::Failure;

@@ -14,6 +14,7 @@ use medveil_custodian::{Reader as _, Settings, preview};
 use medveil_errors::message;
 use medveil_ledger::OrganisationId;
 use medveil_node::Folder;
+use medveil_steward::node_errors::incomplete_register;
 
 use crate::console::Console;
 use crate::failure::Failure;
@@ -100,15 +101,7 @@ pub(super) fn failed(error: RegisterError) -> Failure {
     match error {
         RegisterError::Invalid(message) => Failure::invalid(message),
         RegisterError::Table(error) => error.into(),
-        RegisterError::Incomplete { batch } => Failure::refusal(message!(
-            "custodian.register_incomplete",
-            "the consent register does not match batch {batch} on the ledger; nothing was \
-             changed. First repeat the imports and records since the backup, in their order. \
-             If some are lost, use `consent import --accept-loss`",
-            "知情同意登记簿与账本上的第 {batch} 批不符，未作任何更改。\
-             请先按原顺序重做备份之后的导入和代录；\
-             如有记录无法找回，请用 `consent import --accept-loss`"
-        )),
+        RegisterError::Incomplete { batch } => incomplete_register(batch),
         error => Failure::unusable(error),
     }
 }
