@@ -21,7 +21,8 @@ use crate::source::Dataset;
 /// Hashes of what the records under one number say. The first name and birth date count.
 #[derive(Default)]
 pub(super) struct Demographics {
-    /// Each identity number, with whether it is well-formed.
+    /// Each identity number, with whether it is a valid resident number. Two other numbers may
+    /// differ by a typing error, or be of different kinds.
     pub(super) identities: Vec<(i64, bool)>,
     pub(super) name: Option<i64>,
     pub(super) birth: Option<i64>,
@@ -69,8 +70,7 @@ impl Demographics {
     fn add_identity(&mut self, text: &str) {
         let found = match resident_id(text) {
             Some(id) => Some((hash(&id.to_eighteen()), true)),
-            // One of that length is a mistyped resident identity number.
-            None => other_identity(text).map(|id| (hash(id.as_bytes()), id.len() < 15)),
+            None => other_identity(text).map(|id| (hash(id.as_bytes()), false)),
         };
         if let Some(found) = found.filter(|found| !self.identities.contains(found))
             && self.identities.len() < MAX_IDENTITIES
@@ -170,7 +170,7 @@ struct Columns<'a> {
 
 impl<'a> Columns<'a> {
     fn find(file: &'a SchemaFile) -> Self {
-        let mut found = Self::default();
+        let (mut found, mut record_numbers) = (Self::default(), Vec::new());
         for column in file.column_names() {
             let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
             let has = |words: &str| words.split(' ').any(|word| header.contains(word));
@@ -183,6 +183,9 @@ impl<'a> Columns<'a> {
                 Some(Kind::CnResidentId | Kind::SocialSecurityNumber | Kind::Passport) => {
                     found.identities.push(column);
                 }
+                Some(Kind::MedicalRecordNumber) if file.inferred_patient() != Some(column) => {
+                    record_numbers.push(column);
+                }
                 Some(Kind::PersonName) if is_name => found.name.push(column),
                 Some(Kind::BirthDate) => found.birth = found.birth.or(Some(column)),
                 _ if IDENTITIES.split(' ').any(|name| header.ends_with(name)) => {
@@ -191,6 +194,8 @@ impl<'a> Columns<'a> {
                 _ => {}
             }
         }
+        // Without a name beside it, a match could never be decided.
+        found.identities.extend(record_numbers.into_iter().filter(|_| !found.name.is_empty()));
         found
     }
 
@@ -260,8 +265,8 @@ const MAX_IDENTITIES: usize = 16;
 const PATIENT: &str = "patient person pat 患者 病人 hz br";
 const NAMES: &str = "name fullname first firstname given givenname forename last lastname family \
     familyname surname xm 姓名";
-const IDENTITIES: &str =
-    "identitynumber nationalid nhsnumber residentid sfzh 身份证号 身份证号码 证件号 证件号码";
+const IDENTITIES: &str = "identitynumber identificationno identificationnumber idcard idcardno \
+    nationalid nhsnumber residentid sfzh 身份证号 身份证号码 证件号 证件号码";
 const OTHER_PEOPLE: &str = "contact kin guardian guarantor subscriber spouse mother father parent \
     baby donor doctor physician nurse provider staff lxr 联系 家属 监护 代办 配偶 \
     母 父 婴 医生 医师 护士";

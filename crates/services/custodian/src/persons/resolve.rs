@@ -66,7 +66,7 @@ impl Store {
         Ok(matches)
     }
 
-    /// The same name and birth date only suggest a match, and two identity numbers rule it out.
+    /// The same name and birth date only suggest a match, and two resident numbers rule it out.
     fn match_namesakes(&self, own: &Entry) -> Result<Vec<(String, Match)>, StoreError> {
         let is_identified = |entry: &Entry| -> Result<bool, StoreError> {
             Ok(entry.is_well_formed

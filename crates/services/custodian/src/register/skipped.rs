@@ -30,6 +30,10 @@ const REFUSAL_WORDS: &[&str] = &[
     "排除",
 ];
 
+/// Phrases that report one person's refusal. A title or a cover sheet has no use for them.
+const REFUSAL_REPORTS: &str = "withdrew|has withdrawn|withdrawn:|refused|objected|opted out|\
+    do not release|do not share|已撤回|已拒绝|已退出|要求撤回|撤回：|不得发布";
+
 /// A part of a file that an import has not read.
 #[non_exhaustive]
 pub struct SkippedPart {
@@ -80,9 +84,10 @@ impl IdPatterns {
         // A refusal may come without an id. But titles and lists of choices use its words too.
         let is_about_refusal = match skipped.part {
             Part::Title(_) => false,
+            Part::HiddenSheet(_) if mentions_refusal(&text) && !lists_choices(&text) => true,
             _ => !text.is_empty() && mentions_refusal(skipped.sheet().unwrap_or(&text)),
         };
-        let is_suspect = is_about_refusal || !ids.is_empty();
+        let is_suspect = is_about_refusal || reports_refusal(&text) || !ids.is_empty();
         SkippedPart { skipped, is_suspect, ids, digest: digest(text.as_bytes()) }
     }
 
@@ -136,6 +141,18 @@ fn pattern(id: &str) -> (String, usize) {
 fn mentions_refusal(text: &str) -> bool {
     let text = text.to_lowercase();
     REFUSAL_WORDS.iter().any(|word| text.contains(word))
+}
+
+fn reports_refusal(text: &str) -> bool {
+    let text = text.to_lowercase();
+    !lists_choices(&text) && REFUSAL_REPORTS.split('|').any(|phrase| text.contains(phrase))
+}
+
+/// Whether a sheet has the values of a drop-down list of decisions.
+fn lists_choices(text: &str) -> bool {
+    let is_choice = |line: &str| line.split([' ', ',']).count() == 1;
+    text.lines().all(is_choice)
+        && text.lines().any(|line| line.eq_ignore_ascii_case("consent") || line == "同意")
 }
 
 fn is_number(word: &str) -> bool {

@@ -135,6 +135,23 @@ fn an_objection_survives_a_merge_that_the_common_model_does_not_show() {
 }
 
 #[test]
+fn a_mistyped_number_or_a_shared_medical_record_number_is_put_to_the_steward() {
+    for (column, first, second) in [
+        ("ssn", "078-05-1120,Ann Lee", "078-05-1121,Ann Lee"),
+        ("medical_record_no", "20190712,Ann Lee", "20190712,Anne Lee"),
+    ] {
+        let people = format!(
+            "patient_id,{column},name,birth_date\nP0001,{first},1970-03-04\n\
+             P0002,{second},1970-03-04\n"
+        );
+        let world = hospital("people.csv", &people);
+        record(&world, &row("P0001", "withdrawal", 0));
+        let request = release(&world, ConsentMode::OptOut);
+        assert_eq!(causes(&world, request), [HoldCause::PossibleDuplicate], "{column}");
+    }
+}
+
+#[test]
 fn a_shared_identity_number_holds_releases_until_the_steward_decides_or_corrects_it() {
     for (decision, expected) in [("one", &[1, 2][..]), ("two", &[1]), ("corrected", &[1])] {
         let world = hospital("people.csv", &people(1, 2));

@@ -36,6 +36,7 @@ fn titles_and_remarks_pass_unless_they_may_name_a_patient() {
         ("Consents and withdrawals 2025 (form v2)\n\n", "(2 rows affected)\n", None),
         ("sep=,\n", "Exported: 01.03.2025 14:30\n", None),
         ("2025年3月知情同意登记表\n", "制表人：丁某\n", None),
+        ("Mrs Bell has withdrawn\n", "", Some(1)),
         ("All but p17\n", "", Some(1)),
         ("", "Note: 4711 has phoned\n", Some(4)),
         ("", "\n备注：Ｐ０００２来电\n", Some(5)),
@@ -75,7 +76,12 @@ fn a_sheet_of_withdrawals_holds_releases_until_all_of_them_are_recorded() {
 fn a_dismissal_covers_a_sheet_only_while_it_stays_the_same() {
     let world = hospital();
     let (path, keeper) = (world.home.path().join("forms.xlsx"), world.keeper());
-    for sheet in [("Cover", "Call 55501"), ("Cover", "Call 55501\n7"), ("Withdrawn", "Mrs Bell")] {
+    for sheet in [
+        ("Cover", "Call 55501"),
+        ("Cover", "Call 55501\n7"),
+        ("Withdrawn", "Mrs Bell"),
+        ("Hidden", "Withdrawal of Mr Day"),
+    ] {
         save(&path, sheet);
         import_files(&world, &[&path]).unwrap_err();
         keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
