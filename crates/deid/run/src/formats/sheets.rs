@@ -64,17 +64,7 @@ pub(crate) fn add(
     if tables.is_empty() {
         return Err(SourceError::NoTable { path: path.display().to_string() });
     }
-    if !open().and_then(office::comments).is_ok_and(|text| text.is_empty()) {
-        skipped.push(Part::Comments);
-    }
-    if !skipped.is_empty() {
-        // A file on disk is opened again on demand, since a folder may have thousands.
-        let is_on_disk = File::open(path).and_then(head).is_ok_and(|head| is_workbook(&head));
-        let copy = (!is_on_disk).then(open).transpose().map_err(|error| read_error(path, error))?;
-        let copy = copy.map(Spool::new);
-        let parts = skipped.into_iter().map(|part| Skipped::in_workbook(path, part, copy.clone()));
-        sources.skipped_parts.extend(parts);
-    }
+    add_skipped(path, open, skipped, sources)?;
     let alone = tables.len() == 1;
     let stem = stem(name);
     let mut taken: Vec<String> = Vec::new();
@@ -95,6 +85,27 @@ pub(crate) fn add(
         let (text, packing) = (Some(text), Packing::Sheet);
         let source = Source::new(path, name, Format::Csv, size);
         sources.files.push(Source { text, packing, hidden, typed_columns, ..source });
+    }
+    Ok(())
+}
+
+/// Lists these sheets of a workbook as skipped, and its comments if it has any.
+fn add_skipped(
+    path: &Path,
+    open: &dyn Fn() -> io::Result<File>,
+    mut skipped: Vec<Part>,
+    sources: &mut Sources,
+) -> Result<(), SourceError> {
+    if !open().and_then(office::comments).is_ok_and(|text| text.is_empty()) {
+        skipped.push(Part::Comments);
+    }
+    if !skipped.is_empty() {
+        // A file on disk is opened again on demand, since a folder may have thousands.
+        let is_on_disk = File::open(path).and_then(head).is_ok_and(|head| is_workbook(&head));
+        let copy = (!is_on_disk).then(open).transpose().map_err(|error| read_error(path, error))?;
+        let copy = copy.map(Spool::new);
+        let parts = skipped.into_iter().map(|part| Skipped::in_workbook(path, part, copy.clone()));
+        sources.skipped_parts.extend(parts);
     }
     Ok(())
 }
