@@ -321,8 +321,7 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             (data_ms, outdated) = (data_ms.min(age.data_ms), outdated || age.is_outdated);
         }
         history.check()?;
-        let person = self.custodian.store.person([patient.into_owned()])?;
-        history.has_other_numbers = person.numbers.len() > 1;
+        history.has_other_numbers = !self.other_numbers(&patient)?.is_empty();
         let datasets = BoundedSet::new(datasets).map_err(|_| CareError::NoContract)?;
         Ok(Reading { history, datasets, data_ms, outdated })
     }

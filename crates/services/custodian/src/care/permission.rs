@@ -14,7 +14,7 @@ use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::state::register::{Register, signatures_key};
 use medveil_ledger::state::request::{Ask, Obligations, Request, RequestStatus, Subject};
-use medveil_ledger::vocabulary::{DataClass, DataClasses, Provision, Use};
+use medveil_ledger::vocabulary::{DataClass, DataClasses, Effect, Provision, Use};
 use medveil_ledger::{AccountId, ConsentId, Digest};
 use medveil_protocol::register::{self, RecordedDecision};
 use serde::{Deserialize, Serialize};
@@ -53,17 +53,26 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
     ) -> Result<Vec<Permission>, CareError> {
         let (ledger, store) = (&self.custodian.ledger, &self.custodian.store);
         let (tip, patient) = (ledger.tip()?, identity(&scope.patient));
-        let numbers = store.person([patient.to_string()])?.numbers;
-        if store.holds()?.iter().any(|hold| numbers.iter().any(|number| hold.may_name(number))) {
+        let others = self.other_numbers(&patient)?;
+        let numbers = || std::iter::once(&*patient).chain(others.iter().map(String::as_str));
+        if store.holds()?.iter().any(|hold| numbers().any(|number| hold.may_name(number))) {
             return Ok(Vec::new());
         }
-        let (decisions, batches) = match latest::<Register>(ledger, &ledger.organisation())? {
-            Some(posted) => {
-                let view = View::open(&self.custodian.settings.folder, &posted)?;
-                view.entry(&patient).map(|(entry, batches)| (entry.decisions, batches))?
+        let (mut decisions, mut batches) = (Vec::new(), Vec::new());
+        if let Some(posted) = latest::<Register>(ledger, &ledger.organisation())? {
+            let view = View::open(&self.custodian.settings.folder, &posted)?;
+            // The custodian copies a refusal to all numbers of its person, but only in its turn.
+            for number in numbers() {
+                let (entry, arrivals) = view.entry(number)?;
+                for (decision, batch) in entry.decisions.into_iter().zip(arrivals) {
+                    let is_refusal = decision.provision.effect == Effect::Deny;
+                    if number == patient || is_refusal && !decisions.contains(&decision) {
+                        decisions.push(decision);
+                        batches.push(batch);
+                    }
+                }
             }
-            None => Default::default(),
-        };
+        }
         let mut candidates = self.signed_provisions(tie)?;
         if ledger.get(&signatures_key(&scope.contract))?.is_none() {
             let mut forms: Vec<_> = decisions.iter().zip(&batches).collect();
@@ -85,7 +94,7 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
             let forms = Forms { answer, decisions: decisions.clone(), arrival };
             let rule = Eligibility::new(&grant, ledger.organisation(), tip);
             if rule.admits(&reader, tie.map(|tie| (tie.handle, tie.salt)), &forms)?
-                && !self.objects_under_other_handle(&patient, &rule)?
+                && !self.objects_under_other_handle(&patient, &others, &rule)?
             {
                 admitted.insert(class);
             }
@@ -101,6 +110,17 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
         Ok(candidates.into_iter().filter_map(permission).collect())
     }
 
+    /// The further numbers under which the patient has or had records.
+    pub(super) fn other_numbers(&self, patient: &str) -> Result<Vec<String>, CareError> {
+        let (store, mut others) = (&self.custodian.store, Vec::new());
+        for number in store.person([patient.to_owned()])?.numbers {
+            if number != patient && store.has_had_records(&number)? {
+                others.push(number);
+            }
+        }
+        Ok(others)
+    }
+
     fn signed_provisions(&self, tie: Option<&Tie>) -> Result<Vec<(Basis, Provision)>, CareError> {
         let (ledger, mut found) = (&self.custodian.ledger, Vec::new());
         let Some(handle) = tie.map(|tie| tie.handle) else { return Ok(found) };
@@ -114,18 +134,23 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
         Ok(found)
     }
 
-    /// A patient may have refused under an earlier handle, or one issued for another spelling.
+    /// A patient may have refused under an earlier handle, or one issued for another spelling or
+    /// another number.
     fn objects_under_other_handle(
         &self,
         patient: &str,
+        other_numbers: &[String],
         rule: &Eligibility<'_>,
     ) -> Result<bool, CareError> {
         let (ledger, store) = (&self.custodian.ledger, &self.custodian.store);
         let permitted = Forms::only(medveil_ledger::state::consent::Answer::Permitted);
-        for tie in [store.extra_ties()?, store.respelt_ties()?].into_iter().flatten() {
-            if identity(&tie.patient) == patient
-                && !rule.admits(ledger, Some((tie.handle, tie.salt)), &permitted)?
-            {
+        let all = [store.extra_ties()?, store.respelt_ties()?].into_iter().flatten();
+        let mut ties = Vec::from_iter(all.filter(|tie| identity(&tie.patient) == patient));
+        for number in other_numbers {
+            ties.extend(store.tie_of_any_spelling(number)?);
+        }
+        for tie in ties {
+            if !rule.admits(ledger, Some((tie.handle, tie.salt)), &permitted)? {
                 return Ok(true);
             }
         }
