@@ -93,6 +93,7 @@ test("a guardian decides for a patient, and agrees to the key of a new phone", a
   await newPhone.click("button[data-passkey]");
   await newPhone.waitForURL(wallet, LONG);
   await newPhone.click("#consent-1 button.danger");
+  await newPhone.click("form[data-sign] button");
   await newPhone.waitForURL("**/signed/**", LONG);
   assert.equal(await newPhone.innerText("h1"), "Done");
 
