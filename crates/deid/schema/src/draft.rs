@@ -110,6 +110,9 @@ impl Draft {
                 inferred.items.extend(column.items.clone());
                 inferred.required |= column.required;
                 inferred.shift_all |= column.shift_all;
+                inferred.precision = column.precision.or(inferred.precision);
+                inferred.placeholders.extend(column.placeholders.clone());
+                inferred.export_stamp |= column.export_stamp;
                 continue;
             };
             let column = Column { name, ..column };

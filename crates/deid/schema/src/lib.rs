@@ -87,7 +87,7 @@ pub use infer::Inference;
 pub use joins::Join;
 #[doc(hidden)]
 pub use journal::{Journal, Lookups};
-pub use model::{Column, Schema, SchemaError, Table, ValueType, table_name};
+pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
 pub use profile::{Cells, Profile};
 #[doc(hidden)]
 pub use redcap::is_dictionary_header;

@@ -111,6 +111,15 @@ pub struct Column {
     /// Whether a released cell must not be empty.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub required: bool,
+    /// For dates: the finest part that is true, if the rest is filled in. The default is the day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub precision: Option<DatePrecision>,
+    /// For dates: the source's own days for "none", as `1970-01-01`. They are never shifted.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub placeholders: BTreeSet<String>,
+    /// For dates: whether they tell when the data were exported. They are never shifted.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub export_stamp: bool,
     /// Whether dates that many patients share are shifted too.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub shift_all: bool,
@@ -167,6 +176,19 @@ pub enum ValueType {
     Narrative,
     /// Dates as years with a fraction: `2008.672`.
     DecimalYear,
+}
+
+/// How precisely a source knows the dates of a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum DatePrecision {
+    /// The day is true.
+    Day,
+    /// The day is filled in, such as the 15th. The dates shift by whole months.
+    Month,
+    /// The day and month are filled in, such as 1 July. The dates shift by whole years.
+    Year,
 }
 
 /// Why a schema cannot be used.
