@@ -10,6 +10,7 @@
 //! | 2 | a plan without `infer` | text model 2 and linked numbers, unless it is a built-in plan |
 //! | 3 | `infer` | the schema stage; safe file names and cells |
 //! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check; the measured risk |
+//! | 5 | `infer = { rules = 5 }` | the source dictionary; frozen labels; one rule for dates |
 
 use medveil_schema::Classifier;
 use serde::Deserialize;
@@ -27,7 +28,7 @@ pub(crate) const OLDEST: u32 = 2;
 pub(crate) const UNSTATED: u32 = 3;
 
 /// The version of the current built-in plans, of drafts and of scans.
-pub const NEWEST: u32 = 4;
+pub const NEWEST: u32 = 5;
 
 /// The behaviour of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +38,12 @@ pub struct Rules {
     pub version: u32,
     /// What decides the kinds and keys of columns.
     pub classifier: Classifier,
+    /// Whether a person confirms the source dictionary. Until then, a release is a draft.
+    pub follows_dictionary: bool,
+    /// Whether a patient keeps the same demographic labels in all deliveries of a study.
+    pub freezes_labels: bool,
+    /// Whether a date is shifted even if many patients share it.
+    pub shifts_every_date: bool,
     /// Whether the release is compared with the input, and protected further where it falls short.
     pub checks_release: bool,
     /// Whether `max-risk` limits the risk that is measured on the joined release. Earlier rules
@@ -132,7 +139,14 @@ impl Rules {
         let is_from_0_2 = follows_0_2(plan);
         Rules {
             version,
-            classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
+            classifier: match version {
+                ..=3 => Classifier::Version3,
+                4 => Classifier::Evidence,
+                5.. => Classifier::Dictionary,
+            },
+            follows_dictionary: version >= 5,
+            freezes_labels: version >= 5,
+            shifts_every_date: version >= 5,
             checks_release: version >= 4,
             limits_measured_risk: version >= 4,
             limits_size: version >= 4,
@@ -319,9 +333,9 @@ mod tests {
     fn renaming_a_plan_that_states_its_rules_changes_nothing() {
         let text = builtin::text("hipaa-limited-data-set").unwrap();
         let stated = rules(text);
-        assert_eq!((stated.version, stated.classifier), (NEWEST, Classifier::Evidence));
+        assert_eq!((stated.version, stated.classifier), (NEWEST, Classifier::Dictionary));
         assert_eq!(rules(&text.replace("name = \"hipaa", "name = \"our")), stated);
-        assert_eq!(rules(&text.replace("\nversion = 4", "\nversion = 2")), stated);
+        assert_eq!(rules(&text.replace("\nversion = 5", "\nversion = 2")), stated);
     }
 
     #[test]
@@ -355,7 +369,7 @@ mod tests {
     fn unknown_versions_of_the_rules_are_refused() {
         let text = builtin::text("hipaa-safe-harbor").unwrap();
         for version in [OLDEST - 1, NEWEST + 1] {
-            let text = text.replace("rules = 4", &format!("rules = {version}"));
+            let text = text.replace("rules = 5", &format!("rules = {version}"));
             assert!(Plan::from_toml(&text).unwrap_err().message.contains("`rules` must be"));
         }
     }

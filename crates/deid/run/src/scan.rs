@@ -86,7 +86,8 @@ pub fn scan_extract(
     let (mut files, inputs) = scan_readable(inputs, options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = Tables::new(&inputs.sources, |source| source.job(job));
-    let schema = tables.infer(medveil_schema::Classifier::Evidence, declared, None)?;
+    let schema =
+        tables.infer(medveil_schema::Classifier::Dictionary, declared, None)?.with_proposed_roles();
     let kinds = |file: &Scanned| file.columns.iter().map(|column| column.kind).collect();
     let detected_kinds = files.iter().map(kinds).collect();
     for file in &mut files {

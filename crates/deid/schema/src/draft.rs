@@ -108,6 +108,8 @@ impl Draft {
                 inferred.at = column.at.clone().or(inferred.at.take());
                 inferred.since.clone_from(&column.since);
                 inferred.items.extend(column.items.clone());
+                inferred.known_as = column.known_as;
+                inferred.roles.clone_from(&column.roles);
                 inferred.required |= column.required;
                 inferred.shift_all |= column.shift_all;
                 inferred.precision = column.precision.or(inferred.precision);

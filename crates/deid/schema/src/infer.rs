@@ -24,8 +24,10 @@ pub enum Classifier {
     /// That of rules 3. It is frozen, so that their releases can be repeated.
     #[default]
     Version3,
-    /// That of rules 4.
+    /// That of rules 4. It is frozen too.
     Evidence,
+    /// That of rules 5, which drafts a source dictionary.
+    Dictionary,
 }
 
 /// Collects tables, and infers their schema.
@@ -59,7 +61,7 @@ impl Inference {
     /// Adds a table whose rows have all been profiled.
     pub fn add(&mut self, mut profile: Profile) {
         profile.finish();
-        let weighs_evidence = self.classifier == Classifier::Evidence;
+        let weighs_evidence = self.classifier != Classifier::Version3;
         let profiles = &profile.columns;
         let names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
         let (standard, (headers, verdicts)) = if weighs_evidence {
@@ -123,7 +125,7 @@ impl Inference {
     /// # Errors
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
-        let weighs_evidence = self.classifier == Classifier::Evidence;
+        let weighs_evidence = self.classifier != Classifier::Version3;
         let Inference { mut tables, dictionaries, constraints, orders, stated, .. } = self;
         // A schema may cover more than the input. But beside a table that it omits, that is a typo.
         let files: BTreeSet<&str> = tables.iter().map(|draft| draft.table.file.as_str()).collect();

@@ -36,7 +36,7 @@
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
 //! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
-//! | `stay` | the dates that begin and end a stay |
+//! | `roles`, `stay` | who could know a column, and what it means in its table |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
@@ -66,6 +66,7 @@ mod model;
 pub mod parts;
 mod profile;
 mod redcap;
+mod roles;
 mod sample;
 mod sampled;
 pub mod screen;
@@ -91,6 +92,9 @@ pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, ta
 pub use profile::{Cells, Profile};
 #[doc(hidden)]
 pub use redcap::is_dictionary_header;
+#[doc(hidden)]
+pub use roles::ColumnRoles;
+pub use roles::{KnownAs, Role};
 #[doc(hidden)]
 pub use sampled::SampledColumn;
 #[doc(hidden)]

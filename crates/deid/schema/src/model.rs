@@ -1,4 +1,4 @@
-//! The schema and its file.
+//! The schema and its file, the source dictionary.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,16 +7,17 @@ use std::ops::Not;
 use medveil_errors::{Coded, parser_error, phrase, recall};
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
-use medveil_identifiers::kind::Kind;
+use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::evidence::Assessment;
+use crate::roles::{KnownAs, Role};
 
 /// The model of all tables of a run.
 #[derive(Clone, Debug, Default, Eq)]
 pub struct Schema {
     /// Sorted by file.
-    tables: Vec<Table>,
+    pub(crate) tables: Vec<Table>,
     pub(crate) assessments: Vec<Assessment>,
 }
 
@@ -53,6 +54,9 @@ pub struct Table {
     /// How the extract writes dates such as `03/04/2024`, where the table leaves it open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date_order: Option<Order>,
+    /// Who has confirmed its patient and its joins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub confirmed_by: Option<String>,
     /// In the order of the file.
     #[serde(default)]
     pub columns: Vec<Column>,
@@ -71,6 +75,20 @@ pub struct Column {
     /// What its values mean. A column without a kind is study content.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<Kind>,
+    /// Who could know its values without the release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub known_as: Option<KnownAs>,
+    /// What it means in its table, beyond its kind.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub roles: BTreeSet<Role>,
+    /// Columns with the same fact repeat each other in different tables.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fact: Option<String>,
+    /// The name that it shares with its numbered siblings, and its own number.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub series: Option<(String, u32)>,
     /// Columns with the same key join.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
@@ -126,9 +144,15 @@ pub struct Column {
     /// Whether it is emptied whatever the plan says, because it discloses a protected column.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub remove: bool,
-    /// Whether the steward has confirmed this entry. A run then neither questions nor changes it.
+    /// Whether the steward has answered a question about it. A run then asks and changes nothing.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub reviewed: bool,
+    /// Who has confirmed the whole entry: a person, or `standard: NAME`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub confirmed_by: Option<String>,
+    /// The steward's reason to release it, although the check objects.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overruled: Option<String>,
     /// The description for the data dictionary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
@@ -207,6 +231,13 @@ pub enum SchemaError {
     #[error("the schema lists `{0}` twice")]
     #[coded("schema.duplicate", "结构文件重复列出了 `{_0}`")]
     Duplicate(String),
+    /// A confirmed entry does not say who could know its values.
+    #[error("`{0}` is confirmed, but lacks `known-as`: write `demographic`, `visit` or `chart`")]
+    #[coded(
+        "schema.incomplete",
+        "`{_0}` 已确认，但缺少 `known-as`；请填写 `demographic`、`visit` 或 `chart`"
+    )]
+    Incomplete(String),
     /// The schema names a file that the input lacks, and leaves out one that it has.
     #[error("the input has no table {0}; correct `file` in the schema, or remove that table")]
     #[coded("schema.no_table", "输入中没有表 {_0}；请更正结构文件中的 `file`，或删除该表")]
@@ -265,7 +296,7 @@ impl Schema {
             table: Vec<Table>,
         }
         // The parser's own message quotes the line, which is patient data in the wrong file.
-        let file: File = toml::from_str(text).map_err(|error| {
+        let mut file: File = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
             SchemaError::Syntax(
@@ -277,7 +308,7 @@ impl Schema {
                 .into(),
             )
         })?;
-        if file.version != VERSION {
+        if !(1..=VERSION).contains(&file.version) {
             return Err(SchemaError::Version(file.version));
         }
         let mut seen = BTreeSet::new();
@@ -289,6 +320,7 @@ impl Schema {
                 return Err(SchemaError::Duplicate(name));
             }
         }
+        file.table.iter_mut().try_for_each(Table::complete_confirmed)?;
         Ok(Schema::new(file.table))
     }
 
@@ -300,7 +332,11 @@ impl Schema {
             let head = toml::to_string(&head).expect("a table has only strings and booleans");
             // It ends in the empty list of columns, which is reopened.
             out.extend(["\n[[table]]\n", head.trim_end().trim_end_matches(']'), "\n"]);
-            for column in &table.columns {
+            for mut column in table.columns.iter().cloned() {
+                // A proposal that follows from the kind must not outlast a correction of the kind.
+                if !column.is_confirmed() && column.known_as == KnownAs::implied_by(column.kind) {
+                    column.known_as = None;
+                }
                 out.push_str("    ");
                 let written = column.serialize(toml::ser::ValueSerializer::new(&mut out));
                 written.expect("a column has only strings, numbers and booleans");
@@ -320,6 +356,21 @@ impl Schema {
     pub fn table(&self, file: &str) -> Option<&Table> {
         let at = self.tables.binary_search_by(|table| table.file.as_str().cmp(file)).ok()?;
         Some(&self.tables[at])
+    }
+
+    /// Whether every table and every column that may leave is confirmed. If not, a release is a
+    /// draft.
+    pub fn is_confirmed(&self) -> bool {
+        self.tables.iter().all(|table| table.confirmed_by.is_some())
+            && self.unconfirmed().next().is_none()
+    }
+
+    /// The columns that are neither confirmed nor removed.
+    pub fn unconfirmed(&self) -> impl Iterator<Item = (&Table, &Column)> {
+        self.tables.iter().flat_map(|table| {
+            let open = table.columns.iter().filter(|c| !c.is_confirmed() && !c.remove);
+            open.map(move |column| (table, column))
+        })
     }
 
     /// The tables, each after those in which its patients are looked up.
@@ -398,7 +449,7 @@ impl Table {
         let is_link = [&self.patient, &self.through].contains(&&Some(entry.name.clone()));
         let implied = match entry.value_type {
             _ if entry.key.is_some() => Some(Kind::UniqueId),
-            ValueType::Mixed if entry.kind.is_none() => return None,
+            ValueType::Mixed if entry.kind.is_none() && !entry.is_confirmed() => return None,
             _ if is_link => Some(Kind::UniqueId),
             ValueType::Mixed
             | ValueType::Number
@@ -410,6 +461,21 @@ impl Table {
             _ => Some(Kind::EventDate),
         };
         Some(Column { kind: entry.kind.or(implied), ..entry.clone() })
+    }
+
+    /// Gives each confirmed entry the `known_as` that its kind implies, so that none is guessed.
+    fn complete_confirmed(&mut self) -> Result<(), SchemaError> {
+        for at in 0..self.columns.len() {
+            let column = &self.columns[at];
+            if column.is_confirmed() && column.known_as.is_none() {
+                let kind = self.declaration(column).and_then(|declared| declared.kind);
+                let tells_nothing = (column.remove || self.reference).then_some(KnownAs::Chart);
+                let known_as = KnownAs::implied_by(kind).or(tells_nothing);
+                let incomplete = || SchemaError::Incomplete(self.qualify(&column.name));
+                self.columns[at].known_as = Some(known_as.ok_or_else(incomplete)?);
+            }
+        }
+        Ok(())
     }
 
     /// `table.column`, as rules and messages write it.
@@ -432,6 +498,18 @@ impl Column {
         }
     }
 
+    /// Whether a person or a standard has confirmed this entry.
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmed_by.as_ref().is_some_and(|name| !name.trim().is_empty())
+    }
+
+    /// Whether its kind allows it to hold the results of several items.
+    #[doc(hidden)]
+    pub fn may_hold_results(&self) -> bool {
+        let class = self.kind.map(Kind::class);
+        matches!(class, None | Some(Class::Sensitive | Class::Other | Class::FreeText))
+    }
+
     /// Whether its kind is a date of birth or of an event.
     pub fn is_date(&self) -> bool {
         matches!(self.kind, Some(Kind::BirthDate | Kind::EventDate))
@@ -446,7 +524,7 @@ pub fn table_name(file: &str) -> &str {
     name.rsplit_once('.').map_or(name, |(stem, _)| stem)
 }
 
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 const PREAMBLE: &str = "\
 # Inferred by `medveil scan`. Correct it, then run `medveil deid --schema FILE`.

@@ -17,6 +17,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
+use medveil_schema::{ColumnRoles, KnownAs};
 
 use crate::alike::{self, Terms};
 use crate::knowledge;
@@ -40,6 +41,8 @@ pub struct Binding {
     pub sensitive: Vec<usize>,
     /// The values of one record that a recipient may know; `None` if the plan doesn't say.
     pub known: Option<Known>,
+    /// The part that each column plays. Later stages read these, and no header.
+    pub(super) roles: Vec<ColumnRoles>,
     /// The quasi-identifiers as they are before any recoding.
     pub(super) known_columns: Vec<usize>,
     /// The column with the visit of a record, by which it joins those of other tables.
@@ -212,6 +215,7 @@ impl Binding {
             (None, None) => find_subject(&findings),
         };
 
+        let rules = Rules::of_plan(plan);
         let mut columns = Vec::with_capacity(findings.len());
         let withheld = study.extract().and_then(|extract| extract.withheld().get(file));
         for (i, finding) in findings.into_iter().enumerate() {
@@ -234,7 +238,11 @@ impl Binding {
                 Some(rule) => {
                     let action = plan.rules[rule].action.as_ref();
                     let Method { name, change, .. } = *action.method();
-                    let site = Site { study, kind: finding.kind, label: &finding.name };
+                    // The label selects the noise, which must not change with the header.
+                    let place = (rules.follows_dictionary && change == Change::Noised)
+                        .then(|| format!("column {i}"));
+                    let label = place.as_ref().unwrap_or(&finding.name);
+                    let site = Site { study, kind: finding.kind, label };
                     let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
                     if change == Change::Kept || plan.rules[rule].infers() {
                         Fate::Keep
@@ -296,7 +304,6 @@ impl Binding {
             _ => of_kind(&|_, kind| kind.class() == Class::Sensitive),
         };
         let sensitive = sensitive.into_iter().filter(|i| !quasi_identifiers.contains(i)).collect();
-        let rules = Rules::of_plan(plan);
         let has_estimate = !is_reference && !rules.limits_measured_risk;
         let known =
             privacy.and_then(|privacy| privacy.knows).filter(|_| has_estimate).map(|knows| {
@@ -330,6 +337,7 @@ impl Binding {
             quasi_identifiers,
             sensitive,
             known,
+            roles: Vec::new(),
             visit: None,
             lists_visits: false,
             oldest,
@@ -339,6 +347,10 @@ impl Binding {
             rules,
         };
         binding.find_visits();
+        binding.find_roles();
+        if !is_reference && privacy.is_none_or(|privacy| privacy.quasi_identifiers.is_empty()) {
+            binding.follow_stated_knowledge();
+        }
         if is_local && !is_reference && rules.limits_measured_risk {
             binding.add_known_columns(Knowledge::assumed_by(plan));
         }
@@ -356,25 +368,50 @@ impl Binding {
         };
     }
 
+    fn find_roles(&mut self) {
+        let by_header = |BoundColumn { finding, .. }: &BoundColumn| {
+            ColumnRoles::for_header(&finding.name, finding.kind, self.lists_visits)
+        };
+        self.roles = match &self.model {
+            Some(model) => ColumnRoles::for_table(&model.table, self.lists_visits),
+            None => self.columns.iter().map(by_header).collect(),
+        };
+    }
+
+    /// The dictionary can make any column a demographic, and confine a diagnosis to the chart.
+    fn follow_stated_knowledge(&mut self) {
+        let Some(model) = &self.model else { return };
+        let is_known = |at: &usize| {
+            let (entry, change) =
+                (&model.table.columns[*at], Change::of(self.columns[*at].action()));
+            let is_confined = KnownAs::implied_by(entry.kind).is_some()
+                && self.roles[*at].known_as == KnownAs::Chart;
+            self.known_columns.contains(at) && !is_confined
+                || entry.is_demographic() && change != Change::Removed
+        };
+        self.set_known_columns((0..self.columns.len()).filter(is_known).collect());
+    }
+
     /// Adds the quasi-identifiers that the measure of risk counts, although their kind is none.
     fn add_known_columns(&mut self, knowledge: Knowledge) {
         let is_known = |at: &usize| {
             let column = &self.columns[*at];
-            let (name, kind) = (&column.finding.name, column.finding.kind);
+            let kind = column.finding.kind;
             self.known_columns.contains(at)
                 || column.released()
                     && match knowledge {
-                        Knowledge::OneVisit => {
-                            self.lists_visits && kind == Some(Kind::Amount)
-                                || knowledge::describes_visit(name, kind, self.lists_visits)
-                        }
+                        Knowledge::OneVisit => knowledge::describes_visit(&self.roles[*at], kind),
                         Knowledge::Everything => {
                             knowledge::is_public_content(kind, Change::of(column.action()))
                         }
                         _ => false,
                     }
         };
-        self.known_columns = (0..self.columns.len()).filter(is_known).collect();
+        self.set_known_columns((0..self.columns.len()).filter(is_known).collect());
+    }
+
+    fn set_known_columns(&mut self, columns: Vec<usize>) {
+        self.known_columns = columns;
         self.sensitive.retain(|at| !self.known_columns.contains(at));
         self.quasi_identifiers.clone_from(&self.known_columns);
     }

@@ -7,29 +7,19 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
 use medveil_risk::{Column, Grain, Layout, Role, Topic};
-use medveil_schema::{StayEnds, ValueType};
+use medveil_schema::{ColumnRoles, KnownAs, Role as SourceRole, ValueType};
 
 use crate::alike::{self, Terms};
-use crate::bind::{Binding, BoundColumn};
-use crate::local::{Labels, names, stay};
+use crate::bind::Binding;
+use crate::local::Labels;
 
-/// Whether a column tells what a visitor sees of a visit: its type, such as inpatient, its ward, or
-/// the time from its beginning to its end.
-pub(crate) fn describes_visit(name: &str, kind: Option<Kind>, lists_visits: bool) -> bool {
-    const VISIT: &[&str] = &["visit", "encounter", "admission", "就诊"];
-    const PLACE: &[&str] = &["stay", "unit", "ward", "病区", "病房"];
-    const TYPE: &[&str] = &["type", "class", "concept", "类型", "类别"];
-    const ENDS: &[&str] = &["admit", "admission", "discharge", "入院", "出院"];
-    let is_plain = || ["code", "description", "class", "type"].contains(&&*names::folded(name));
-    let is_type = |of: &[&str]| names::has(name, of) && names::has(name, TYPE);
-    let is_length = || is_relative_time(name) && names::has(name, ENDS);
-    matches!(kind, None | Some(Kind::Measure))
-        && (is_type(VISIT) || lists_visits && (is_plain() || is_type(PLACE) || is_length()))
-}
-
-/// Whether a column has the time since a visit began, which some sources give in place of a date.
-fn is_relative_time(name: &str) -> bool {
-    names::has(name, &["offset", "elapsed", "sinceadmi", "fromadmi", "afteradmi", "入院后"])
+/// Whether a column tells what a visitor sees of a visit, such as its type or ward. Dates, the length
+/// of the stay and the number of diagnoses are recoded in ways of their own.
+pub(crate) fn describes_visit(roles: &ColumnRoles, kind: Option<Kind>) -> bool {
+    roles.known_as == KnownAs::Visit
+        && !matches!(kind, Some(Kind::EventDate | Kind::FreeText))
+        && !roles.has(SourceRole::StayLength)
+        && !roles.has(SourceRole::DiagnosisCount)
 }
 
 /// Whether local recoding must treat a released column as known, if every column is.
@@ -58,16 +48,15 @@ pub(crate) fn layout(
     };
     let table = Table { plan: terms.plan, binding, grain };
     let mut columns: Vec<Column> = (0..binding.columns.len()).map(|at| table.column(at)).collect();
-    let named = StayEnds::of(model.map(|model| &model.table));
+    let is_start = |at: &usize| binding.roles[*at].has(SourceRole::StayStart);
     let dates = || (0..columns.len()).filter(|at| columns[*at].role == Role::OtherDate);
-    let start = dates().find(|at| named.is_start(table.name(*at))).or_else(|| dates().next());
-    let is_stay = start.is_some_and(|start| named.is_start(table.name(start)));
+    let start = dates().find(is_start).or_else(|| dates().next());
+    let is_stay = start.as_ref().is_some_and(is_start);
     let is_end =
-        |at: &usize| Some(*at) != start && named.is_end(table.name(*at), grain == Grain::Visit);
+        |at: &usize| Some(*at) != start && binding.roles[*at].ends_stay(grain == Grain::Visit);
     let end = dates().filter(|_| is_stay).find(is_end);
     // The same day in another form, such as with its time, is no event of its own.
-    let repeats =
-        |at: &usize| grain != Grain::Detail && (named.is_start(table.name(*at)) || is_end(at));
+    let repeats = |at: &usize| grain != Grain::Detail && (is_start(at) || is_end(at));
     let repeated: Vec<usize> = dates().filter(|_| is_stay).filter(repeats).collect();
     repeated.into_iter().for_each(|at| columns[at].role = Role::RepeatedDate);
     start.into_iter().for_each(|at| columns[at].role = Role::Start);
@@ -96,8 +85,8 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
-    fn name(&self, at: usize) -> &str {
-        &self.binding.columns[at].finding.name
+    fn roles(&self, at: usize) -> &ColumnRoles {
+        &self.binding.roles[at]
     }
 
     fn kind(&self, at: usize) -> Option<Kind> {
@@ -128,10 +117,9 @@ impl Table<'_> {
     }
 
     fn role(&self, at: usize, change: Change, is_named: bool) -> Role {
-        use Kind::{Amount, Department, Diagnosis, DiagnosisCode, EventDate, Procedure};
-        let (name, kind, model) = (self.name(at), self.kind(at), self.model(at));
+        use Kind::{Amount, EventDate};
+        let (roles, kind, model) = (self.roles(at), self.kind(at), self.model(at));
         let value_type = model.map(|column| column.value_type);
-        let lists_visits = self.binding.lists_visits;
         match (kind, kind.map(Kind::class)) {
             _ if change.is_token() => self.role_of_pseudonyms(at),
             // What a mask leaves of a name or a number is as well known as the birth date.
@@ -141,14 +129,13 @@ impl Table<'_> {
             },
             (Some(EventDate), _) if value_type == Some(ValueType::Time) => Role::Content,
             (Some(EventDate), _) => Role::OtherDate,
-            (_, Some(Class::QuasiIdentifier)) => Role::Demographic,
-            (Some(Department | Diagnosis | DiagnosisCode | Procedure), _) => Role::Visit,
-            (Some(Amount), _) if lists_visits => Role::Visit,
-            _ if is_named || describes_visit(name, kind, lists_visits) => Role::Visit,
-            _ if stay::is_length(name) || names::is_count(name) => Role::Visit,
+            _ if roles.known_as == KnownAs::Demographic => Role::Demographic,
+            _ if is_named || roles.known_as == KnownAs::Visit => Role::Visit,
             (Some(Amount), _) if self.grain == Grain::Detail => Role::Charge,
             // The last of them gives away the length of the stay.
-            _ if self.grain == Grain::Detail && is_relative_time(name) => Role::RelativeTime,
+            _ if self.grain == Grain::Detail && roles.has(SourceRole::TimeInVisit) => {
+                Role::RelativeTime
+            }
             (_, Some(Class::FreeText)) => Role::FreeText,
             _ if value_type == Some(ValueType::Narrative) => Role::FreeText,
             _ => Role::Content,
@@ -181,17 +168,15 @@ impl Table<'_> {
             Kind::DiagnosisCode => Some(Topic::Diagnosis),
             Kind::Diagnosis if first(Kind::DiagnosisCode).is_none() => {
                 let first = first(Kind::Diagnosis)?;
-                let is_listed = first == at || names::are_series(self.name(first), self.name(at));
+                let is_listed = first == at || self.roles(first).is_sibling(self.roles(at));
                 is_listed.then_some(Topic::Diagnosis)
             }
             Kind::Drug => (first(Kind::Drug) == Some(at)).then_some(Topic::Drug),
             Kind::LaboratoryValue => {
                 let table = self.binding.model.as_ref().map(|model| &model.table);
                 let of = self.model(at).and_then(|column| table?.position(column.of.as_ref()?));
-                let names_tests = |column: &BoundColumn| {
-                    medveil_deid_core::detect::names_values(&column.finding.name)
-                };
-                let test = of.or_else(|| columns.iter().position(names_tests));
+                let names_tests = |roles: &ColumnRoles| roles.has(SourceRole::TestName);
+                let test = of.or_else(|| self.binding.roles.iter().position(names_tests));
                 let is_value = first(Kind::LaboratoryValue) == Some(at);
                 match test.filter(|_| self.grain == Grain::Detail) {
                     Some(_) => is_value.then_some(Topic::Result { test }),

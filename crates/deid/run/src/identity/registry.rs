@@ -7,11 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::{Cells, Column, Table};
+use medveil_schema::{Cells, Column, ColumnRoles, Role, Table};
 
 use super::clues::Clues;
 use super::documents::{Number, is_link};
-use super::tables::{RECORD_NUMBERS, is_listed};
 use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::request::Request;
@@ -139,8 +138,10 @@ fn visit<'a>(
         let Some(subject) = table.position(&link.name) else { continue };
         let personal = |(at, column): (usize, &Column)| {
             let kind = column.kind.filter(|kind| is_personal(*kind))?;
+            let roles = ColumnRoles::for_column(column, false);
             let is_own = matches!(kind, Kind::InpatientNumber | Kind::VisitNumber)
-                || [RECORD_NUMBERS, OWN_NUMBERS].iter().any(|names| is_listed(&column.name, names));
+                || roles.has(Role::OwnRecordNumber)
+                || roles.has(Role::OwnNumber);
             Some((at, kind, is_own && at != subject))
         };
         let columns: Vec<_> = table.columns.iter().enumerate().filter_map(personal).collect();
@@ -180,5 +181,4 @@ fn is_personal(kind: Kind) -> bool {
             && !matches!(kind, Kind::UniqueId | Kind::DeviceId | Kind::Url)
 }
 
-const OWN_NUMBERS: &str = "id ssn nhsnumber residentid 身份证 身份证号 身份证号码";
 const MAX_PER_KIND: usize = 32;

@@ -4,7 +4,7 @@ use medveil_deid_core::cell::{identity, same_header};
 use medveil_deid_core::identity::{Demographics, Identifier, Linker, Mention};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_schema::{Cells, Schema};
+use medveil_schema::{Cells, ColumnRoles, Role, Schema};
 use medveil_table::subject_of;
 
 use crate::error::DatasetError;
@@ -39,11 +39,15 @@ pub(super) fn link(
     };
     let position = |name: String| columns.iter().position(|(own, _)| same_header(own, &name));
     let Some(subject) = subject.and_then(position) else { return Ok(()) };
-    let find = |wanted: Kind, names: &str| {
-        columns.iter().position(|(name, kind)| *kind == Some(wanted) && is_listed(name, names))
+    let roles = |at: usize| match model {
+        Some(table) => ColumnRoles::for_column(&table.columns[at], false),
+        None => ColumnRoles::for_header(&columns[at].0, columns[at].1, false),
     };
-    let number = find(Kind::MedicalRecordNumber, RECORD_NUMBERS).filter(|at| *at != subject);
-    let birth = find(Kind::BirthDate, BIRTH_DATES);
+    let find = |kind: Kind, role: Role| {
+        (0..columns.len()).find(|at| columns[*at].1 == Some(kind) && roles(*at).has(role))
+    };
+    let number = find(Kind::MedicalRecordNumber, Role::OwnRecordNumber).filter(|at| *at != subject);
+    let birth = find(Kind::BirthDate, Role::OwnBirth);
     read(source, job, &mut |block: &dyn Cells| {
         let mut last = [""; 3];
         for row in (0..block.rows()).filter(|_| block.columns() == columns.len()) {
@@ -71,14 +75,3 @@ pub(super) fn link(
         }
     })
 }
-
-/// Whether a column is the patient's own by its name. `mother_mrn` has the same kind as `mrn`.
-pub(super) fn is_listed(name: &str, names: &str) -> bool {
-    let name = name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-    let bare = ["patient", "pat", "患者"].iter().find_map(|prefix| name.strip_prefix(prefix));
-    names.split(' ').any(|listed| listed == bare.unwrap_or(&name))
-}
-
-pub(super) const RECORD_NUMBERS: &str =
-    "mrn mrnid medicalrecordnumber medicalrecordno 病案号 病历号";
-const BIRTH_DATES: &str = "birthdate dateofbirth dob birthday 出生日期";

@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::plan::Knows;
 use medveil_risk::{Breakdown, Linker};
-use medveil_schema::Table;
+use medveil_schema::{Column, Table};
 use medveil_table::{LocalRecoding, Observations, Tightening};
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
@@ -127,10 +126,8 @@ impl<'a> Recoding<'a> {
         });
         let Some(privacy) = privacy else { return Tightening::default() };
         let tables = schema.extract.schema().tables();
-        let has_demographics = |table: &&Table| {
-            let mut kinds = table.columns.iter().filter_map(|column| column.kind);
-            !table.reference && kinds.any(|kind| Knows::Demographics.of(kind))
-        };
+        let has_demographics =
+            |table: &&Table| !table.reference && table.columns.iter().any(Column::is_demographic);
         let records = |table: &Table| {
             let source = schema.sources.files.iter().find(|source| source.name == table.file)?;
             let own = || observed.iter().find_map(|all| all.records(&table.file));

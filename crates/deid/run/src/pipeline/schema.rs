@@ -83,12 +83,17 @@ pub(super) fn decide(
     let declared = given.map_or(&nothing, |given| given.schema());
     check::check_answers(declared, &samples)?;
     let tables = Tables::of_run(request, sources, inputs.job);
-    if let Some(record) = inputs.record {
-        return record.decide_schema(request, sources, (&tables, inference), declared, &samples);
+    let (mut model, findings) = if let Some(record) = inputs.record {
+        record.decide_schema(request, sources, (&tables, inference), declared, &samples)?
+    } else {
+        let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
+        let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
+        check::inspect(request, sources, (declared, &inferred), &samples, &recalled)
+    };
+    if request.rules().follows_dictionary {
+        model = model.with_proposed_roles();
     }
-    let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
-    let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
-    Ok(check::inspect(request, sources, (declared, &inferred), &samples, &recalled))
+    Ok((model, findings))
 }
 
 fn extract(

@@ -1,16 +1,15 @@
 //! Gathers the columns of all tables that hold the same fact into one attribute.
 
 use medveil_anonymity::partition::{Domain, NONE};
-use medveil_deid_core::cell::same_header;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::{KnownAs, Role as SourceRole};
 
 use super::Settings;
 use super::cohort::Cohort;
 use super::companions::family;
 use super::entries::Entries;
 use super::lists::List;
-use super::names::{are_series, is_provisional};
 use super::observe::{Observations, Observed, Role};
 use super::scale::Scale;
 
@@ -62,7 +61,7 @@ pub(super) fn find(
     for mut columns in groups {
         // The principal diagnosis leads, even if the admitting one stands before it.
         for own in columns.chunk_by_mut(|a, b| a.0 == b.0) {
-            let is_final = |place: &Place| !is_provisional(&input.column(*place).name);
+            let is_final = |place: &Place| !input.column(*place).roles.has(SourceRole::Provisional);
             let principal = own.iter().position(is_final).unwrap_or(0);
             own[..=principal].rotate_right(1);
         }
@@ -140,19 +139,21 @@ impl Input<'_> {
 
     fn is_same_fact(&self, first: Place, second: Place) -> bool {
         let (a, b) = (self.column(first), self.column(second));
-        let same_name = same_header(&a.name, &b.name);
+        let is_stated = a.roles.is_same_fact(&b.roles);
         match a.role {
             Role::Stay => b.role == Role::Stay,
             Role::Known if family(a).is_some() => {
                 b.role == Role::Known
                     && (a.kind() == b.kind()
-                        || family(a) == family(b) && are_series(&a.name, &b.name))
+                        || family(a) == family(b) && a.roles.is_sibling(&b.roles))
             }
             _ if first.0 == second.0 => false,
-            _ if is_demographic(a) && a.kind() == b.kind() => {
-                self.agree(first, second).unwrap_or(same_name)
+            // Two rare flags agree for most patients, too.
+            _ if a.kind().is_none_or(|kind| kind == Kind::Measure) && !is_stated => false,
+            _ if is_demographic(a) && is_demographic(b) && a.kind() == b.kind() => {
+                self.agree(first, second).unwrap_or(is_stated)
             }
-            _ => same_name && a.role == b.role,
+            _ => is_stated && a.role == b.role,
         }
     }
 
@@ -172,8 +173,8 @@ impl Input<'_> {
             }
         }
         // Two different facts, such as the places of birth and residence, often agree too.
-        let same_name = same_header(&self.column(first).name, &self.column(second).name);
-        (shared > 0).then_some(100 * equal >= shared * if same_name { 50 } else { 98 })
+        let is_stated = self.column(first).roles.is_same_fact(&self.column(second).roles);
+        (shared > 0).then_some(100 * equal >= shared * if is_stated { 50 } else { 98 })
     }
 
     fn attribute(
@@ -232,5 +233,9 @@ impl Input<'_> {
 }
 
 fn is_demographic(column: &Observed) -> bool {
-    column.kind().is_some_and(|k| k.class() == Class::QuasiIdentifier && k != Kind::EventDate)
+    let is_lasting =
+        |kind: Kind| kind.class() != Class::DirectIdentifier && kind != Kind::EventDate;
+    column.role != Role::Stay
+        && column.roles.known_as == KnownAs::Demographic
+        && column.kind().is_none_or(is_lasting)
 }

@@ -24,11 +24,7 @@ pub(super) fn first_days(tables: &[Observations], cohort: &Cohort) -> Vec<Option
 /// Whether a table has dates beside a birth date, or dates of death.
 fn is_vital(table: &Observations) -> bool {
     !table.dates.firsts.is_empty()
-        || table.headers.iter().any(|header| header.is_date && is_death(&header.name))
-}
-
-pub(super) fn is_death(name: &str) -> bool {
-    name.to_lowercase().contains("death") || name.contains("死亡")
+        || table.headers.iter().any(|header| header.is_date && header.is_death)
 }
 
 /// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`. With

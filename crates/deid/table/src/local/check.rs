@@ -8,12 +8,12 @@ use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::rules::Rules;
-use medveil_schema::{StayEnds, Table};
+use medveil_schema::{ColumnRoles, Role as SourceRole, Table};
 
 use super::observe::Role as Observed;
 use super::scale::{DATES, Form, band};
 use super::timeline::MOST_DRIFT;
-use super::{dates, icd9, lists, names, stay};
+use super::{dates, icd9, lists, stay};
 use crate::knowledge;
 
 /// Decides whether local recoding can have produced the cells of a record.
@@ -32,6 +32,10 @@ pub struct LabelCheck<'a> {
 struct Column<'a> {
     name: String,
     kind: Option<Kind>,
+    /// Whether it numbers the entries of a list.
+    is_rank: bool,
+    /// Whether the dictionary makes it a demographic, whatever its kind.
+    is_demographic: bool,
     /// `None` if the column must leave as its rule releases it.
     role: Option<Role>,
     hierarchy: Option<&'a HierarchySpec>,
@@ -82,11 +86,25 @@ impl<'a> LabelCheck<'a> {
         let assumed = Knowledge::assumed_by(plan);
         let knows_stay = assumed == Knowledge::OneVisit;
         let is_measured = Rules::of_plan(plan).limits_measured_risk;
-        let is_also_known = |at: usize| match (columns[at], assumed) {
-            ((name, kind), Knowledge::OneVisit) => {
-                kind == Some(Kind::Amount) || knowledge::describes_visit(name, kind, true)
+        let entry = |at: usize| model?.position(columns[at].0);
+        let stated = model.map(|table| ColumnRoles::for_table(table, true)).unwrap_or_default();
+        let roles = |at: usize| match entry(at) {
+            Some(entry) => stated[entry].clone(),
+            None => ColumnRoles::for_header(columns[at].0, columns[at].1, true),
+        };
+        let roles: Vec<ColumnRoles> = (0..columns.len()).map(roles).collect();
+        let is_demographic = |at: usize| {
+            privacy.quasi_identifiers.is_empty()
+                && model
+                    .zip(entry(at))
+                    .is_some_and(|(table, at)| table.columns[at].is_demographic())
+        };
+        let is_also_known = |at: usize| match (columns[at].1, assumed) {
+            _ if is_demographic(at) => true,
+            (kind, Knowledge::OneVisit) => {
+                kind == Some(Kind::Amount) || knowledge::describes_visit(&roles[at], kind)
             }
-            ((_, kind), Knowledge::Everything) => {
+            (kind, Knowledge::Everything) => {
                 knowledge::is_public_content(kind, change(at).unwrap_or(Change::Kept))
             }
             _ => false,
@@ -94,16 +112,15 @@ impl<'a> LabelCheck<'a> {
         let dates = (0..columns.len()).filter(|at| {
             columns[*at].1 == Some(Kind::EventDate) && change(*at) == Some(Change::Shifted)
         });
-        let named = StayEnds::of(model);
         let (ends, others): (Vec<usize>, Vec<usize>) =
-            dates.partition(|at| named.is_end(columns[*at].0, true));
-        let start = others.iter().copied().find(|at| named.is_start(columns[*at].0));
+            dates.partition(|at| roles[*at].ends_stay(true));
+        let start = others.iter().copied().find(|at| roles[*at].has(SourceRole::StayStart));
         let stay = start.zip(ends.iter().copied().find(|at| knows_stay && is_listed(*at)));
-        let coded = columns.iter().filter(|(_, kind)| family(*kind).is_some());
-        let coded: Vec<&str> = coded.map(|(name, _)| *name).collect();
+        let coded = (0..columns.len()).filter(|at| family(columns[*at].1).is_some());
+        let coded: Vec<&ColumnRoles> = coded.map(|at| &roles[at]).collect();
         let column = |at: usize| {
             let (name, kind) = columns[at];
-            let by_header = Observed::by_header(name, &coded, ends.len() + others.len())
+            let in_visit = Observed::in_visit(&roles[at], &coded, ends.len() + others.len())
                 .filter(|_| knows_stay && is_listed(at));
             let role = match stay {
                 _ if is_listed(at) && is_attribute(privacy, columns, at, change(at)) => {
@@ -111,10 +128,10 @@ impl<'a> LabelCheck<'a> {
                 }
                 _ if is_listed(at) && is_measured && is_also_known(at) => Some(Role::Attribute),
                 Some(_) if ends.contains(&at) => Some(Role::Discharge),
-                Some(_) if stay::is_length(name) => Some(Role::Length),
-                _ if by_header == Some(Observed::Quantity) => Some(Role::Attribute),
-                _ if by_header == Some(Observed::Rank) => Some(Role::Rank),
-                _ if by_header == Some(Observed::Detail) => Some(Role::Detail),
+                Some(_) if roles[at].has(SourceRole::StayLength) => Some(Role::Length),
+                _ if in_visit == Some(Observed::Quantity) => Some(Role::Attribute),
+                _ if in_visit == Some(Observed::Rank) => Some(Role::Rank),
+                _ if in_visit == Some(Observed::Detail) => Some(Role::Detail),
                 _ if ends.contains(&at) || others.contains(&at) => {
                     let role = if privacy.max_risk.is_some() { Role::Shifted } else { Role::Echo };
                     is_listed(at).then_some(role)
@@ -129,6 +146,8 @@ impl<'a> LabelCheck<'a> {
             Column {
                 name: name.to_owned(),
                 kind,
+                is_demographic: is_demographic(at),
+                is_rank: roles[at].has(SourceRole::Rank),
                 role,
                 hierarchy: privacy
                     .hierarchies
@@ -176,7 +195,7 @@ impl<'a> LabelCheck<'a> {
                 true
             }
             Some(Role::Shifted) => label.is_empty(),
-            Some(Role::Rank) => names::is_rank(&column.name) && lists::rank(label).is_some(),
+            Some(Role::Rank) => column.is_rank && lists::rank(label).is_some(),
             Some(Role::Detail) => is_missing(label),
             Some(Role::Attribute) => {
                 // A name carries the label of its code.
@@ -253,7 +272,8 @@ impl Column<'_> {
             // A patient's attribute appears alike in every row, also where the source lacks it.
             let of_patient =
                 |kind: Kind| kind.class() == Class::QuasiIdentifier && kind != Kind::EventDate;
-            return is_missing(label) || self.kind.is_some_and(of_patient) && label != raw;
+            let is_lasting = self.is_demographic || self.kind.is_some_and(of_patient);
+            return is_missing(label) || is_lasting && label != raw;
         }
         family(self.kind).is_some() && is_missing(label)
             || is_ancestor(self.hierarchy, self.kind, value, label, day)

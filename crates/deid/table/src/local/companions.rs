@@ -4,7 +4,6 @@ use foldhash::HashMap;
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::kind::Kind;
 
-use super::names::{are_series, number};
 use super::observe::{Observations, Observed, Role};
 
 /// The number of records that are compared.
@@ -61,7 +60,7 @@ fn missing(column: &Observed) -> Vec<bool> {
 
 /// Whether a column has the number of a code's column, and is hardly ever filled without it.
 fn describes(table: &Observations, code: &Observed, detail: &Observed) -> bool {
-    if number(&code.name) != number(&detail.name) {
+    if code.roles.number() != detail.roles.number() {
         return false;
     }
     let missing = [missing(code), missing(detail)];
@@ -78,7 +77,7 @@ fn describes(table: &Observations, code: &Observed, detail: &Observed) -> bool {
 
 /// Whether both columns are filled in the same records, and the first mostly determines the second.
 fn repeats(table: &Observations, leader: &Observed, column: &Observed) -> bool {
-    if are_series(&leader.name, &column.name) {
+    if leader.roles.is_sibling(&column.roles) {
         return false;
     }
     let missing = [missing(leader), missing(column)];

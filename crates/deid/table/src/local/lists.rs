@@ -8,11 +8,10 @@ use std::collections::BTreeSet;
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan};
-use medveil_schema::Table;
+use medveil_schema::{Role as SourceRole, Table};
 
 use super::cohort::Cohort;
 use super::companions::family;
-use super::names;
 use super::observe::{Observations, Observed, Role};
 
 /// Whether the plan's local recoding may omit rows of a table with this model.
@@ -88,8 +87,11 @@ impl List {
                 .then(|| (at, column.codes.iter().map(|code| ranks[*code as usize]).collect()))
         };
         let mut candidates = table.columns.iter().enumerate().filter(|(_, c)| c.role == Role::Rank);
-        let (rank_column, ranks) =
-            candidates.clone().filter(|(_, c)| names::is_rank(&c.name)).find_map(numbering).unzip();
+        let (rank_column, ranks) = candidates
+            .clone()
+            .filter(|(_, c)| c.roles.has(SourceRole::Rank))
+            .find_map(numbering)
+            .unzip();
         let ranks = ranks.or_else(|| candidates.find_map(|(_, column)| principal_first(column)));
         Some(List { column, rank_column, ranks: ranks.unwrap_or_default() })
     }
@@ -105,9 +107,19 @@ impl List {
 
 /// Rank 0 for the records that a column marks as principal, and 1 for the others.
 fn principal_first(column: &Observed) -> Option<Vec<u16>> {
-    let rank = |value: &String| u16::from(!names::marks_principal(&column.name, value));
+    let rank = |value: &String| u16::from(!marks_principal(column, value));
     let ranks: Vec<u16> = column.values.iter().map(rank).collect();
     ranks.contains(&0).then(|| column.codes.iter().map(|code| ranks[*code as usize]).collect())
+}
+
+/// Whether this cell marks its entry as the principal one.
+fn marks_principal(column: &Observed, cell: &str) -> bool {
+    let cell = cell.to_lowercase().replace(['_', ' ', '-', '.'], "");
+    let is_yes = ["1", "y", "yes", "true", "是"].contains(&&*cell);
+    cell == "p"
+        || ["principal", "primary", "main", "主"].iter().any(|word| cell.starts_with(word))
+        || cell.ends_with("主要诊断")
+        || is_yes && column.roles.has(SourceRole::PrincipalFlag)
 }
 
 /// Reads a rank, which data frames may write as `2.0`.

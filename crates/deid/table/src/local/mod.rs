@@ -19,7 +19,7 @@
 //! | `sensitive` | prepare the models for sensitive columns |
 //! | `solve` | partition patients and visits |
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
-//! | `lists`, `names` | find the tables of diagnoses and procedures, whose rows may be omitted |
+//! | `lists` | finds the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
 //! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
@@ -42,7 +42,6 @@ mod group;
 mod icd9;
 mod labels;
 mod lists;
-pub(crate) mod names;
 mod need;
 mod observe;
 mod omissions;
@@ -52,7 +51,7 @@ mod sensitive;
 mod shards;
 mod solve;
 mod spill;
-pub(crate) mod stay;
+mod stay;
 mod tightening;
 mod timeline;
 

@@ -14,16 +14,14 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Record;
-use medveil_schema::ValueType;
+use medveil_schema::{ColumnRoles, Role as SourceRole, ValueType};
 
-use super::births;
 use super::companions::family_of_kind;
 use super::dates::{self, Dates};
 use super::echoes::Echoes;
 use super::lists::may_omit_rows;
-use super::names;
 use super::spill::Spilled;
-use super::stay::{self, Stay};
+use super::stay::Stay;
 use crate::alike::{Grain, Terms, Visitor, ids, left_out, visit};
 use crate::bind::Binding;
 use crate::execute::{Rows, people, transform_some};
@@ -66,6 +64,7 @@ pub(super) struct Header {
     pub(super) is_removed: bool,
     /// Whether it has shifted dates of events.
     pub(super) is_date: bool,
+    pub(super) is_death: bool,
     /// Whether it has pseudonyms, by which records can be linked.
     pub(super) is_key: bool,
     /// Whether it names the patient of each record.
@@ -79,6 +78,9 @@ pub(super) struct Observed {
     pub(super) at: usize,
     pub(super) name: String,
     kind: Option<String>,
+    /// What it means in the source.
+    pub(super) roles: ColumnRoles,
+    /// Its part in the recoding.
     pub(super) role: Role,
     /// What a suppressed cell must hold to fit the source's type, if it must.
     pub(super) filler: Option<String>,
@@ -117,16 +119,22 @@ impl Role {
     }
 
     /// The role of a column that is no quasi-identifier by its kind, but tells about a known visit.
-    /// `coded` has the headers of the table's diagnoses, procedures and departments, and `dates` is
+    /// `coded` has the roles of the table's diagnoses, procedures and departments, and `dates` is
     /// the number of its shifted dates.
-    pub(super) fn by_header(name: &str, coded: &[&str], dates: usize) -> Option<Role> {
-        let is_shared = |number: u32| coded.iter().any(|code| names::number(code) == Some(number));
-        if names::is_count(name) || dates < 2 && stay::is_length(name) {
+    pub(super) fn in_visit(
+        roles: &ColumnRoles,
+        coded: &[&ColumnRoles],
+        dates: usize,
+    ) -> Option<Role> {
+        use SourceRole::{DiagnosisCount, EntryType, PrincipalFlag, Rank, StayLength};
+        let is_shared = |number: u32| coded.iter().any(|code| code.number() == Some(number));
+        let orders_entries = [Rank, EntryType, PrincipalFlag].iter().any(|role| roles.has(*role));
+        if roles.has(DiagnosisCount) || dates < 2 && roles.has(StayLength) {
             Some(Role::Quantity)
-        } else if !coded.is_empty() && (names::is_rank(name) || names::is_type(name)) {
+        } else if !coded.is_empty() && orders_entries {
             Some(Role::Rank)
         } else {
-            names::number(name).is_some_and(is_shared).then_some(Role::Detail)
+            roles.number().is_some_and(is_shared).then_some(Role::Detail)
         }
     }
 }
@@ -142,7 +150,8 @@ impl Observations {
     /// An empty table of patient attributes, for a format that has no tables.
     pub fn for_patients(file: &str, columns: &[(&str, Kind)]) -> Observations {
         let observed = |(at, (name, kind)): (usize, &(&str, Kind))| {
-            Observed::new(at, name, Some(*kind), Role::Known)
+            let roles = ColumnRoles::for_header(name, Some(*kind), false);
+            Observed { roles, ..Observed::new(at, name, Some(*kind), Role::Known) }
         };
         let columns: Vec<Observed> = columns.iter().enumerate().map(observed).collect();
         let header = |column: &Observed| Header {
@@ -150,6 +159,7 @@ impl Observations {
             kind: column.kind.clone(),
             is_removed: false,
             is_date: false,
+            is_death: false,
             is_key: false,
             is_patient: false,
         };
@@ -286,6 +296,7 @@ impl Observed {
             at,
             name: name.to_owned(),
             kind: kind.map(|kind| kind.name().to_owned()),
+            roles: ColumnRoles::default(),
             role,
             filler: None,
             is_day_first: false,
@@ -298,6 +309,7 @@ impl Observed {
     /// The same column without records.
     fn cleared(&self) -> Observed {
         Observed {
+            roles: self.roles.clone(),
             filler: self.filler.clone(),
             is_day_first: self.is_day_first,
             ..Observed::new(self.at, &self.name, self.kind(), self.role)
@@ -373,9 +385,8 @@ impl Observer<'_> {
     /// The dates that no recoded birth date may follow.
     fn after_birth(&self, binding: &Binding, columns: &[Observed]) -> Vec<usize> {
         let has_births = columns.iter().any(|column| column.kind() == Some(Kind::BirthDate));
-        let is_event = |at: &usize| {
-            binding.lists_visits || births::is_death(&binding.columns[*at].finding.name)
-        };
+        let is_event =
+            |at: &usize| binding.lists_visits || binding.roles[*at].has(SourceRole::Death);
         let dates = dates::columns(binding).filter(|_| !self.knows_everything);
         dates.filter(|at| has_births || self.is_measured && is_event(at)).collect()
     }
@@ -412,19 +423,20 @@ impl Observer<'_> {
 
     fn columns(&self, binding: &Binding) -> Vec<Observed> {
         let protected = protected(self.privacy, binding);
-        let known = binding.quasi_identifiers.iter().map(|at| &binding.columns[*at]);
-        let coded: Vec<&str> = known
-            .filter(|c| c.released() && c.finding.kind.and_then(family_of_kind).is_some())
-            .map(|column| column.finding.name.as_str())
-            .collect();
+        let is_coded = |at: &&usize| {
+            let column = &binding.columns[**at];
+            column.released() && column.finding.kind.and_then(family_of_kind).is_some()
+        };
+        let coded = binding.quasi_identifiers.iter().filter(is_coded);
+        let coded: Vec<&ColumnRoles> = coded.map(|at| &binding.roles[*at]).collect();
         let dates = dates::columns(binding).count();
         let column = |at: usize| {
             let finding = &binding.columns[at].finding;
-            let by_header = || {
-                Role::by_header(&finding.name, &coded, dates)
+            let in_visit = || {
+                Role::in_visit(&binding.roles[at], &coded, dates)
                     .filter(|_| self.infers_visit() && binding.columns[at].released())
             };
-            let role = self.role(binding, &protected, at).or_else(by_header)?;
+            let role = self.role(binding, &protected, at).or_else(in_visit)?;
             let typed = binding.model.as_ref().filter(|model| model.table.keep_types);
             let filler = typed.map(|model| &model.table.columns[at]).and_then(|column| {
                 let is_text = matches!(column.value_type, ValueType::Text | ValueType::Category);
@@ -432,6 +444,7 @@ impl Observer<'_> {
             });
             let is_day_first = binding.date_orders.get(at) == Some(&Order::DayFirst);
             Some(Observed {
+                roles: binding.roles[at].clone(),
                 filler,
                 is_day_first,
                 ..Observed::new(at, &finding.name, finding.kind, role)
@@ -521,6 +534,7 @@ impl Visitor for Observer<'_> {
             part.echoes = Echoes::new(&stay, binding, rows, first);
             let name = &binding.columns[stay.end()].finding.name;
             let mut column = Observed::new(stay.end(), name, None, Role::Stay);
+            column.roles.clone_from(&binding.roles[stay.end()]);
             for row in 0..rows.rows() {
                 let days = stay.days(|at| text(row, at));
                 column.push(&days.map(|days| days.to_string()).unwrap_or_default());
@@ -549,6 +563,7 @@ fn headers(binding: &Binding) -> Vec<Header> {
             kind: kind.map(|kind| kind.name().to_owned()),
             is_removed: !column.released() || change == Change::Removed || is_masked,
             is_date: kind == Some(Kind::EventDate) && change == Change::Shifted,
+            is_death: binding.roles[at].has(SourceRole::Death),
             is_key: change.is_token(),
             is_patient: binding.patient == Some(at),
         }

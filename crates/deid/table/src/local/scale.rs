@@ -8,6 +8,7 @@ use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::draft_all_levels;
 use medveil_deid_core::kind::Kind;
+use medveil_schema::Role as SourceRole;
 
 use super::observe::{Observed, Role};
 use super::{Settings, icd9};
@@ -227,12 +228,11 @@ fn most(values: &[&str], fits: impl Fn(&str) -> bool) -> bool {
     5 * values.iter().filter(|value| fits(value)).count() > 4 * values.len()
 }
 
-/// Most numbers look like ICD-9, so it takes a header or the codes that begin with V.
+/// Most numbers look like ICD-9, so it takes that role or the codes that begin with V.
 fn is_icd9(column: &Observed, values: &[&str]) -> bool {
-    let name = column.name.to_lowercase();
     let is_code = |value: &str| icd9::ancestors(value).is_some();
     let is_diagnosis = matches!(column.kind(), Some(Kind::DiagnosisCode | Kind::Diagnosis))
-        && ["icd", "code", "码"].iter().any(|word| name.contains(word))
+        && column.roles.has(SourceRole::IcdCodes)
         || values.iter().any(|value| value.starts_with('V') && is_code(value));
     is_diagnosis && most(values, is_code) && most(values, |value| value.len() > 2)
 }
@@ -261,12 +261,8 @@ fn ordered_form(column: &Observed, values: &[&str]) -> Option<Form> {
 
 /// Whether numbers stand for categories, whose mean would be meaningless.
 fn holds_codes(column: &Observed, values: &[&str]) -> bool {
-    const WORDS: [&str; 10] =
-        ["code", "id", "cd", "type", "site", "center", "centre", "hospital", "region", "zip"];
-    let name = column.name.to_lowercase();
     let is_padded = |value: &&str| matches!(value.as_bytes(), [b'0', b'0'..=b'9', ..]);
     values.len() <= CATEGORIES
         || values.iter().any(is_padded)
-        || name.ends_with(['码', '号'])
-        || name.rsplit(['_', ' ', '-', '.']).next().is_some_and(|word| WORDS.contains(&word))
+        || column.roles.has(SourceRole::Categories)
 }

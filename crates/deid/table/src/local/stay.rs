@@ -1,10 +1,9 @@
 //! The length of a stay. Shifting both of its dates keeps it, and a visitor knows it.
 
 use medveil_deid_core::code::calendar::{Date, Order, Parsed};
-use medveil_schema::StayEnds;
+use medveil_schema::Role;
 
 use super::dates;
-use super::names::folded;
 use crate::alike::visit;
 use crate::bind::Binding;
 
@@ -20,33 +19,19 @@ pub(super) struct Stay {
     is_required: bool,
 }
 
-const LENGTH: &[&str] = &[
-    "los",
-    "lengthofstay",
-    "staydays",
-    "losdays",
-    "lengthofstaydays",
-    "hospitaldays",
-    "daysinhospital",
-    "timeinhospital",
-    "b20",
-    "住院天数",
-    "实际住院天数",
-];
-
 impl Stay {
     pub(super) fn find(binding: &Binding) -> Option<Stay> {
-        let name = |at: usize| binding.columns[at].finding.name.as_str();
+        let roles = &binding.roles;
         let dates = dates::columns(binding);
         let table = binding.model.as_ref().map(|model| &model.table);
         let lists_visits = table.zip(visit(binding)).is_some_and(|(t, at)| t.columns[at].primary);
-        let stay = StayEnds::of(table);
-        let is_end = |at: &usize| stay.is_end(name(*at), lists_visits);
+        let is_end = |at: &usize| roles[*at].ends_stay(lists_visits);
         let (ends, others): (Vec<usize>, Vec<usize>) = dates.partition(is_end);
         let end = *ends.first()?;
-        let is_length = |at: &usize| binding.columns[*at].released() && is_length(name(*at));
+        let is_length =
+            |at: &usize| binding.columns[*at].released() && roles[*at].has(Role::StayLength);
         Some(Stay {
-            start: others.into_iter().find(|at| stay.is_start(name(*at)))?,
+            start: others.into_iter().find(|at| roles[*at].has(Role::StayStart))?,
             ends,
             lengths: (0..binding.columns.len()).filter(is_length).collect(),
             order: table.and_then(|table| table.date_order),
@@ -90,12 +75,11 @@ impl Stay {
         cell: impl Fn(usize) -> &'a str,
     ) -> Vec<usize> {
         let Some(days) = self.days(&cell).filter(|_| !self.is_required) else { return Vec::new() };
-        let named = StayEnds::of(binding.model.as_ref().map(|model| &model.table));
         let is_within = |at: &usize| {
             let day = read(self.order, cell(self.start), cell(*at));
             day.is_some_and(|(day, _)| (0..=days).contains(&day))
                 && !self.ends.contains(at)
-                && !named.is_start(&binding.columns[*at].finding.name)
+                && !binding.roles[*at].has(Role::StayStart)
         };
         dates::columns(binding).filter(is_within).collect()
     }
@@ -167,8 +151,4 @@ pub(super) fn read<'a>(
         let readings = [Order::DayFirst, Order::MonthFirst].into_iter().filter_map(read);
         readings.min_by_key(|(days, _)| (*days < 0, days.abs()))
     })
-}
-
-pub(crate) fn is_length(name: &str) -> bool {
-    LENGTH.contains(&&*folded(name))
 }

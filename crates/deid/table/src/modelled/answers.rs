@@ -8,10 +8,9 @@ use medveil_anonymity::fingerprint::{SEED, push};
 use medveil_anonymity::tally::FingerprintMap;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::detect::answers::{asked, is_named, stated};
-use medveil_deid_core::detect::{holds_values, names_values};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::screen::{announced, can_be};
-use medveil_schema::{Column, Schema, Table, ValueType, has_word};
+use medveil_schema::{Column, ColumnRoles, Role, Schema, Table};
 
 use crate::execute::Rows;
 
@@ -39,22 +38,27 @@ struct Item {
 
 impl Answers {
     pub(crate) fn new(table: &Table, schema: &Schema) -> Answers {
+        let roles = ColumnRoles::for_table(table, false);
+        let names_items = |at: &usize| roles[*at].has(Role::TestName) || roles[*at].has(Role::Item);
+        let item_columns: Vec<usize> = (0..roles.len()).filter(names_items).collect();
         let is_looked_up = |at: &usize| {
             let codes = &table.columns[*at];
             let lists = schema.tables().iter().filter(|other| other.link().is_none());
             let mut columns =
                 lists.filter(|other| other.file != table.file).flat_map(|other| &other.columns);
             columns.any(|other| {
-                other.name == codes.name || other.key.is_some() && other.key == codes.key
+                codes.fact().is_some() && other.fact() == codes.fact()
+                    || other.key.is_some() && other.key == codes.key
             })
         };
         let results = |(position, column): (usize, &Column)| {
             let declared = column.of.as_ref().and_then(|name| table.position(name));
-            let others = (0..table.columns.len()).filter(|at| {
-                *at != position && Some(*at) != declared && names_items(&table.columns[*at])
-            });
+            let others =
+                item_columns.iter().copied().filter(|at| *at != position && Some(*at) != declared);
             let items = Vec::from_iter(declared.into_iter().chain(others).take(MAX_ITEM_COLUMNS));
-            (holds_results(column) && !items.is_empty()).then(|| {
+            let holds_results = column.may_hold_results()
+                && (column.of.is_some() || roles[position].has(Role::Results));
+            (holds_results && !items.is_empty()).then(|| {
                 let has_lookup = items.iter().any(is_looked_up);
                 Results { position, items, has_lookup }
             })
@@ -115,35 +119,6 @@ fn is_measured(result: &str) -> bool {
     result.split_once('.').is_some_and(|(whole, fraction)| {
         is_digits(whole) && is_digits(fraction) && fraction.bytes().any(|digit| digit != b'0')
     })
-}
-
-fn holds_results(column: &Column) -> bool {
-    let is_open = column.kind.is_none_or(|kind| {
-        matches!(kind.class(), Class::Sensitive | Class::Other | Class::FreeText)
-    });
-    is_open
-        && (column.of.is_some()
-            || holds_values(&column.name)
-            || has_word(&column.name, "value val answer response result 结果 答案")
-                && !has_word(&column.name, "unit units flag status type name source"))
-}
-
-fn names_items(column: &Column) -> bool {
-    const ITEM: &str = "attribute code concept description item label loinc name question test \
-                        title 名称 项目 问题";
-    let is_identifier = column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
-    let is_other = is_identifier || has_word(&column.name, "unit units") || holds_results(column);
-    let is_term = matches!(
-        column.value_type,
-        ValueType::Category
-            | ValueType::Code
-            | ValueType::Mixed
-            | ValueType::Text
-            | ValueType::Narrative
-    );
-    names_values(&column.name)
-        || is_term && has_word(&column.name, ITEM) && !is_other
-        || column.name.eq_ignore_ascii_case("observation_source_value")
 }
 
 const MAX_ITEM_COLUMNS: usize = 4;
