@@ -223,7 +223,7 @@ fn write_hierarchies(
     std::fs::create_dir_all(folder).map_err(|error| fail(&error))?;
     for (written, hierarchy) in &built {
         let mut bytes = Vec::new();
-        hierarchy::file::write(hierarchy, &mut bytes).map_err(|error| fail(&error))?;
+        hierarchy::file::write_for_review(hierarchy, &mut bytes).map_err(|error| fail(&error))?;
         write_new(&folder.join(&written.file), &bytes, args.overwrite, false)?;
     }
     Ok(built.into_iter().map(|(written, _)| written).collect())

@@ -28,6 +28,22 @@ pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>
     }
 }
 
+/// The safe spelling of a cell that a spreadsheet would run as a formula.
+///
+/// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does
+/// `="007"`, by which exports keep their zeros.
+#[doc(hidden)]
+pub fn neutralised(text: &str) -> Option<String> {
+    let trimmed = text.trim_start();
+    let rest = trimmed.strip_prefix(['=', '+', '-', '@'])?;
+    let quoted = rest.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    let is_constant = quoted.is_some_and(|inner| !inner.contains('"'))
+        || rest.parse::<f64>().is_ok()
+        || !rest.contains(char::is_alphanumeric);
+    let computes = trimmed.starts_with(['=', '@']) || rest.contains(['(', '|', '!', '+', '*', '&']);
+    (computes && !is_constant).then(|| format!("'{text}"))
+}
+
 /// Whether [`write_field`] would write each part of `text` byte for byte, among other fields.
 #[inline]
 pub fn is_verbatim(text: &str, dialect: &Dialect) -> bool {

@@ -18,7 +18,7 @@ use crate::csv::block::Block;
 use crate::csv::blocks::Blocks;
 use crate::csv::dialect::Dialect;
 use crate::csv::rows::without_blank_lines;
-use crate::csv::write::write_field;
+use crate::csv::write::{neutralised, write_field};
 use crate::error::{TableError, Trouble};
 use crate::input::value::Spellings;
 use crate::input::{List, decode, read_bytes};
@@ -294,6 +294,24 @@ pub fn file_name(column: &str) -> Option<String> {
 /// # Errors
 /// Those of `out`.
 pub fn write(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> {
+    write_labels(hierarchy, |_| None, out)
+}
+
+/// Like [`write()`], for a file that a person will open. A label that a spreadsheet would run gets
+/// an apostrophe, which lookups ignore.
+///
+/// # Errors
+/// Those of `out`.
+#[doc(hidden)]
+pub fn write_for_review(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> {
+    write_labels(hierarchy, neutralised, out)
+}
+
+fn write_labels(
+    hierarchy: &Hierarchy,
+    escape: fn(&str) -> Option<String>,
+    out: &mut dyn Write,
+) -> std::io::Result<()> {
     let dialect = Dialect::plain(b';', false);
     let alone = hierarchy.levels() == 1;
     let mut line = Vec::new();
@@ -303,6 +321,8 @@ pub fn write(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> 
             if level > 0 {
                 line.push(dialect.delimiter);
             }
+            let escaped = escape(label);
+            let label = escaped.as_deref().unwrap_or(label);
             // Blanks around a label would be removed, and so would a byte-order mark at the start.
             // In a file with one column, `,` would be taken for the delimiter.
             let outer = label.trim().len() < label.len();
@@ -478,5 +498,13 @@ mod tests {
             write(&hierarchy, &mut bytes).unwrap();
             assert_eq!(read(&bytes).unwrap(), hierarchy, "{given:?}");
         }
+    }
+
+    #[test]
+    fn a_formula_is_written_as_text_and_still_found() {
+        let mut bytes = Vec::new();
+        write_for_review(&read(b"=1+1;*\n-5;*\n").unwrap(), &mut bytes).unwrap();
+        assert_eq!(bytes, b"'=1+1;*\n-5;*\n");
+        assert_eq!(read(&bytes).unwrap().code("=1+1"), Some(0));
     }
 }

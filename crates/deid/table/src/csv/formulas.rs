@@ -1,6 +1,7 @@
 //! Cells that a spreadsheet would run as formulas (CWE-1236).
 
 use medveil_deid_core::csv::block::Block;
+use medveil_deid_core::csv::write::neutralised;
 use medveil_deid_core::extract::Notice;
 use medveil_deid_core::rules::Rules;
 
@@ -51,17 +52,4 @@ pub(super) fn has_sign(text: &str) -> bool {
 #[inline]
 fn is_sign(byte: u8) -> bool {
     matches!(byte, b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b' ')
-}
-
-/// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does
-/// `="007"`, by which exports keep their zeros.
-pub(super) fn neutralised(text: &str) -> Option<String> {
-    let trimmed = text.trim_start();
-    let rest = trimmed.strip_prefix(['=', '+', '-', '@'])?;
-    let quoted = rest.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    let is_constant = quoted.is_some_and(|inner| !inner.contains('"'))
-        || rest.parse::<f64>().is_ok()
-        || !rest.contains(char::is_alphanumeric);
-    let computes = trimmed.starts_with(['=', '@']) || rest.contains(['(', '|', '!', '+', '*', '&']);
-    (computes && !is_constant).then(|| format!("'{text}"))
 }

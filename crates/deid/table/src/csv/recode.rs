@@ -6,7 +6,7 @@ use medveil_deid_core::action::Refusal;
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::Dialect;
-use medveil_deid_core::csv::write::write_field;
+use medveil_deid_core::csv::write::{neutralised, write_field};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::search::Recoding;
@@ -14,7 +14,7 @@ use medveil_deid_core::{cell, pipeline};
 use sha2::{Digest, Sha256};
 
 use super::cached::Content;
-use super::formulas::{has_sign, neutralised};
+use super::formulas::has_sign;
 use super::open::{Opened, open};
 use super::run::write_error;
 use crate::execute::is_empty;
