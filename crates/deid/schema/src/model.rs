@@ -153,6 +153,9 @@ pub struct Column {
     /// The steward's reason to release it, although the check objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overruled: Option<String>,
+    /// For codes: their system, such as `ICD10`. A mapping to the common model reads it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code_system: Option<String>,
     /// The description for the data dictionary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,

@@ -50,9 +50,9 @@ pub fn concept(resource: &Value) -> Concept {
 }
 
 /// Only the concepts, states, times and values of a resource and its components. This is what an
-/// analysis needs, and is much faster than [`read`].
-pub fn read_facts(mut resource: Value) -> Vec<Entry> {
-    let mut resource = Element::new(&mut resource);
+/// analysis needs, and is much faster than [`read`]. What it does not read stays in `resource`.
+pub fn read_facts(resource: &mut Value) -> Vec<Entry> {
+    let mut resource = Element::new(resource);
     let whole = facts::read(&mut resource);
     let components = resource.get("component").items();
     let mut entries =

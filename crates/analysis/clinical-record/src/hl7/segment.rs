@@ -116,6 +116,12 @@ pub(super) fn concept(parts: &[String]) -> Value {
             "LN" | "LOINC" => LOINC,
             "SCT" => SNOMED,
             "I10" => "http://hl7.org/fhir/sid/icd-10",
+            "I10C" => "http://hl7.org/fhir/sid/icd-10-cm",
+            "I9C" | "I9CDX" => "http://hl7.org/fhir/sid/icd-9-cm",
+            "C4" => "http://www.ama-assn.org/go/cpt",
+            "NDC" => "http://hl7.org/fhir/sid/ndc",
+            "RXNORM" => "http://www.nlm.nih.gov/research/umls/rxnorm",
+            "WC" => "http://www.whocc.no/atc",
             "CVX" => "http://hl7.org/fhir/sid/cvx",
             _ => "",
         };

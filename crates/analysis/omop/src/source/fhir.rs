@@ -193,14 +193,14 @@ impl Loader<'_> {
             let number = numbers.find(|number| ResidentId::parse(number.as_bytes()).is_ok());
             return insert(&[&head.id, gender, birth_date, death, &name, number.unwrap_or("")]);
         }
-        let resource = json::parse(json.as_bytes()).ok_or(Fault::Invalid)?;
+        let mut resource = json::parse(json.as_bytes()).ok_or(Fault::Invalid)?;
         let [patient, encounter, medication] =
             [&["subject", "patient"][..], &["encounter", "context"], &["medicationReference"]]
                 .map(|names| referenced_id(&resource, names, ids));
         let mut contained = json::items(&resource["contained"]).iter();
         let drug = medication.strip_prefix('#').and_then(|id| contained.find(|it| it["id"] == id));
         let drug = drug.map(fhir::concept);
-        for entry in &fhir::read_facts(resource) {
+        for entry in &fhir::read_facts(&mut resource) {
             if entry.states.contains(&State::Unrecognised) {
                 *self.unclear.borrow_mut().entry(domain(entry.section)).or_default() += 1;
             }
