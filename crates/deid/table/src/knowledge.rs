@@ -13,8 +13,8 @@ use crate::alike::{self, Terms};
 use crate::bind::Binding;
 use crate::local::Labels;
 
-/// Whether a column tells what a visitor sees of a visit, such as its type or ward. Dates, the length
-/// of the stay and the number of diagnoses are recoded in ways of their own.
+/// Whether a column tells what a visitor sees of a visit, such as its type or ward. Dates, the
+/// length of the stay and the number of diagnoses are recoded in ways of their own.
 pub(crate) fn describes_visit(roles: &ColumnRoles, kind: Option<Kind>) -> bool {
     roles.known_as == KnownAs::Visit
         && !matches!(kind, Some(Kind::EventDate | Kind::FreeText))

@@ -23,6 +23,7 @@ mod old_releases;
 mod one_patient;
 mod order;
 mod pinned;
+mod renamed_headers;
 mod risk;
 mod statistical;
 mod structure;

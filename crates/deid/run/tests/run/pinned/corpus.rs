@@ -131,6 +131,29 @@ pub fn chinese() -> [Table; 3] {
     [patients, visits, results]
 }
 
+/// One stay of each patient, with the columns whose roles a header suggests.
+pub fn stays() -> Table {
+    let (first, nights) = (|row| 1 + random(row, 30) % 14, |row| random(row, 31) % 12);
+    let day =
+        |row, day: usize| format!("{}-{:02}-{day:02}", 2018 + row % 7, 1 + random(row, 32) % 12);
+    let second = |row: usize, values| if row % 3 == 1 { "" } else { pick(values, row, 33) };
+    Table::new("stays", VISITS)
+        .with("mrn", record_number)
+        .with("sex", |row| pick(&["F", "M"], row, 1))
+        .with("age", age)
+        .with("q1", |row| random(row, 34) % 2)
+        .with("q2", |row| random(row, 35) % 16)
+        .with("visit_type", |row| pick(&["elective", "emergency"], row, 36))
+        .with("admission_date", |row| day(row, first(row)))
+        .with("discharge_date", |row| day(row, first(row) + nights(row)))
+        .with("los", nights)
+        .with("admitting_diagnosis_code", |row| pick(&DIAGNOSES, row, 37))
+        .with("diag_1", |row| pick(&DIAGNOSES, row, 6))
+        .with("diag_2", |row| second(row, &DIAGNOSES[..]))
+        .with("poa_2", |row| second(row, &["Y", "N", "N"]))
+        .with("dx_count", |row| 2 - usize::from(row % 3 == 1))
+}
+
 /// A table whose later records hold what the first ones lack.
 pub fn late_columns() -> Table {
     Table::new("calls", 4400)

@@ -2,8 +2,9 @@
 //!
 //! The digests in `tests/pinned` come from Medveil 0.3.0, not from this code. To pin another input
 //! or plan, set `MEDVEIL_PIN_WITH` to the path of the released program and run these tests.
+//! Ages depend on the year, so that program must see a clock in 2026, as under `faketime`.
 
-mod corpus;
+pub mod corpus;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -22,7 +23,7 @@ use sha2::{Digest, Sha256};
 
 use crate::common::runs;
 
-const PLANS: [&str; 9] = [
+const PLANS: [&str; 15] = [
     "hipaa-safe-harbor@1",
     "hipaa-safe-harbor@2",
     "hipaa-safe-harbor@3",
@@ -32,6 +33,12 @@ const PLANS: [&str; 9] = [
     "gbt-37964-controlled@3",
     "gbt-37964-public@3",
     "diabetes-research@3",
+    "hipaa-safe-harbor@4",
+    "hipaa-limited-data-set@4",
+    "gbt-37964-controlled@4",
+    "gbt-37964-public@4",
+    "diabetes-research@4",
+    "research-cohort@4",
 ];
 const KEY: [u8; 32] = [9; 32];
 const STUDY: &str = "pinned";
@@ -51,6 +58,11 @@ fn parquet_tables_keep_their_releases() {
     assert_pinned("parquet", |raw| {
         corpus::english().iter().for_each(|table| table.write_parquet(raw));
     });
+}
+
+#[test]
+fn stays_keep_their_releases() {
+    assert_pinned("stays", |raw| corpus::stays().write_csv(raw));
 }
 
 #[test]
@@ -122,7 +134,8 @@ fn release(plan: &str, raw: &Path, out: &Path) -> bool {
 }
 
 fn release_with(program: &Path, plan: &str, raw: &Path, out: &Path) -> bool {
-    let key = raw.with_file_name("study.key");
+    // A key of its own, so that no plan follows the study record of another.
+    let key = out.with_extension("key");
     fs::write(&key, MasterKey::from_bytes(KEY).to_text().as_bytes()).unwrap();
     let mut command = Command::new(program);
     command.args(["deid", "--lang", "en", "--study", STUDY, "--plan", plan]);
