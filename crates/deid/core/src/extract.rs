@@ -23,6 +23,7 @@ pub struct Extract {
     selected: BTreeMap<String, Arc<RecordSet>>,
     waived: BTreeSet<String>,
     requires_review: bool,
+    requires_confirmation: bool,
     recalled: BTreeMap<String, Recalled>,
     open_questions: Option<usize>,
     /// By file.
@@ -151,6 +152,18 @@ impl Extract {
     #[doc(hidden)]
     pub fn requires_review(&self) -> bool {
         self.requires_review
+    }
+
+    /// Makes the run refuse a draft.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn requiring_confirmation(self, requires_confirmation: bool) -> Extract {
+        Extract { requires_confirmation, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn requires_confirmation(&self) -> bool {
+        self.requires_confirmation
     }
 
     /// Adds what earlier releases tell, by file, for a study that has no record.

@@ -107,6 +107,13 @@ impl Inference {
         self.tables.push(Draft { table, standard, fields, link: None, items, stay });
     }
 
+    /// Leaves out the table in a file.
+    #[doc(hidden)]
+    pub fn forget(&mut self, file: &str) {
+        self.tables.retain(|draft| draft.table.file != file);
+        self.constraints.remove(file);
+    }
+
     /// Adds the keys that a database declares for the table in a file.
     pub fn constrain(&mut self, file: &str, constraints: Constraints) {
         self.constraints.insert(file.to_owned(), constraints);

@@ -32,6 +32,7 @@
 //! | module | job |
 //! |---|---|
 //! | `model` | the schema and its file |
+//! | `spelling`, `forms` | respelt headers and changed values in a later export |
 //! | `sample`, `profile` | bounded samples of a table |
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
@@ -51,6 +52,7 @@ mod constraints;
 pub mod dates;
 mod draft;
 mod evidence;
+mod forms;
 mod frozen;
 mod header;
 mod identifiers;
@@ -70,6 +72,7 @@ mod roles;
 mod sample;
 mod sampled;
 pub mod screen;
+mod spelling;
 mod standards;
 mod stay;
 mod text;
@@ -79,6 +82,8 @@ pub use common_dates::has_common_days;
 pub use constraints::Constraints;
 #[doc(hidden)]
 pub use evidence::{Assessment, Clue, Doubt, Topic};
+#[doc(hidden)]
+pub use forms::{Form, FormCounts};
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
@@ -97,6 +102,8 @@ pub use roles::ColumnRoles;
 pub use roles::{KnownAs, Role};
 #[doc(hidden)]
 pub use sampled::SampledColumn;
+#[doc(hidden)]
+pub use spelling::{header_family, header_key, match_headers};
 #[doc(hidden)]
 pub use stay::StayEnds;
 #[doc(hidden)]

@@ -11,6 +11,7 @@ use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::evidence::Assessment;
+use crate::forms::Form;
 use crate::roles::{KnownAs, Role};
 
 /// The model of all tables of a run.
@@ -150,6 +151,10 @@ pub struct Column {
     /// Who has confirmed the whole entry: a person, or `standard: NAME`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirmed_by: Option<String>,
+    /// What its values looked like when it was confirmed. It is withheld if they change.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub forms: BTreeSet<Form>,
     /// The steward's reason to release it, although the check objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overruled: Option<String>,
@@ -530,8 +535,8 @@ pub fn table_name(file: &str) -> &str {
 const VERSION: u32 = 2;
 
 const PREAMBLE: &str = "\
-# Inferred by `medveil scan`. Correct it, then run `medveil deid --schema FILE`.
+# A source dictionary. Confirm it with `medveil review`, and pass it to `deid --schema`.
 # Columns with the same `key` join. A column without a `kind` is study content.
-# 由 `medveil scan` 推断。请核对修改，再运行 `medveil deid --schema FILE`。
+# 源数据字典。请用 `medveil review` 确认，再交给 `deid --schema`。
 # `key` 相同的列相互关联；没有 `kind` 的列视为研究内容。
 ";

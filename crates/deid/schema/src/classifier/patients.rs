@@ -69,7 +69,7 @@ pub(super) fn complete(tables: &mut [Draft], keys: &Keys) {
 }
 
 fn is_open(draft: &Draft) -> bool {
-    draft.link.is_none() && !draft.table.reference
+    draft.link.is_none() && !draft.table.reference && draft.table.confirmed_by.is_none()
 }
 
 /// Why a key may be the patient's, the best reason first.
