@@ -31,6 +31,8 @@ pub mod codes;
 pub mod content;
 pub mod csv;
 pub mod decisions;
+#[doc(hidden)]
+pub mod delivery;
 pub mod detect;
 pub mod error;
 pub mod extract;

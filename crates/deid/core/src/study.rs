@@ -24,7 +24,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use chacha20::ChaCha20Rng;
@@ -39,6 +39,7 @@ use crate::assess::{Measurement, Recipient};
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
+use crate::delivery::{Delivered, DeliveryCounts, Sealed};
 use crate::extract::Extract;
 use crate::identity::{Crosswalk, Linker, PatientIndex, Precedent, Roster};
 use crate::image_review::ImageReview;
@@ -58,6 +59,7 @@ pub struct MasterKey {
     codes: Option<Arc<CodeTable>>,
     known: Option<Arc<KnownList>>,
     roster: Option<Arc<Roster>>,
+    file: Option<PathBuf>,
 }
 
 /// The reason why a key file can't be used. The message shows nothing of the file's content.
@@ -85,7 +87,13 @@ pub const KEY_HEADER: &str = "medveil-key-v1";
 impl MasterKey {
     /// Makes a key of these bytes, which must come from a cryptographic generator.
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
-        MasterKey { bytes: Zeroizing::new(bytes), codes: None, known: None, roster: None }
+        MasterKey {
+            bytes: Zeroizing::new(bytes),
+            codes: None,
+            known: None,
+            roster: None,
+            file: None,
+        }
     }
 
     /// Adds the random codes that are stored with the key. `pseudonymize = { codes = "random" }`
@@ -107,6 +115,18 @@ impl MasterKey {
     #[must_use]
     pub fn with_roster(self, roster: Roster) -> Self {
         MasterKey { roster: Some(Arc::new(roster)), ..self }
+    }
+
+    /// Notes the key's file. The records of its studies are beside it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stored_in(self, file: &Path) -> Self {
+        MasterKey { file: Some(file.to_owned()), ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn file(&self) -> Option<&Path> {
+        self.file.as_deref()
     }
 
     /// The random codes that are stored with the key.
@@ -136,7 +156,7 @@ impl MasterKey {
         let mut bytes = Zeroizing::new([0u8; 32]);
         let digits = lines.next().unwrap_or_default();
         hex::decode_to_slice(digits, bytes.as_mut_slice()).map_err(|_| KeyError::Digits)?;
-        Ok(MasterKey { bytes, codes: None, known: None, roster: None })
+        Ok(MasterKey { bytes, codes: None, known: None, roster: None, file: None })
     }
 
     /// The text of a key file.
@@ -188,6 +208,8 @@ pub struct Study {
     recorded: Recorded,
     common_days: Arc<BTreeSet<String>>,
     record_place: Option<RecordPlace>,
+    register: Option<Sealed>,
+    delivered: Arc<Mutex<Option<Arc<Delivered>>>>,
     publishes_plan: bool,
     recipient: Recipient,
     measurement: Arc<Mutex<Option<Measurement>>>,
@@ -240,6 +262,8 @@ impl Study {
             recorded: Recorded::default(),
             common_days: Arc::default(),
             record_place: None,
+            register: None,
+            delivered: Arc::default(),
             publishes_plan: false,
             recipient: Recipient::default(),
             measurement: Arc::default(),
@@ -537,6 +561,33 @@ impl Study {
     /// Whether local recoding hides omitted entries and keeps births before events.
     pub fn recodes_omissions_and_births(&self) -> bool {
         self.recorded.recodes_omissions_and_births()
+    }
+}
+
+/// [Deliveries](crate::delivery).
+#[doc(hidden)]
+impl Study {
+    /// Makes a run the delivery after the one that left this register. The first gets an empty one.
+    #[must_use]
+    pub fn with_register(self, register: Option<Sealed>) -> Self {
+        Study { register, ..self }
+    }
+
+    pub fn register(&self) -> Option<&Sealed> {
+        self.register.as_ref()
+    }
+
+    /// What the last run of this study, or of a clone of it, has left for the next delivery.
+    pub fn delivered(&self) -> Option<Arc<Delivered>> {
+        self.delivered.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub fn set_delivered(&self, delivered: Option<Delivered>) {
+        *self.delivered.lock().unwrap_or_else(PoisonError::into_inner) = delivered.map(Arc::new);
+    }
+
+    pub fn delivery(&self) -> Option<DeliveryCounts> {
+        self.delivered().map(|delivered| delivered.counts)
     }
 }
 

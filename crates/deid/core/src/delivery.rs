@@ -1,0 +1,119 @@
+//! What one delivery of a study hands on to the next.
+//!
+//! A run gets the study's *register* of patients, and leaves a new one. Whoever keeps the study,
+//! a steward's record or a custodian, only stores it, and always in sealed form.
+
+use std::sync::Arc;
+
+use aes_siv::KeyInit;
+use aes_siv::siv::Aes256Siv;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_words::Words;
+use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
+
+use crate::study::Study;
+
+/// How a delivery differs from the one before it. These figures are for the steward only.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DeliveryCounts {
+    /// The number of the delivery, from 1.
+    pub number: u32,
+    /// The patients in it. This and the other counts are 0 if the run could not follow patients.
+    pub patients: u64,
+    pub added: u64,
+    /// New patients who were held back, because they are too few to hide each other.
+    pub waiting: u64,
+    pub gone: u64,
+    /// Patients whose demographics have changed in the source. They keep their labels.
+    pub corrected: u64,
+    pub labels: Labels,
+}
+
+/// How the deliveries of a study show a patient's quasi-identifiers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Labels {
+    /// Alike in all deliveries, so the measured risk holds for a recipient who has them all.
+    Frozen,
+    /// As the plan's rules release them, whoever else is in the delivery.
+    #[default]
+    NotRecoded,
+    /// Some may differ between deliveries, so the measured risk holds for this one alone.
+    Afresh,
+}
+
+/// What a run leaves for the keeper of its study.
+#[derive(Clone)]
+pub struct Delivered {
+    pub counts: DeliveryCounts,
+    pub register: Sealed,
+    /// Whether that register has labels, which no later delivery can do without.
+    pub has_labels: bool,
+    /// The pseudonyms of the patients who are gone.
+    pub deletions: Vec<String>,
+    pub warnings: Vec<Words>,
+}
+
+/// A value that only the holder of a study's key can read or change (AES-SIV, RFC 5297). Equal
+/// values give equal bytes. No bytes stand for the default value.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Sealed(Arc<Vec<u8>>);
+
+impl Sealed {
+    pub fn new(study: &Study, value: &impl BorshSerialize) -> Sealed {
+        let mut bytes = borsh::to_vec(value).expect("writing into memory does not fail");
+        cipher(study).encrypt_in_place([FORMAT], &mut bytes).expect("one header is allowed");
+        Sealed::from_bytes(bytes)
+    }
+
+    pub fn from_bytes(bytes: Vec<u8>) -> Sealed {
+        Sealed(Arc::new(bytes))
+    }
+
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    /// The authentication tag in hexadecimal. It names the value, and reveals nothing of it.
+    pub fn id(&self) -> String {
+        hex::encode(self.0.get(..TAG_BYTES).unwrap_or_default())
+    }
+
+    /// `None` if the bytes were changed, or belong to another study.
+    pub fn open<T: BorshDeserialize + Default>(&self, study: &Study) -> Option<T> {
+        if self.0.is_empty() {
+            return Some(T::default());
+        }
+        borsh::from_slice(&cipher(study).decrypt([FORMAT], self.as_bytes()).ok()?).ok()
+    }
+}
+
+impl From<Sealed> for String {
+    fn from(sealed: Sealed) -> String {
+        STANDARD.encode(sealed.as_bytes())
+    }
+}
+
+impl TryFrom<String> for Sealed {
+    type Error = base64::DecodeError;
+
+    fn try_from(text: String) -> Result<Sealed, Self::Error> {
+        STANDARD.decode(text).map(Sealed::from_bytes)
+    }
+}
+
+fn cipher(study: &Study) -> Aes256Siv {
+    let mut key = Zeroizing::new([0_u8; 64]);
+    key[..32].copy_from_slice(study.subkey(&["register", "authentication"]).as_slice());
+    key[32..].copy_from_slice(study.subkey(&["register", "encryption"]).as_slice());
+    Aes256Siv::new((&*key).into())
+}
+
+const FORMAT: &[u8] = b"medveil/register/v1";
+const TAG_BYTES: usize = 16;
