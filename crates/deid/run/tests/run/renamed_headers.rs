@@ -138,5 +138,7 @@ fn release(plan: &str, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measure
         let text = fs::read_to_string(out.join(&table.file)).unwrap();
         rows.extend(text.lines().skip(1).map(str::to_owned));
     }
+    // The shuffle depends on the size of a file, and so on the length of its headers.
+    rows.sort();
     (rows, study.measurement().unwrap())
 }
