@@ -5,7 +5,8 @@
 //! the id of the first row. References are relative.
 //!
 //! The code systems are LOINC and UCUM for measurements, ICD-10 (with the Chinese six-character
-//! code beside it) for diagnoses, ATC for drugs, and HL7's own for the rest. Resident ids,
+//! code beside it) for diagnoses, ATC with invented codes for drugs, and HL7's own for the rest.
+//! Resident ids,
 //! diagnosis codes and ethnic groups use the OIDs of the Chinese health information standards (WS/T
 //! 500).
 
