@@ -2,10 +2,13 @@
 
 use std::cell::RefCell;
 use std::collections::HashSet;
+use std::fs::File;
 use std::path::PathBuf;
 
-use crate::intake::{self, Scope};
-use crate::skipped::Skipped;
+use medveil_deid_core::input::List;
+
+use crate::intake::{self, Scope, comments};
+use crate::skipped::{Part, Skipped};
 use crate::source::{Source, SourceError};
 
 /// What some inputs hold. It gives up its sources only to a caller that says what becomes of the
@@ -73,12 +76,18 @@ impl Discovery {
 }
 
 /// Runs `work`, and returns each part that it [reported](Discovery::report_skipped) on this thread.
+/// The hidden sheets and comments of lists, such as hierarchies, are among them.
 ///
 /// The results of released functions such as [`columns`](crate::columns()) have no room for them.
 pub fn collect_skipped<T>(work: impl FnOnce() -> T) -> (T, Vec<Skipped>) {
     let outer = REPORTED.replace(Some(Vec::new()));
-    let result = work();
+    let (result, lists) = List::collect_workbooks(work);
     let mut skipped = REPORTED.replace(outer).unwrap_or_default();
+    for (path, hidden_sheets) in lists {
+        let comments = comments::may_exist(File::open(&path)).then_some(Part::Comments);
+        let parts = hidden_sheets.into_iter().map(Part::HiddenSheet).chain(comments);
+        skipped.extend(parts.map(|part| Skipped::in_workbook(&path, part, None)));
+    }
     let mut seen = HashSet::new();
     skipped.retain(|skipped| seen.insert((skipped.file.clone(), skipped.part.clone())));
     (result, skipped)

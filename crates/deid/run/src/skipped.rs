@@ -15,7 +15,7 @@ use medveil_sheets::Workbook;
 
 use crate::error::DatasetError;
 use crate::formats::Format;
-use crate::intake::office;
+use crate::intake::comments;
 use crate::source::Source;
 use crate::spool::Spool;
 
@@ -87,7 +87,7 @@ impl Skipped {
         match (&self.content, self.sheet()) {
             (Content::Unknown, _) => None,
             (Content::Text(text), _) => Some(text.clone()),
-            (Content::Workbook(copy), None) => office::comments(open(copy).ok()?).ok(),
+            (Content::Workbook(copy), None) => comments::read(open(copy).ok()?).ok(),
             (Content::Workbook(copy), Some(name)) => {
                 let mut book = Workbook::open(&|| open(copy)).ok()?;
                 let sheet = book.sheets().iter().find(|sheet| sheet.name == name)?.clone();

@@ -2,9 +2,10 @@
 //!
 //! Unlike a table of records, a list may lack a header, and no row is dropped as a title or total.
 
+use std::cell::RefCell;
 use std::fs::File;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use medveil_errors::{io_error, message};
 use medveil_sheets::Workbook;
@@ -22,7 +23,23 @@ pub struct List {
     pub(crate) sheet: Option<usize>,
 }
 
+/// A workbook that was read as a list, with the names of the hidden sheets that were left out.
+type ReadWorkbook = (PathBuf, Vec<String>);
+
+thread_local! {
+    static WORKBOOKS: RefCell<Option<Vec<ReadWorkbook>>> = const { RefCell::new(None) };
+}
+
 impl List {
+    /// Runs `work`, and returns the workbooks that it read as lists on this thread. The results of
+    /// released readers, such as a hierarchy, have no room for what they skip.
+    #[doc(hidden)]
+    pub fn collect_workbooks<T>(work: impl FnOnce() -> T) -> (T, Vec<ReadWorkbook>) {
+        let outer = WORKBOOKS.replace(Some(Vec::new()));
+        let result = work();
+        (result, WORKBOOKS.replace(outer).unwrap_or_default())
+    }
+
     /// Reads a text file, or a workbook with one visible sheet of data, of at most `limit` bytes.
     ///
     /// # Errors
@@ -56,6 +73,13 @@ impl List {
         }
         let mut book = Workbook::open(&|| File::open(path)).map_err(io_error)?;
         let (sheets, mut lists) = (book.sheets().to_vec(), Vec::new());
+        WORKBOOKS.with_borrow_mut(|workbooks| {
+            if let Some(workbooks) = workbooks {
+                let skipped = sheets.iter().filter(|sheet| sheet.hidden && !with_hidden);
+                let names = skipped.map(|sheet| sheet.name.clone());
+                workbooks.push((path.to_owned(), names.collect()));
+            }
+        });
         for (number, sheet) in (1..).zip(sheets).filter(|(_, it)| with_hidden || !it.hidden) {
             let Some(mut table) = book.table(&sheet).map_err(io_error)? else { continue };
             io::Seek::rewind(&mut table.text)?;

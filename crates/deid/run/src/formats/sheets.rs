@@ -9,7 +9,7 @@ use medveil_sheets::{Sheet, Table, Workbook};
 use medveil_table::{Csv, TableFormat};
 
 use super::Format;
-use crate::intake::{head, office};
+use crate::intake::{comments, head};
 use crate::packing::Packing;
 use crate::skipped::{Part, Skipped};
 use crate::source::{Hidden, Source, SourceError, Sources, read_error};
@@ -96,7 +96,7 @@ fn add_skipped(
     mut skipped: Vec<Part>,
     sources: &mut Sources,
 ) -> Result<(), SourceError> {
-    if !open().and_then(office::comments).is_ok_and(|text| text.is_empty()) {
+    if comments::may_exist(open()) {
         skipped.push(Part::Comments);
     }
     if !skipped.is_empty() {

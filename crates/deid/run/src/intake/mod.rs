@@ -13,6 +13,7 @@
 //! | `known` | the list of `--known` in any table format |
 //! | `declared` | formats that the user states |
 //! | `full_text`, `office`, `tar` | all text of any file, for a search |
+//! | `comments` | the text of a workbook that is in no cell |
 
 use std::fs::{self, File};
 use std::io;
@@ -35,6 +36,7 @@ pub(super) use side_files::is_housekeeping;
 
 mod archive;
 mod code_page;
+pub(super) mod comments;
 pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
@@ -42,7 +44,7 @@ mod entry;
 pub(super) mod full_text;
 mod headers;
 pub(super) mod known;
-pub(super) mod office;
+mod office;
 pub(super) mod parts;
 mod side_files;
 mod table_logs;
