@@ -23,6 +23,7 @@
 //! | `mapper`, `results` | turns those rows into the model's |
 //! | `coverage`, `binding` | what was mapped; what a registration binds and an auditor checks |
 //! | `draft`, `proposals` | first versions of a mapping and of code maps, for a person to check |
+//! | `identities` | what a hospital's patient index needs of a source |
 //! | `pool` | joins the releases of several hospitals |
 
 mod binding;
@@ -30,6 +31,7 @@ mod code_map;
 mod coverage;
 mod csv;
 mod draft;
+mod identities;
 mod mapper;
 mod mapping;
 mod model;
@@ -47,6 +49,7 @@ pub use self::{
     binding::Binding,
     coverage::{Coverage, Shares},
     draft::draft,
+    identities::IdentityNumbers,
     mapper::{Mapped, map},
     mapping::{BUILT_IN, Mapping},
     model::{CODE_SYSTEM, PERSON_ID},

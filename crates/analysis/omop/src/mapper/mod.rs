@@ -23,6 +23,7 @@ use self::persons::Persons;
 use crate::binding::Binding;
 use crate::coverage::{Counts, Coverage, Issue};
 use crate::csv::{CsvFile, file_error};
+use crate::identities::IdentityNumbers;
 use crate::mapping::Mapping;
 use crate::model::{Domain, Field};
 use crate::results::TestResult;
@@ -46,6 +47,8 @@ pub struct Mapped {
     pub read: Vec<String>,
     /// The tables that no rule reads.
     pub unread: Vec<String>,
+    #[serde(skip)]
+    pub other_numbers: IdentityNumbers,
 }
 
 /// Maps a source into the empty, private folder `out`. The tables still identify their patients.
@@ -68,7 +71,8 @@ pub fn map(
         wanted.codes.extend(terminology.targets().cloned());
         vocabulary = Vocabulary::load(folder, &wanted, job)?;
     }
-    let mut coverage = run(&input, mapping, (&terminology, &vocabulary), Some(out), job)?.coverage;
+    let Mapper { mut coverage, persons, .. } =
+        run(&input, mapping, (&terminology, &vocabulary), Some(out), job)?;
     for (domain, _) in coverage.0.iter().filter(|(_, counts)| counts.rows == 0) {
         let path = table_path(out, *domain);
         std::fs::remove_file(&path).map_err(file_error(&path))?;
@@ -79,7 +83,12 @@ pub fn map(
     let coverage =
         Coverage(coverage.0.into_iter().filter(|(_, of)| *of != Counts::default()).collect());
     Binding::new(mapping.rules.clone(), terminology, coverage.clone()).write(out)?;
-    Ok(Mapped { coverage, read: input.read, unread: input.unread })
+    Ok(Mapped {
+        coverage,
+        read: input.read,
+        unread: input.unread,
+        other_numbers: persons.other_numbers,
+    })
 }
 
 /// The codes of a source for which the mapping has no standard one.

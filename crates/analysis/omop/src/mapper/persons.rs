@@ -9,6 +9,7 @@ use medveil_identifiers::code::resident_id::ResidentId;
 use super::Output;
 use super::cells::{Dates, ethnicity_concept, race_concept, sex_concept};
 use crate::coverage::{Counts, Issue};
+use crate::identities::IdentityNumbers;
 use crate::model::{Domain, Field};
 use crate::source::Row;
 
@@ -16,6 +17,7 @@ use crate::source::Row;
 pub(super) struct Persons {
     positions: HashMap<Box<str>, u32>,
     all: Vec<Person>,
+    pub(super) other_numbers: IdentityNumbers,
 }
 
 pub(super) struct Person {
@@ -43,6 +45,11 @@ impl Persons {
         let mut years = [Field::Birth, Field::BirthYear].into_iter().map(|field| row.get(field));
         let birth_year = birth.map(Date::year).or_else(|| years.find_map(|text| dates.year(text)));
         let is_male = (sex != "0").then_some(sex == "8507");
+        let number = cell::identity(row.get(Field::IdentityNumber));
+        let is_resident_id = ResidentId::parse(number.as_bytes()).is_ok();
+        if !is_resident_id && !number.is_empty() {
+            self.other_numbers.pairs.insert((id.to_owned(), number.to_string()));
+        }
         if let Some(first) = self.get(id) {
             if differ(first.is_male, is_male) || differ(first.birth_year, birth_year) {
                 output.counts.note(Issue::Contradicted);
@@ -64,8 +71,7 @@ impl Persons {
             output.counts.note(issue);
         }
         // Linkage uses no other number, and a plan might not recognise one.
-        let number = cell::identity(row.get(Field::IdentityNumber));
-        let number = if ResidentId::parse(number.as_bytes()).is_ok() { &*number } else { "" };
+        let number = if is_resident_id { &*number } else { "" };
         output.write(&[
             id,
             &birth.map(Date::to_iso).unwrap_or_default(),

@@ -19,6 +19,7 @@ use medveil_schema::table_name;
 
 use self::database::Database;
 use self::query::{Query, Stream};
+pub(crate) use self::query::{may_read, mentions};
 pub(crate) use self::table::{EachCells, Table};
 use crate::mapping::{Mapping, Rule};
 use crate::model::{Domain, Field};
@@ -81,8 +82,8 @@ impl Input {
         let sql: String = queries().filter(|query| query.needs_sql()).map(Query::text).collect();
         let mut read = Vec::new();
         for table in &tables {
-            if query::mentions(&all, &table.name) {
-                let columns = table.headers.iter().filter(|name| query::mentions(&all, name));
+            if mentions(&all, &table.name) {
+                let columns = table.headers.iter().filter(|name| mentions(&all, name));
                 read.extend(columns.chain([&table.name]).cloned());
             } else {
                 unread.push(table.name.clone());
@@ -91,7 +92,7 @@ impl Input {
         let mut database = Database::new(scratch)?;
         database.load(&tables, &sql, job)?;
         let mut unclear = BTreeMap::new();
-        if !resources.is_empty() && fhir::TABLES.iter().any(|name| query::mentions(&sql, name)) {
+        if !resources.is_empty() && fhir::TABLES.iter().any(|name| mentions(&sql, name)) {
             unclear = fhir::load(&resources, &database)?;
             database.columns.extend(fhir::DATES.map(|name| (name.to_owned(), true)));
         }
@@ -167,7 +168,7 @@ fn tables(
     }
     let (mut tables, mut others) = (Vec::new(), Vec::new());
     for (name, files) in grouped {
-        if mapping.rules().any(|(.., rule)| query::may_read(rule, &name)) {
+        if mapping.rules().any(|(.., rule)| may_read(rule, &name)) {
             tables.push(Table::new(files, job)?);
         } else {
             others.push(name);

@@ -68,12 +68,12 @@ pub(super) fn expand<'a>(
 }
 
 /// Whether a rule may need the table with this name in lower case.
-pub(super) fn may_read(rule: &Rule, table: &str) -> bool {
+pub(crate) fn may_read(rule: &Rule, table: &str) -> bool {
     wildcard(&rule.from, table).is_some() || mentions(&Query::new(rule, None, "*").text(), table)
 }
 
 /// Whether SQL in lower case has a name as a whole word.
-pub(super) fn mentions(sql: &str, name: &str) -> bool {
+pub(crate) fn mentions(sql: &str, name: &str) -> bool {
     let name = cell::header(name).to_lowercase();
     !name.is_empty()
         && sql.match_indices(&name).any(|(at, _)| {
