@@ -261,6 +261,11 @@ pub fn infers_schema(version: u32) -> bool {
     version > OLDEST
 }
 
+/// Whether runs under this version of the rules tell drafts from confirmed releases.
+pub(crate) fn can_confirm(version: u32) -> bool {
+    version >= 5
+}
+
 /// Whether reversible pseudonyms had another form under the engine of a receipt.
 pub fn had_former_pseudonyms(engine: &str) -> bool {
     is_engine(engine, "0.1")

@@ -212,11 +212,27 @@ pub struct Study {
     delivered: Arc<Mutex<Option<Arc<Delivered>>>>,
     publishes_plan: bool,
     recipient: Recipient,
+    handover: Arc<Mutex<Handover>>,
     measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     is_registered: bool,
     shares_shifts: bool,
+}
+
+/// Who gets a study's releases and why, in the steward's words. Only reports read it.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Handover {
+    pub recipient: Option<String>,
+    pub purpose: Option<String>,
+}
+
+impl Handover {
+    pub fn new(recipient: Option<String>, purpose: Option<String>) -> Handover {
+        Handover { recipient, purpose }
+    }
 }
 
 /// Where the record of a study's choices is kept.
@@ -266,6 +282,7 @@ impl Study {
             delivered: Arc::default(),
             publishes_plan: false,
             recipient: Recipient::default(),
+            handover: Arc::default(),
             measurement: Arc::default(),
             workload: None,
             image_review: None,
@@ -313,6 +330,16 @@ impl Study {
     #[doc(hidden)]
     pub fn set_measurement(&self, measurement: Option<Measurement>) {
         *self.measurement.lock().unwrap_or_else(PoisonError::into_inner) = measurement;
+    }
+
+    #[doc(hidden)]
+    pub fn handover(&self) -> Handover {
+        self.handover.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    #[doc(hidden)]
+    pub fn set_handover(&self, handover: Handover) {
+        *self.handover.lock().unwrap_or_else(PoisonError::into_inner) = handover;
     }
 
     /// Lets a run measure its effect on these analyses. The release does not change.

@@ -1,6 +1,8 @@
 //! What a release means, in the same words wherever it is shown: who can find how many patients,
 //! what a study loses, what is open, and what to do next.
 
+use std::ops::Not;
+
 use medveil_deid_core::assess::{
     Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
 };
@@ -14,10 +16,16 @@ use crate::{FileReport, Report, Verdict, Warning};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Conclusion {
+    /// What nobody has confirmed, if the release is a draft.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub draft: Option<Draft>,
     /// The knowledge that the plan assumes of a recipient.
     pub knows: Knowledge,
     /// The share of patients whom such a recipient finds; `None` if it was not measured.
     pub guess: Option<f64>,
+    /// In a draft, `guess` counts unconfirmed columns as known, and this share does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lower_guess: Option<f64>,
     /// The plan's limit on that share.
     pub limit: Option<f64>,
     /// The same for each knowledge that the release has columns for.
@@ -30,6 +38,37 @@ pub struct Conclusion {
     pub not_measured: Vec<String>,
     pub open_questions: usize,
     pub next_steps: Vec<NextStep>,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub keeps_identifiers: bool,
+    /// Whether the plan is for a protected environment.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub enclave: bool,
+}
+
+/// The numbers of unconfirmed entries in the source dictionary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Draft {
+    pub tables: usize,
+    pub columns: usize,
+}
+
+impl Draft {
+    /// The sentence that comes first wherever a draft is shown.
+    pub fn notice(self) -> Words {
+        let Draft { tables, columns } = self;
+        let open = match columns {
+            0 => words(
+                format!("the patients and joins of {}", counted(tables, "table", "tables")),
+                format!("{tables} 张表的患者列和关联"),
+            ),
+            _ => words(counted(columns, "column", "columns"), format!("{columns} 列")),
+        };
+        words(
+            format!("Draft: nobody has confirmed {}.", open.en),
+            format!("草稿：有 {}尚未确认。", open.zh),
+        )
+    }
 }
 
 /// What the steward should do with a release.
@@ -51,20 +90,24 @@ pub enum NextStep {
 
 impl Conclusion {
     pub(crate) fn new(report: &Report, measurement: &Measurement) -> Conclusion {
-        let mut grades = measurement.grades.clone();
+        let mut grades = measurement.stated_grades();
         if report.files.iter().any(FileReport::identifies) {
             for grade in &mut grades {
                 let [guess, certain, highest, exposed] = [1.0; 4];
                 *grade = Grade { guess, certain, highest, exposed, interval: [1.0; 2], ..*grade };
+                grade.lower_guess = grade.lower_guess.and(Some(1.0));
             }
         }
-        // An entry without bytes stands for the patients of several files.
-        let files = report.files.iter().filter(|file| file.bytes_in > 0 && file.records_out > 0);
+        let files = report.files.iter().filter(|file| file.has_output());
         let files = files.map(|file| file.path.clone());
         let assumed = grades.iter().find(|grade| grade.knows == measurement.assumed);
+        let unconfirmed = &measurement.unconfirmed;
+        let columns = unconfirmed.columns.values().map(|names| names.len()).sum();
         let mut conclusion = Conclusion {
+            draft: measurement.is_draft().then_some(Draft { tables: unconfirmed.tables, columns }),
             knows: measurement.assumed,
             guess: assumed.map(|grade| grade.guess),
+            lower_guess: assumed.and_then(|grade| grade.lower_guess),
             limit: measurement.limit,
             grades,
             usefulness: measurement.usefulness.clone(),
@@ -72,6 +115,8 @@ impl Conclusion {
             not_measured: files.filter(|file| !measurement.files.contains(file)).collect(),
             open_questions: report.warnings(Warning::QUESTION).count(),
             next_steps: Vec::new(),
+            keeps_identifiers: report.keeps_identifiers(),
+            enclave: report.plan.release_model == ReleaseModel::Enclave,
         };
         conclusion.next_steps = conclusion.steps(report);
         conclusion
@@ -101,20 +146,32 @@ impl Conclusion {
         steps.into_iter().filter_map(|(step, applies)| applies.then_some(step)).collect()
     }
 
+    pub fn is_draft(&self) -> bool {
+        self.draft.is_some()
+    }
+
     pub fn grade(&self, knows: Knowledge) -> Option<&Grade> {
         self.grades.iter().find(|grade| grade.knows == knows)
     }
 
     /// The conclusion that leaves with the release: shares rounded up, and no results on the input.
     #[must_use]
-    pub fn leaving(mut self) -> Conclusion {
-        let up = |share: f64| f64::from(of_hundred(share)) / 100.0;
-        self.guess = self.guess.map(up);
+    pub fn leaving(self) -> Conclusion {
+        self.rounded_up(1)
+    }
+
+    /// Likewise, with shares in steps of so many percentage points.
+    #[must_use]
+    pub fn rounded_up(mut self, step: u32) -> Conclusion {
+        let up = |share: f64| f64::from(of_hundred(share).next_multiple_of(step)) / 100.0;
+        let down = |share: f64| f64::from((share * 100.0) as u32 / step * step) / 100.0;
+        (self.guess, self.lower_guess) = (self.guess.map(up), self.lower_guess.map(up));
         for grade in &mut self.grades {
             let [guess, certain, highest, exposed] =
                 [grade.guess, grade.certain, grade.highest, grade.exposed].map(up);
-            let interval = [(grade.interval[0] * 100.0).floor() / 100.0, up(grade.interval[1])];
-            *grade = Grade { guess, interval, certain, highest, exposed, ..*grade };
+            let interval = [down(grade.interval[0]), up(grade.interval[1])];
+            let lower_guess = grade.lower_guess.map(up);
+            *grade = Grade { guess, lower_guess, interval, certain, highest, exposed, ..*grade };
         }
         self.usefulness.iter_mut().for_each(|figure| (figure.before, figure.after) = (None, None));
         self
@@ -150,14 +207,30 @@ impl Conclusion {
 
     /// The least further knowledge with which clearly more patients are found.
     pub fn further_risk(&self) -> Option<Words> {
-        let assumed = self.guess.unwrap_or(0.0);
-        let is_worse = |grade: &&Grade| grade.knows != self.knows && grade.guess > assumed + 0.1;
+        let assumed = self.grade(self.knows).map_or(0.0, lower_end);
+        let is_worse =
+            |grade: &&Grade| grade.knows != self.knows && lower_end(grade) > assumed + 0.1;
         let grade = self.grades.iter().find(is_worse)?;
         let (Text { en, zh }, found) = (knowledge(grade.knows), found(grade));
         Some(Words {
             en: format!("Someone who knows {en} can find {} of 100.", found.en),
             zh: format!("若掌握{zh}，则{}。", found.zh),
         })
+    }
+
+    /// What the upper ends assume, if any figure is a range.
+    pub fn ranges(&self) -> Option<Words> {
+        self.grades.iter().find_map(range).map(|_| {
+            words(
+                "The upper end of a range assumes that they also know every unconfirmed column.",
+                "区间的上限假定对方还掌握所有未确认的列。",
+            )
+        })
+    }
+
+    /// The sentences on risk.
+    pub fn risks(&self) -> impl Iterator<Item = Words> {
+        [Some(self.risk()), self.further_risk(), self.ranges(), self.gaps()].into_iter().flatten()
     }
 
     /// What a study loses, in columns and in analyses; `None` if neither was measured.
@@ -217,7 +290,7 @@ impl Conclusion {
 
     /// The sentences on risk and usefulness.
     pub fn findings(&self) -> impl Iterator<Item = Words> {
-        [Some(self.risk()), self.further_risk(), self.gaps(), self.losses()].into_iter().flatten()
+        self.risks().chain(self.losses())
     }
 
     /// The findings and all next steps, for a place without the headline.
@@ -226,8 +299,33 @@ impl Conclusion {
     }
 }
 
+fn lower_end(grade: &Grade) -> f64 {
+    grade.lower_guess.unwrap_or(grade.guess)
+}
+
+/// The two ends of a draft's figure in percent, unless they are equal.
+fn range(grade: &Grade) -> Option<[u32; 2]> {
+    Some([grade.lower_guess?, grade.guess].map(of_hundred)).filter(|[lower, upper]| lower < upper)
+}
+
+/// The percentage of patients who are found, without its sign: `17`, or `17–96` in a draft. Show
+/// it only beside its [`knowledge`].
+pub fn percent_found(grade: &Grade) -> String {
+    match range(grade) {
+        Some([lower, upper]) => format!("{lower}–{upper}"),
+        None => of_hundred(grade.guess).to_string(),
+    }
+}
+
 /// How many of 100 patients are found. An estimate from a sample is no upper bound.
 fn found(grade: &Grade) -> Words {
+    if let Some([lower, upper]) = range(grade) {
+        let about = if grade.complete { Text::new("", "") } else { Text::new("about ", "约") };
+        return words(
+            format!("{}{lower} to {upper}", about.en),
+            format!("{}可找出 {lower} 至 {upper} 名", about.zh),
+        );
+    }
     let [found, most] = [grade.guess, grade.interval[1]].map(of_hundred);
     if most <= found {
         return Words { en: format!("up to {found}"), zh: format!("最多可找出 {found} 名") };

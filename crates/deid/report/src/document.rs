@@ -8,17 +8,22 @@ use medveil_deid_core::study::Study;
 use medveil_deid_core::workload::TableWorkload;
 use serde::Serialize;
 
-use crate::{Conclusion, FileReport, Grading, Report, html};
+use crate::{Conclusion, FileReport, Grading, Manifest, Report, html};
 
 /// The content of `report.json` and `report.html`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Document {
+    /// Whether the source dictionary has unconfirmed entries.
+    #[doc(hidden)]
+    pub draft: bool,
     #[serde(flatten)]
     pub(super) report: Report,
     /// `None` if the run ended before it measured its release.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conclusion: Option<Conclusion>,
+    #[doc(hidden)]
+    pub manifest: Manifest,
     /// The level under GB/T 42460-2023.
     pub grading: Grading,
     /// The [lost columns](FileReport::lost_columns) of each file that has some.
@@ -33,6 +38,9 @@ impl Document {
     pub fn new(report: &Report, study: &Study) -> Self {
         let measurement = study.measurement();
         let mut document = Document::for_recipient(report, study.recipient(), measurement.as_ref());
+        let handover = study.handover();
+        (document.manifest.recipient, document.manifest.purpose) =
+            (handover.recipient, handover.purpose);
         if !report.exact {
             document.conclusion = document.conclusion.map(Conclusion::leaving);
         }
@@ -68,7 +76,9 @@ impl Document {
             (!columns.is_empty()).then(|| (file.path.clone(), columns))
         };
         Document {
+            draft: measurement.is_some_and(Measurement::is_draft),
             conclusion,
+            manifest: Manifest::new(&report, measurement),
             grading,
             lost_columns: report.files.iter().filter_map(lost).collect(),
             workload: BTreeMap::new(),

@@ -4,10 +4,10 @@ use medveil_deid_core::assess::{
     Context, Knowledge, Level, OverallRisk, Recipient, convention, level,
 };
 use medveil_deid_core::plan::ReleaseModel;
-use medveil_words::Words;
+use medveil_words::{Words, words};
 use serde::Serialize;
 
-use crate::{Conclusion, Report};
+use crate::{Conclusion, Report, Verdict, knowledge};
 
 /// The level of a release under GB/T 42460-2023, with the calculation of Annex D.
 #[derive(Clone, Debug, Serialize)]
@@ -28,6 +28,11 @@ pub struct Grading {
     pub(super) knows: Option<Knowledge>,
     #[serde(skip)]
     cap: Option<Level>,
+    /// Whether the release is a draft, or its requirements were not measured.
+    #[serde(skip)]
+    pub(super) is_unproven: bool,
+    #[serde(skip)]
+    pub(super) counts_unconfirmed: bool,
 }
 
 /// The name of the part that is the joined release.
@@ -94,6 +99,13 @@ impl Grading {
             let unmeasured = (!not_measured.is_empty()).then_some(Level::WithoutDirectIdentifiers);
             cap = unmeasured.or(risk.map(|risk| risk.level()));
         }
+        let is_unproven =
+            report.verdict == Verdict::NotMeasured || conclusion.is_some_and(Conclusion::is_draft);
+        if is_unproven {
+            let highest = Level::WithoutDirectIdentifiers;
+            parts.iter_mut().for_each(|part| part.level = part.level.min(highest));
+            cap = Some(highest);
+        }
         let levels = report.files.iter().filter_map(|file| Some(file.evaluation.as_ref()?.level));
         let identifying = levels.clone().filter(|level| *level == Level::Identifying);
         let level =
@@ -102,6 +114,8 @@ impl Grading {
             level: level.map(|level| cap.map_or(level, |cap| cap.min(level))),
             knows,
             cap,
+            is_unproven,
+            counts_unconfirmed: conclusion.and_then(Conclusion::ranges).is_some(),
             release_model: model,
             recipient,
             context: recipient.context(model),
@@ -119,13 +133,22 @@ impl Grading {
 
     /// The level and the overall risk of the part that decides it; `None` if nothing was measured.
     pub fn summary(&self) -> Option<Words> {
-        let GradedPart { risk, .. } = self
+        let GradedPart { name, risk, .. } = self
             .parts
             .iter()
             .min_by(|a, b| a.level.cmp(&b.level).then(b.risk.r.total_cmp(&a.risk.r)))?;
         let (level, percent) = (self.level?.number(), risk.r * 100.0);
         let mut en = format!("GB/T 42460 level {level} of 4: overall risk R = {percent:.1} %");
         let mut zh = format!("GB/T 42460 第 {level} 级（共 4 级）：总体风险 R = {percent:.1}%");
+        let mut known = match self.knows.filter(|_| name == RELEASE) {
+            Some(knows) => Words::from(knowledge(knows)),
+            None => words("the quasi-identifiers", "准标识符"),
+        };
+        if self.counts_unconfirmed && name == RELEASE {
+            known = words(known.en + ", and unconfirmed columns", known.zh + "及未确认的列");
+        }
+        en += &format!(" (known: {})", known.en);
+        zh += &format!("（已知：{}）", known.zh);
         if let files @ 1.. = self.not_measured.len() {
             en += &format!("; files not covered: {files}");
             zh += &format!("；另有 {files} 个文件未涵盖");
@@ -136,6 +159,7 @@ impl Grading {
     /// Whether stating more facts about the recipient could raise the level.
     pub fn needs_recipient(&self) -> bool {
         self.release_model != ReleaseModel::Public
+            && !self.is_unproven
             && self.recipient.is_incomplete()
             && (self.knows.is_none() || self.not_measured.is_empty())
             && self.parts.iter().all(|part| part.risk.ra == Some(0.0))

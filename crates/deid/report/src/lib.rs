@@ -11,7 +11,7 @@
 //! search without a plan. `generalised` explains why a generalisation was chosen. `warning` has the
 //! warnings, `leaving` makes the report for the release, and `html` writes the pages. `grading`
 //! finds the level under GB/T 42460, `lost` the lost columns and `treated` the changed ones.
-//! `recoding` describes local recoding.
+//! `manifest` lists everything that leaves. `recoding` describes local recoding.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
@@ -40,6 +40,7 @@ mod grading;
 pub mod html;
 mod leaving;
 mod lost;
+mod manifest;
 mod recoding;
 mod search;
 mod sharing;
@@ -47,15 +48,22 @@ mod treated;
 mod warning;
 
 #[doc(hidden)]
-pub use conclusion::{Conclusion, NextStep, changed_analyses, excess_risk, knowledge, of_hundred};
+pub use conclusion::{
+    Conclusion, Draft, NextStep, changed_analyses, excess_risk, knowledge, of_hundred,
+    percent_found,
+};
 pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
 pub use lost::unmet_needs;
+#[doc(hidden)]
+pub use manifest::{Manifest, ManifestColumn, ManifestEntry, Statement};
 pub use recoding::LocalRecoding;
 pub use search::SearchReport;
 #[doc(hidden)]
 pub use sharing::Sharing;
+#[doc(hidden)]
+pub use treated::Treatment;
 pub use warning::{IDENTIFIERS_REMOVED, Warning};
 
 /// The format's name, in the field `format`.
@@ -153,7 +161,8 @@ pub enum Verdict {
     Breached,
     /// The plan has no requirements.
     NothingRequired,
-    /// No table was measured.
+    /// No table was measured, or a draft meets the requirements only if nobody knows its
+    /// unconfirmed columns.
     NotMeasured,
 }
 
@@ -413,15 +422,23 @@ impl FileReport {
     /// Gives a table the figures of the whole release, in place of an estimate of its own.
     #[doc(hidden)]
     pub fn adopt(&mut self, measurement: &Measurement) {
-        let grade = measurement.grade(measurement.assumed);
+        let grade = measurement.stated_grade();
         let assessment = self.assessment.as_mut().filter(|table| table.identified.is_empty());
         if let Some(assessment) = assessment.filter(|_| measurement.files.contains(&self.path)) {
             assessment.found = grade.map(|grade| grade.found());
         }
     }
 
+    /// Whether it is a file with released records. An entry without bytes stands for the patients
+    /// of several files.
+    #[doc(hidden)]
+    pub fn has_output(&self) -> bool {
+        self.bytes_in > 0 && self.records_out > 0
+    }
+
     /// Whether direct identifiers are released unchanged.
-    fn identifies(&self) -> bool {
+    #[doc(hidden)]
+    pub fn identifies(&self) -> bool {
         self.assessment
             .as_ref()
             .is_some_and(|found| found.released > 0 && !found.identified.is_empty())

@@ -1,10 +1,9 @@
 //! The one line that answers "may I share this release?". It restates the [`Conclusion`].
 
 use medveil_deid_core::assess::Knowledge;
-use medveil_deid_core::plan::ReleaseModel;
 use medveil_words::{Text, Words, counted};
 
-use crate::{Conclusion, Document, NextStep, Report, Verdict};
+use crate::{Conclusion, Document, Draft, NextStep, Report, Verdict};
 
 /// Whether a release may be shared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,12 +86,14 @@ impl Sharing {
 impl Conclusion {
     pub fn sharing(&self) -> Sharing {
         let has = |step| self.next_steps.contains(&step);
-        if has(NextStep::Withhold) {
+        if self.keeps_identifiers {
+            Sharing::Identified
+        } else if has(NextStep::Withhold) {
             Sharing::Withhold
         } else if has(NextStep::JudgePublication) {
             Sharing::JudgeFirst
         } else if has(NextStep::RequireControls) {
-            Sharing::UnderContract
+            if self.enclave { Sharing::InEnclave } else { Sharing::UnderContract }
         } else if self.guess.is_none() && self.grade(Knowledge::Everything).is_none() {
             // Nobody finds more patients than a recipient who knows every released value.
             Sharing::Unmeasured
@@ -103,28 +104,28 @@ impl Conclusion {
 
     /// The decision in one line.
     pub fn headline(&self) -> Words {
-        self.sharing().headline(self.open_questions)
+        let decision = self.sharing().headline(self.open_questions);
+        let Some(draft) = self.draft.map(Draft::notice) else { return decision };
+        Words { en: format!("{} {}", draft.en, decision.en), zh: draft.zh + &decision.zh }
     }
 }
 
 impl Document {
-    /// That of the conclusion, refined by what only the report knows.
+    /// That of the conclusion, if the run came so far.
     #[doc(hidden)]
     pub fn sharing(&self) -> Sharing {
-        let is_enclave = self.report.plan.release_model == ReleaseModel::Enclave;
-        match self.conclusion.as_ref().map(Conclusion::sharing) {
-            _ if self.report.keeps_identifiers() => Sharing::Identified,
-            _ if self.report.verdict == Verdict::Breached => Sharing::Withhold,
-            Some(Sharing::UnderContract) if is_enclave => Sharing::InEnclave,
-            sharing => sharing.unwrap_or(Sharing::Unmeasured),
+        match &self.conclusion {
+            Some(conclusion) => conclusion.sharing(),
+            None if self.report.keeps_identifiers() => Sharing::Identified,
+            None if self.report.verdict == Verdict::Breached => Sharing::Withhold,
+            None => Sharing::Unmeasured,
         }
     }
 
     /// The decision in one line.
     #[doc(hidden)]
     pub fn headline(&self) -> Words {
-        let open_questions = self.conclusion.as_ref().map(|conclusion| conclusion.open_questions);
-        self.sharing().headline(open_questions.unwrap_or(0))
+        self.conclusion.as_ref().map_or_else(|| self.sharing().headline(0), Conclusion::headline)
     }
 }
 

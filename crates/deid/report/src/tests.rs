@@ -240,6 +240,7 @@ fn measured(report: &Report, guess: f64) -> Document {
     let grade = Grade {
         knows: Knowledge::NamedColumns,
         guess,
+        lower_guess: None,
         interval: [guess; 2],
         certain: 0.0,
         highest: guess,
@@ -248,12 +249,9 @@ fn measured(report: &Report, guess: f64) -> Document {
         complete: true,
     };
     let measurement = Measurement {
-        assumed: grade.knows,
-        limit: None,
         grades: vec![grade],
-        usefulness: Vec::new(),
-        has_dates: false,
         files: vec!["t.csv".to_owned()],
+        ..Measurement::new(grade.knows, None)
     };
     Document::for_recipient(report, Recipient::default(), Some(&measurement))
 }

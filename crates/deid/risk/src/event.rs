@@ -23,11 +23,14 @@ pub(crate) struct Event {
     pub(crate) end: Option<Moment>,
     /// The latest released day on which one of its records starts.
     pub(crate) last_day: Option<(i32, ColumnId)>,
+    /// For a person, these are the days in the unconfirmed columns of all their records.
     pub(crate) days: ShiftedDays,
     /// Sums of fingerprints: of all else that is released, of charges, and of named columns.
     pub(crate) chart: u64,
     pub(crate) charges: u64,
     pub(crate) named: u64,
+    /// For a person, the sum over all their records of what unconfirmed columns release.
+    pub(crate) unconfirmed: u64,
     pub(crate) has_text: bool,
     pub(crate) facts: Vec<Fact>,
     pub(crate) terms: Vec<Term>,
@@ -71,7 +74,7 @@ impl Moment {
 /// All shifted days of an event, in sums that its records can join in any order.
 #[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct ShiftedDays {
-    earliest: Option<i32>,
+    pub(crate) earliest: Option<i32>,
     /// Each column has its own weight, so that different intervals seldom give the same sum.
     weighted_sum: u64,
     weights: u64,
@@ -174,6 +177,7 @@ impl Event {
         self.chart = self.chart.wrapping_add(other.chart);
         self.charges = self.charges.wrapping_add(other.charges);
         self.named = self.named.wrapping_add(other.named);
+        self.unconfirmed = self.unconfirmed.wrapping_add(other.unconfirmed);
         self.has_text |= other.has_text;
         extend(&mut self.facts, &mut other.facts);
         extend(&mut self.terms, &mut other.terms);

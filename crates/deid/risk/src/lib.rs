@@ -13,6 +13,7 @@
 //! | `reader`, `mentions` | turn records into events; find hidden values in text |
 //! | `event`, `sample` | all records of a visit; the events of a bounded number of patients |
 //! | `patient_set` | remembers who was ranked, and whom the records of others name |
+//! | `headcount` | counts the released patients |
 //! | `linker` | joins the tables of a run |
 //! | `history`, `calendar` | one patient's events; the shifts that fit them |
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
@@ -25,6 +26,7 @@
 mod calendar;
 mod echo;
 mod event;
+mod headcount;
 mod hints;
 mod history;
 mod layout;

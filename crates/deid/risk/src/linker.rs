@@ -13,6 +13,7 @@ use medveil_deid_core::study::Study;
 
 use crate::echo::Clues;
 use crate::event::{ColumnId, State};
+use crate::headcount::Headcount;
 use crate::hints::Echoes;
 use crate::history::{ColumnInfo, Population};
 use crate::layout::{Column, Grain, Layout, Role};
@@ -29,6 +30,8 @@ pub type Place = (String, usize);
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub struct Guide {
     seed: u64,
+    /// Whether equal labels in different columns are different facts.
+    pub(crate) separates_columns: bool,
     first_column: ColumnId,
     /// The lowest rank that the sample leaves out.
     limit: Option<u64>,
@@ -54,6 +57,7 @@ pub struct TableSample {
     alone: Sample,
     ranked: Slots,
     relatives: Slots,
+    released: Headcount,
 }
 
 /// Collects the tables of a run, one after the other.
@@ -69,6 +73,7 @@ pub struct Linker {
     linked: Sample,
     /// The patients whom the released records of others name.
     relatives: PatientSet,
+    released: Headcount,
 }
 
 /// Where the risk under the plan's assumption comes from.
@@ -131,6 +136,7 @@ impl TableSample {
         self.alone.merge(part.alone);
         self.ranked.merge(part.ranked);
         self.relatives.merge(part.relatives);
+        self.released.merge(part.released);
     }
 
     /// Makes it as small as it can be, before it is sent.
@@ -160,21 +166,19 @@ impl Linker {
         let key = study.subkey(&["risk-sample"]);
         let seed = key.iter().fold(0, |seed, byte| both(seed, (*byte).into()));
         Linker {
-            measurement: Measurement {
-                assumed: Knowledge::assumed_by(plan),
-                limit: Linker::limit(plan),
-                grades: Vec::new(),
-                usefulness: Vec::new(),
-                has_dates: false,
-                files: Vec::new(),
-            },
+            measurement: Measurement::new(Knowledge::assumed_by(plan), Linker::limit(plan)),
             exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
-            guide: Guide { seed, ..Guide::default() },
+            guide: Guide {
+                seed,
+                separates_columns: Rules::of_plan(plan).follows_dictionary,
+                ..Guide::default()
+            },
             table: Mutex::default(),
             columns: Vec::new(),
             places: Vec::new(),
             linked: Sample::default(),
             relatives: PatientSet::default(),
+            released: Headcount::default(),
         }
     }
 
@@ -192,20 +196,23 @@ impl Linker {
     /// Adds a block of the current table, on any thread. `read` passes its records to a reader, and
     /// may be called twice.
     pub fn add_block<'a>(&'a self, layout: &'a Layout, read: &mut dyn FnMut(&mut Reader<'a>)) {
-        let mut events = |is_alone: bool, limit: Option<u64>| {
+        let mut pass = |is_alone: bool, limit: Option<u64>| {
             let mut reader = Reader::new(layout, &self.guide, is_alone, limit);
             read(&mut reader);
-            reader.finish()
+            reader
         };
         let (linked_limit, alone_limit) = {
             let table = self.table();
             (table.linked.limit().or(self.guide.limit), table.alone.limit())
         };
-        let (linked, ranked, relatives) = events(false, linked_limit);
-        let alone = if layout.is_linked { Vec::new() } else { events(true, alone_limit).0 };
+        let mut reader = pass(false, linked_limit);
+        let released = std::mem::take(&mut reader.released);
+        let (linked, ranked, relatives) = reader.finish();
+        let alone = if layout.is_linked { Vec::new() } else { pass(true, alone_limit).finish().0 };
         let mut table = self.table();
         table.ranked.merge(ranked);
         table.relatives.merge(relatives);
+        table.released.extend(released);
         table.linked.add(linked);
         table.alone.add(alone);
         if table.columns.is_empty() {
@@ -233,7 +240,7 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone, ranked, relatives } = self.take_table();
+        let TableSample { columns, linked, alone, ranked, relatives, released } = self.take_table();
         if columns.is_empty() {
             return;
         }
@@ -256,6 +263,7 @@ impl Linker {
         self.guide.patients = patients.collect();
         self.guide.ranked.add(&ranked);
         self.relatives.add(&relatives);
+        self.released.merge(released);
         self.guide.limit = self.linked.limit();
         self.guide.first_column = self.columns.len() as ColumnId;
     }
@@ -265,6 +273,7 @@ impl Linker {
         let population = Population::new(&self.linked, &self.columns, &self.relatives);
         let usefulness = usefulness::figures(&population);
         let mut measurement = Measurement { usefulness, ..self.measurement.clone() };
+        measurement.patients = self.released.total();
         self.search(&population, &mut measurement);
         measurement
     }
@@ -305,8 +314,12 @@ impl Linker {
         if !all.contains(&measurement.assumed) {
             all.push(measurement.assumed);
         }
-        let grades = all.into_iter().filter_map(|knows| search.grade(knows, Echoes::All));
+        let grades = all.iter().filter_map(|knows| search.grade(*knows, Echoes::All));
         grades.for_each(|grade| measurement.add(grade));
+        if let Some(search) = search.knowing_unconfirmed() {
+            let grades = all.iter().filter_map(|knows| search.grade(*knows, Echoes::All));
+            measurement.upper_grades.extend(grades);
+        }
         measurement.has_dates |= population.has_dates();
     }
 

@@ -1,5 +1,6 @@
 //! Turns the records of a block into events.
 
+use std::collections::BTreeMap;
 use std::ptr;
 
 use medveil_anonymity::fingerprint::{SEED, both, push};
@@ -60,12 +61,15 @@ pub struct Reader<'a> {
     dates: Vec<[Option<(i32, &'a str)>; 2]>,
     /// The fact in each cell of the current record.
     facts: Vec<Option<Fact>>,
+    salts: Vec<u32>,
     was_released: bool,
     person: Event,
     event: Event,
     events: Vec<Event>,
     ranked: Slots,
     relatives: Slots,
+    /// The patients of the released records, whether they are sampled or not.
+    pub(crate) released: Vec<u64>,
 }
 
 impl<'a> Reader<'a> {
@@ -86,12 +90,14 @@ impl<'a> Reader<'a> {
             cells: vec![([""; 2], false); layout.columns.len()],
             dates: vec![[None; 2]; layout.columns.len()],
             facts: vec![None; layout.columns.len()],
+            salts: salts(layout, guide),
             was_released: false,
             person: Event::default(),
             event: Event::default(),
             events: Vec::new(),
             ranked: Slots::default(),
             relatives: Slots::default(),
+            released: Vec::new(),
         }
     }
 
@@ -101,6 +107,9 @@ impl<'a> Reader<'a> {
         }
         let own = both(self.guide.table_key(), record.number);
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
+        if record.is_released && record.patient != self.released.last().copied() {
+            self.released.extend(record.patient);
+        }
         let links = self.add_relatives(&record);
         let Some(rank) = self.rank(patient, &record) else { return };
         // Analyses that follow patients cannot use a record that the release does not link.
@@ -210,7 +219,11 @@ impl<'a> Reader<'a> {
             (false, false) => State::Omitted,
         };
         let kind = column.kind.map_or(UNNAMED, |kind| kind as u8);
-        Some(Fact { kind, value, state, column: self.id(at), label: label(released) })
+        let label = match label(released) {
+            0 => 0,
+            label => label ^ self.salts[at],
+        };
+        Some(Fact { kind, value, state, column: self.id(at), label })
     }
 
     fn add_facts(&mut self, is_released: bool, is_new_patient: bool, is_new_event: bool) {
@@ -318,7 +331,7 @@ impl<'a> Reader<'a> {
     }
 
     fn add_chart(&mut self, is_new_event: bool, links: Option<u64>) {
-        let (mut chart, mut named) = (links, None);
+        let (mut chart, mut named, mut unconfirmed) = (links, None, None);
         for (at, column) in self.layout.columns.iter().enumerate() {
             let ([_, released], repeats) = self.cells[at];
             if column.role == Role::Unused || released.is_empty() {
@@ -328,6 +341,9 @@ impl<'a> Reader<'a> {
             let text = match self.dates[at][1].filter(|_| column.is_shifted) {
                 Some((day, time)) => {
                     self.event.days.add(id, day);
+                    if column.may_be_known() {
+                        self.person.days.add(id, day);
+                    }
                     time
                 }
                 None if column.role.needs_released_text() => released,
@@ -338,6 +354,9 @@ impl<'a> Reader<'a> {
             chart = Some(both(chart.unwrap_or(SEED), cell));
             if column.is_named {
                 named = Some(both(named.unwrap_or(SEED), cell));
+            }
+            if column.may_be_known() {
+                unconfirmed = Some(both(unconfirmed.unwrap_or(SEED), cell));
             }
             match column.role {
                 Role::FreeText => self.add_text(id, released),
@@ -352,6 +371,7 @@ impl<'a> Reader<'a> {
             }
         }
         self.event.chart = self.event.chart.wrapping_add(chart.unwrap_or(0));
+        self.person.unconfirmed = self.person.unconfirmed.wrapping_add(unconfirmed.unwrap_or(0));
         let is_patient = self.layout.grain == Grain::Patient;
         let owner = if is_patient { &mut self.person } else { &mut self.event };
         owner.named = owner.named.wrapping_add(named.unwrap_or(0));
@@ -396,6 +416,21 @@ fn close(mut event: Event, events: &mut Vec<Event>) {
         event.tidy();
         events.push(event);
     }
+}
+
+/// What sets each column's labels apart, so that two flags `1, 0` differ from `0, 1`. A demographic
+/// that several tables repeat stays one fact. Salts are even, because labels are odd.
+fn salts(layout: &Layout, guide: &Guide) -> Vec<u32> {
+    let mut seen = BTreeMap::new();
+    let salt = |(at, column): (usize, &Column)| match column.kind {
+        _ if !guide.separates_columns => 0,
+        None | Some(Kind::Measure) => u32::from(guide.column(at)) << 1,
+        Some(kind) if column.role == Role::Demographic => {
+            *seen.entry(kind).and_modify(|salt| *salt += 2).or_insert(0)
+        }
+        Some(_) => 0,
+    };
+    layout.columns.iter().enumerate().map(salt).collect()
 }
 
 fn label(released: &str) -> u32 {

@@ -41,6 +41,7 @@ pub(crate) struct Search<'a> {
     seed: u64,
     /// The probability of a match above which a search counts as exposed.
     exposure: f64,
+    knows_unconfirmed: bool,
 }
 
 /// A view, with the index of its patient.
@@ -85,12 +86,26 @@ impl<'a> Search<'a> {
         exposure: f64,
     ) -> Self {
         let (labels, shifts) = (Labels::new(population), Shifts::of_all(population));
-        Search { population, clues, labels, shifts, seed, exposure }
+        Search { population, clues, labels, shifts, seed, exposure, knows_unconfirmed: false }
+    }
+
+    /// The search of a recipient who also knows the unconfirmed columns; `None` if they release
+    /// nothing.
+    pub(crate) fn knowing_unconfirmed(self) -> Option<Self> {
+        let has_any = self.population.histories.iter().any(|own| own.person.unconfirmed != 0);
+        has_any.then_some(Search { knows_unconfirmed: true, ..self })
     }
 
     /// `None` if the release has no patient, or no column for this knowledge.
     pub(crate) fn grade(&self, knows: Knowledge, echoes: Echoes<'_>) -> Option<Grade> {
-        if !self.labels.offers(knows) {
+        let is_offered = match knows {
+            _ if !self.knows_unconfirmed => self.labels.offers(knows),
+            // No dictionary changes which columns these two mean.
+            Knowledge::NamedColumns | Knowledge::Everything => false,
+            Knowledge::TwoDates => self.labels.offers(knows),
+            _ => true,
+        };
+        if !is_offered {
             return None;
         }
         let only_named = knows == Knowledge::NamedColumns;
@@ -114,7 +129,10 @@ impl<'a> Search<'a> {
         let mut all = Vec::new();
         let histories = self.population.histories.iter().enumerate();
         for (patient, history) in histories.filter(|(_, history)| history.is_released()) {
-            let views = self.labels.views(history, knowledge, clues);
+            let mut views = self.labels.views(history, knowledge, clues);
+            if self.knows_unconfirmed {
+                views.iter_mut().for_each(|view| *view = view.with_unconfirmed(history.person));
+            }
             let weight = 1.0 / views.len() as f64;
             all.extend(views.into_iter().map(|View { key, day, visit }| {
                 let key = both(key, day.is_some().into());
@@ -278,6 +296,7 @@ impl<'a> Search<'a> {
         Some(Grade {
             knows,
             guess,
+            lower_guess: None,
             interval: [(guess - margin).max(0.0), (guess + margin).min(1.0)],
             certain: mean(|outcome| outcome.certain).min(guess),
             highest: sought.iter().map(|(_, outcome)| outcome.highest).fold(0.0, f64::max),

@@ -184,10 +184,19 @@ impl<'a> Labels<'a> {
 impl View {
     /// Adds an event. Two shifted dates show the exact days between them.
     fn with(self, labels: u64, date: Option<Moment>) -> View {
-        let day = date.and_then(Moment::shifted);
+        self.with_day(labels, date.and_then(Moment::shifted), date.map_or(0, |date| date.label))
+    }
+
+    fn with_day(self, labels: u64, day: Option<i32>, time: u32) -> View {
         let gap = day.zip(self.day).map_or(i64::MAX, |(day, first)| (day - first).into()) as u64;
-        let event = both(both(labels, gap), date.map_or(0, |date| date.label.into()));
+        let event = both(both(labels, gap), time.into());
         View { key: both(self.key, event), day: self.day.or(day), ..self }
+    }
+
+    /// Adds all that unconfirmed columns release of a patient. Any of them may be a demographic,
+    /// which a recipient knows in every record.
+    pub(crate) fn with_unconfirmed(self, person: &Event) -> View {
+        self.with_day(both(person.unconfirmed, person.days.intervals()), person.days.earliest, 0)
     }
 
     fn at(self, visit: usize) -> View {

@@ -1,9 +1,13 @@
 //! Puts the measured risk of a release into the figures of its files.
 
-use medveil_deid_core::assess::{Grade, Knowledge, Measurement, convention};
+use medveil_deid_core::assess::{
+    Accuracy, Grade, Knowledge, Measurement, PatientCount, Unconfirmed, convention, required_class,
+};
+use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::plan::Plan;
 use medveil_report::FileReport;
 use medveil_risk::Linker;
+use medveil_schema::Schema;
 
 use crate::request::Request;
 
@@ -15,6 +19,9 @@ pub(super) fn of_tables(
     reports: &mut [FileReport],
 ) -> Measurement {
     let mut measurement = linker.measure();
+    if let Some(extract) = request.study.extract().filter(|_| request.rules().follows_dictionary) {
+        measurement.unconfirmed = unconfirmed(extract.schema());
+    }
     let states_knowledge = request.plan.privacy.as_ref().is_some_and(|all| all.knows.is_some());
     if request.rules().limits_measured_risk && states_knowledge {
         reports.iter_mut().for_each(|report| report.adopt(&measurement));
@@ -27,8 +34,22 @@ pub(super) fn of_tables(
     measurement
 }
 
+fn unconfirmed(dictionary: &Schema) -> Unconfirmed {
+    let tables = dictionary.tables().iter().filter(|table| table.confirmed_by.is_none()).count();
+    let mut all = Unconfirmed { tables, ..Unconfirmed::default() };
+    for (table, column) in dictionary.unconfirmed() {
+        all.columns.entry(table.file.clone()).or_default().insert(column.name.clone());
+    }
+    all
+}
+
 /// Adds the patients of a format other than tables. Only their demographics are measured.
 pub(super) fn add_format(measurement: &mut Measurement, patients: &FileReport, plan: &Plan) {
+    let own = patients.assessment.as_ref().map_or(0, |all| all.released);
+    measurement.patients = Some(match measurement.patients {
+        Some(others) => PatientCount { count: others.count.max(own), accuracy: Accuracy::AtLeast },
+        None => PatientCount { count: own, accuracy: Accuracy::Exact },
+    });
     let Some(risk) = patients.assessment.as_ref().and_then(|all| all.after.as_ref()) else {
         return;
     };
@@ -36,6 +57,7 @@ pub(super) fn add_format(measurement: &mut Measurement, patients: &FileReport, p
     measurement.add(Grade {
         knows: Knowledge::Demographics,
         guess: average.value,
+        lower_guess: None,
         interval: [average.low, average.high].map(|bound| bound.unwrap_or(average.value)),
         certain: risk.uniques.value,
         highest: risk.prosecutor.maximum,
@@ -43,4 +65,26 @@ pub(super) fn add_format(measurement: &mut Measurement, patients: &FileReport, p
         sought: risk.persons,
         complete: risk.exact,
     });
+}
+
+/// Whether requirements that hold for the recognised columns are shown to hold for a recipient who
+/// also knows the unconfirmed ones.
+pub(super) fn holds_at_upper_end(measurement: &Measurement, plan: &Plan) -> bool {
+    let Some(privacy) = &plan.privacy else { return true };
+    let lower = measurement.grade(measurement.assumed);
+    let splits_classes = |upper: &&Grade| {
+        upper.knows == measurement.assumed && lower.is_none_or(|lower| upper.exceeds(lower.guess))
+    };
+    // The search tells how large the smaller classes are, but not how diverse.
+    let is_about_size = |model: &String| {
+        let kind = model.parse::<Model>().map(|model| model.kind);
+        matches!(kind, Ok(ModelKind::K(_) | ModelKind::MaxRisk(_)))
+    };
+    let size = required_class(privacy).unwrap_or(1) as f64;
+    measurement.upper_grades.iter().filter(splits_classes).all(|upper| {
+        upper.complete
+            && upper.highest * size <= 1.0 + 1e-9
+            && measurement.limit.is_none_or(|limit| !upper.exceeds(limit))
+            && privacy.models.iter().all(is_about_size)
+    })
 }

@@ -6,6 +6,7 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
 use medveil_risk::{Column, Grain, Layout, Role, Topic};
 use medveil_schema::{ColumnRoles, KnownAs, Role as SourceRole, ValueType};
 
@@ -110,6 +111,8 @@ impl Table<'_> {
             role: self.role(at, change, is_named),
             topic: self.topic(at),
             is_named,
+            is_unconfirmed: Rules::of_plan(self.plan).follows_dictionary
+                && self.model(at).is_some_and(|column| !column.is_confirmed()),
             is_shifted: change == Change::Shifted && is_date && !is_recoded,
             value_type: self.model(at).map_or(ValueType::Mixed, |column| column.value_type),
             date_order: self.binding.date_orders.get(at).copied(),

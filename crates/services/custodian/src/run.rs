@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::assess::{Assessment, Measurement};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
@@ -15,7 +15,7 @@ use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Prf;
 use medveil_errors::recall;
 use medveil_ledger::{Digest, ReleaseId, Slug};
-use medveil_report::{Conclusion, Document, Report, unmet_needs};
+use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
 use medveil_schema::{Identifiers, Lookups};
 use medveil_table::{Hints, Job};
@@ -145,14 +145,14 @@ pub(crate) fn run(
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
     let facts = Facts { identifiers: identifiers.clone(), ..facts };
-    let (released, conclusion) = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
+    let (released, measurement) = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
     check_read_back(&released, out)?;
     check_selected_numbers(&lookups, purpose.scope)?;
     let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
     let given = given.collect();
     let private = Private { given, lookups, ..Private::default() };
-    let mut result = measure(&released, purpose.plan, conclusion.as_ref(), private);
+    let mut result = measure(&released, purpose.plan, measurement.as_ref(), private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -347,7 +347,7 @@ pub(crate) fn deidentify(
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
-) -> Result<(Released, Option<Conclusion>), Reason> {
+) -> Result<(Released, Option<Measurement>), Reason> {
     let Purpose { release, version, plan, models, scope, keys, codes, time_ms } = *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
@@ -385,8 +385,7 @@ pub(crate) fn deidentify(
         }
         other => Reason::PlanFailed { fault: other.to_string() },
     })?;
-    let conclusion = Document::new(&released.report, request.study).conclusion;
-    Ok((released, conclusion))
+    Ok((released, request.study.measurement()))
 }
 
 /// Gives the reasons in English, the language of the log.
@@ -400,14 +399,22 @@ fn refusal(reasons: &[String], report: &Report, request: &Request<'_>) -> Reason
     Reason::PlanRefused { fault: faults.join("; ") }
 }
 
-/// The share of patients who are found with the knowledge that the plan assumes. Where that was not
-/// measured, or the plan does not bound it, it is the risk of the smallest class.
-fn risk(report: &Report, plan: &Plan, conclusion: Option<&Conclusion>) -> f64 {
+/// The share of patients who are found with the knowledge that the plan assumes. Of a draft's range
+/// it is the lower end, to which contracts' limits apply.
+fn found(report: &Report, measurement: &Measurement) -> Option<f64> {
+    let identifies = report.files.iter().any(FileReport::identifies);
+    measurement.assumed_risk().map(|share| if identifies { 1.0 } else { share })
+}
+
+/// That share. Where it was not measured, or the plan does not bound it, it is the risk of the
+/// smallest class.
+fn risk(report: &Report, plan: &Plan, measurement: Option<&Measurement>) -> f64 {
     let is_tightened = Rules::of_plan(plan).limits_measured_risk;
-    let conclusion = conclusion.filter(|conclusion| is_tightened && conclusion.limit.is_some());
-    let measured = conclusion.and_then(|all| Some((all.guess?, &all.not_measured)));
-    let files = report.files.iter();
-    let files = files.filter(|file| measured.is_none_or(|(_, rest)| rest.contains(&file.path)));
+    let measurement = measurement.filter(|all| is_tightened && all.limit.is_some());
+    let measured = measurement.and_then(|all| Some((found(report, all)?, &all.files)));
+    let files = report.files.iter().filter(|file| {
+        measured.is_none_or(|(_, searched)| file.has_output() && !searched.contains(&file.path))
+    });
     let of_files = files.filter_map(|file| file.assessment.as_ref()?.after.as_ref());
     let joins = report.linked.iter().filter(|joined| measured.is_none() && joined.min_class > 0);
     let of_classes = of_files
@@ -420,7 +427,7 @@ fn risk(report: &Report, plan: &Plan, conclusion: Option<&Conclusion>) -> f64 {
 fn measure(
     released: &Released,
     plan: &Plan,
-    conclusion: Option<&Conclusion>,
+    measurement: Option<&Measurement>,
     mut private: Private,
 ) -> RunResult {
     let (receipt, report) = (&released.receipt, &released.report);
@@ -470,8 +477,8 @@ fn measure(
         patients: 0,
         records,
         suppressed,
-        risk_ppm: ppm_up(risk(report, plan, conclusion)) as u32,
-        found_ppm: ppm_up(conclusion.and_then(|all| all.guess).unwrap_or(0.0)) as u32,
+        risk_ppm: ppm_up(risk(report, plan, measurement)) as u32,
+        found_ppm: ppm_up(measurement.and_then(|all| found(report, all)).unwrap_or(0.0)) as u32,
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,

@@ -228,7 +228,8 @@ class Release:
 
     Attributes:
         figures: `conclusion`, `files`, `risk`, `utility`, `grading`, `lost_columns`, `workload`,
-            `verdict` and `open_questions`, as in `medveil deid --json`.
+            `verdict`, `draft`, `manifest` and `open_questions`, as in `medveil deid --json`.
+        draft: Whether the source dictionary has unconfirmed entries.
         warnings: What the steward must know before the release leaves.
         notes: How the tables were read.
         skipped: The files among the inputs that are no data.
@@ -245,6 +246,7 @@ class Release:
         self.folder = Path(folder)
         self.report: str = answer["report"]
         self.figures: dict[str, Any] = answer["figures"]
+        self.draft: bool = self.figures["draft"]
         self.notes: list[str] = answer["notes"]
         self.warnings: list[str] = answer["warnings"]
         self.skipped: list[str] = answer["skipped"]
@@ -306,7 +308,7 @@ class Release:
                     old.rename(target)
 
     def __repr__(self) -> str:
-        return f"Release({', '.join(self._files)})"
+        return f"Release({'draft: ' if self.draft else ''}{', '.join(self._files)})"
 
     def _repr_html_(self) -> str:
         return page(self.report)

@@ -113,6 +113,11 @@ impl Run for Deidentify {
             }
         }
         let document = Document::new(&released.report, study);
+        if let Some(draft) = document.conclusion.as_ref().and_then(|conclusion| conclusion.draft) {
+            let advice =
+                "Confirm the source dictionary with `medveil review`, and pass it as `schema`.";
+            warnings.insert(0, format!("{} {advice}", draft.notice().en));
+        }
         Ok(json!({
             "files": released.receipt.files.iter().map(|file| &file.path).collect::<Vec<_>>(),
             "notes": notes.collect::<Vec<_>>(),
@@ -124,6 +129,7 @@ impl Run for Deidentify {
                 "lost_columns": document.lost_columns, "workload": document.workload,
                 "verdict": released.report.verdict,
                 "conclusion": document.conclusion,
+                "draft": document.draft, "manifest": document.manifest,
                 "open_questions": released.report.warnings(Warning::QUESTION).count()
             },
             "skipped": released.skipped,

@@ -129,6 +129,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
         return console.json(&json!({
+            "draft": document.draft,
             "out": args.out,
             "plan": plan.head.name,
             "plan_version": plan.head.version,
@@ -143,6 +144,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "linkage": released.report.linkage,
             "utility": figures.utility,
             "conclusion": document.conclusion,
+            "manifest": document.manifest,
             "grading": document.grading,
             "lost_columns": document.lost_columns,
             "workload": document.workload,
@@ -162,6 +164,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "resources": Resources::since(start),
         }));
     }
+    extract_summary::draft(&document, console);
     summary(&released, plan, console);
     extract_summary::losses(&document, console);
     console.note("");
@@ -221,6 +224,12 @@ fn next_step(document: &Document, args: &DeidArgs<impl Args>, steward: &Path, co
         (
             format!("Next: read {steward}, change the plan, and run again."),
             format!("下一步：阅读 {steward}，修改方案后重新运行。"),
+        )
+    } else if document.draft {
+        (
+            "Next: confirm the columns with `medveil review` or `medveil desk`, and run again."
+                .to_owned(),
+            "下一步：用 `medveil review` 或 `medveil desk` 确认各列，再重新运行。".to_owned(),
         )
     } else if has_questions && args.key.is_some() {
         (

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_report::{
     Conclusion, Document, FileReport, IDENTIFIERS_REMOVED, Item, LocalRecoding, NextStep, Report,
-    Verdict, Warning, knowledge, of_hundred,
+    Verdict, Warning, knowledge, of_hundred, percent_found,
 };
 use medveil_run::Released;
 
@@ -25,6 +25,13 @@ pub(super) fn review(report: &Report) -> BTreeMap<&str, Vec<&Warning>> {
     };
     let files = report.files.iter();
     files.map(|file| (file.path.as_str(), file.warnings.iter().filter(counts).collect())).collect()
+}
+
+/// Says that the release is a draft, if it is one.
+pub(super) fn draft(document: &Document, console: &Console) {
+    if let Some(draft) = document.conclusion.as_ref().and_then(|conclusion| conclusion.draft) {
+        console.wrapped(draft.notice().in_language(console.language()));
+    }
 }
 
 /// Prints the records that were read and written.
@@ -117,10 +124,18 @@ fn dropped(file: &FileReport, console: &Console) -> Option<String> {
 pub(super) fn unsettled(report: &Report, console: &Console) -> Vec<String> {
     let (mut lines, language) = (Vec::new(), console.language());
     if report.verdict == Verdict::NotMeasured {
-        let reason = console.text(
-            "the plan's requirements were not measured, because no quasi-identifier was found",
-            "未发现准标识符，方案的隐私要求未能度量",
-        );
+        let mut assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
+        let reason = if assessments.any(|assessment| assessment.after.is_some()) {
+            console.text(
+                "the plan's requirements are met only for the recognised columns",
+                "方案的隐私要求仅对已识别的列成立",
+            )
+        } else {
+            console.text(
+                "the plan's requirements were not measured, because no quasi-identifier was found",
+                "未发现准标识符，方案的隐私要求未能度量",
+            )
+        };
         lines.push(format!("{reason} ({})", report.plan.requirements.join(", ")));
     }
     // Under earlier rules, a release can be written although it breaches its plan.
@@ -190,14 +205,17 @@ pub(super) fn grades(conclusion: &Conclusion, console: &Console) {
             "掌握下列信息的人能找出的患者：",
         ));
     }
+    let digits = if conclusion.ranges().is_some() { 6 } else { 3 };
     for grade in &conclusion.grades {
         let knows = knowledge(grade.knows).in_language(console.language());
-        let (found, [low, high]) = (of_hundred(grade.guess), grade.interval.map(of_hundred));
+        let (found, [low, high]) = (percent_found(grade), grade.interval.map(of_hundred));
         let interval = if grade.complete { String::new() } else { format!(" ({low}-{high})") };
         let label = console::pad_str(knows, 29, console::Alignment::Left, None);
-        let bar = "#".repeat(found.min(100).div_ceil(5) as usize);
-        match width() {
-            66.. => console.note(format_args!("  {label}{found:>3} %  {bar:.<20}{interval}")),
+        let [lower, upper] = [grade.lower_guess.unwrap_or(grade.guess), grade.guess]
+            .map(|share| of_hundred(share).min(100).div_ceil(5) as usize);
+        let bar = format!("{:?<upper$}", "#".repeat(lower));
+        match width().saturating_sub(digits) {
+            63.. => console.note(format_args!("  {label}{found:>digits$} %  {bar:.<20}{interval}")),
             _ => console.wrapped(format_args!("  {knows}: {found} %{interval}")),
         }
     }

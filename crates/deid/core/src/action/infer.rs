@@ -21,11 +21,12 @@ use crate::rules::{self, NEWEST, OLDEST, UNSTATED};
 struct Infer {
     content: Unmatched,
     rules: u32,
+    confirmed: bool,
 }
 
 impl Default for Infer {
     fn default() -> Self {
-        Infer { content: Unmatched::Drop, rules: UNSTATED }
+        Infer { content: Unmatched::Drop, rules: UNSTATED, confirmed: false }
     }
 }
 
@@ -55,6 +56,15 @@ pub(crate) const METHOD: Method = Method {
                 zh: "规则版本；新方案应写 4，写 2 则不做推断",
             },
         },
+        Parameter {
+            name: "confirmed",
+            shape: Shape::Boolean,
+            default: Some("false"),
+            doc: Text {
+                en: "whether a release needs a confirmed source dictionary",
+                zh: "是否须先确认源数据字典才能发布",
+            },
+        },
     ],
     guarantee: Text {
         en: "a heuristic: review the columns that the run lists",
@@ -78,7 +88,22 @@ fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
         );
         return Err(ParameterError(message.into()));
     }
+    if infer.confirmed && !rules::can_confirm(infer.rules) {
+        let message = message!(
+            "plan.parameter",
+            "`confirmed` needs newer rules; state `rules = {NEWEST}`",
+            "`confirmed` 需要较新的规则版本；请写明 `rules = {NEWEST}`"
+        );
+        return Err(ParameterError(message.into()));
+    }
     Ok(Box::new(infer))
+}
+
+/// An `infer` action with this value of `confirmed`; `None` if its rules do not allow that.
+pub(crate) fn with_confirmed(infer: &dyn Action, confirmed: bool) -> Option<Box<dyn Action>> {
+    let mut parameters = infer.parameters();
+    parameters["confirmed"] = confirmed.into();
+    parse(parameters).ok()
 }
 
 impl Action for Infer {

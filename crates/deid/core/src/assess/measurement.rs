@@ -1,5 +1,7 @@
 //! What a run finds when it links its own input to the joined release.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
 use super::Found;
@@ -52,6 +54,9 @@ pub struct Grade {
     pub knows: Knowledge,
     /// The share of patients for whom the most probable match is right.
     pub guess: f64,
+    /// In a draft, `guess` counts unconfirmed columns as known, and this share does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lower_guess: Option<f64>,
     /// The 95 % interval of `guess`. It is a single point if every patient was looked for.
     pub interval: [f64; 2],
     /// The share of patients whose right match has a probability of 90 % or more.
@@ -122,14 +127,46 @@ pub struct LinkedFigure {
     pub changed: bool,
 }
 
+/// The number of patients in a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PatientCount {
+    pub count: u64,
+    pub accuracy: Accuracy,
+}
+
+/// How a count relates to the true number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Accuracy {
+    Exact,
+    Estimate,
+    /// Some records could not be matched with the counted patients.
+    AtLeast,
+}
+
+/// The entries of the source dictionary that make a release a draft.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Unconfirmed {
+    /// The number of tables whose patient and joins nobody has confirmed.
+    pub tables: usize,
+    /// The names of the columns, by file.
+    pub columns: BTreeMap<String, BTreeSet<String>>,
+}
+
 /// The risk and the usefulness of all tables of a release together.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
     pub assumed: Knowledge,
     /// The plan's `max-risk`.
     pub limit: Option<f64>,
-    /// One entry for each knowledge that the release has columns for.
+    /// One entry for each knowledge that the release has columns for. Recoding and refusals go by
+    /// these, also in a draft.
     pub grades: Vec<Grade>,
+    /// The searches of a recipient who also knows the unconfirmed columns.
+    pub upper_grades: Vec<Grade>,
+    pub unconfirmed: Unconfirmed,
+    /// `None` if nothing tells the patients apart.
+    pub patients: Option<PatientCount>,
     /// One entry for each analysis that the input allows.
     pub usefulness: Vec<LinkedFigure>,
     /// Whether dates of events are released.
@@ -139,6 +176,42 @@ pub struct Measurement {
 }
 
 impl Measurement {
+    /// A measurement before the first search.
+    pub fn new(assumed: Knowledge, limit: Option<f64>) -> Measurement {
+        Measurement {
+            assumed,
+            limit,
+            grades: Vec::new(),
+            upper_grades: Vec::new(),
+            unconfirmed: Unconfirmed::default(),
+            patients: None,
+            usefulness: Vec::new(),
+            has_dates: false,
+            files: Vec::new(),
+        }
+    }
+
+    pub fn is_draft(&self) -> bool {
+        self.unconfirmed != Unconfirmed::default()
+    }
+
+    /// The grades that a report states. Those of a draft are ranges.
+    pub fn stated_grades(&self) -> Vec<Grade> {
+        let mut grades = self.grades.clone();
+        if self.is_draft() {
+            self.upper_grades.iter().for_each(|upper| keep_higher(&mut grades, *upper));
+            for grade in &mut grades {
+                grade.lower_guess = Some(self.grade(grade.knows).map_or(0.0, |lower| lower.guess));
+            }
+        }
+        grades
+    }
+
+    /// The stated grade for the knowledge that the plan assumes.
+    pub fn stated_grade(&self) -> Option<Grade> {
+        self.stated_grades().into_iter().find(|grade| grade.knows == self.assumed)
+    }
+
     pub fn grade(&self, knows: Knowledge) -> Option<&Grade> {
         self.grades.iter().find(|grade| grade.knows == knows)
     }
@@ -156,9 +229,13 @@ impl Measurement {
 
     /// Adds a separate search. Of two with the same knowledge, a recipient takes the better.
     pub fn add(&mut self, grade: Grade) {
-        match self.grades.binary_search_by_key(&grade.knows, |other| other.knows) {
-            Ok(at) => self.grades[at] = self.grades[at].or(grade),
-            Err(at) => self.grades.insert(at, grade),
-        }
+        keep_higher(&mut self.grades, grade);
+    }
+}
+
+fn keep_higher(grades: &mut Vec<Grade>, grade: Grade) {
+    match grades.binary_search_by_key(&grade.knows, |other| other.knows) {
+        Ok(at) => grades[at] = grades[at].or(grade),
+        Err(at) => grades.insert(at, grade),
     }
 }

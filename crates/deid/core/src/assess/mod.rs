@@ -78,7 +78,9 @@ pub use found::{Found, Known};
 pub use found::{Search, Sighting, Target};
 pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
 #[doc(hidden)]
-pub use measurement::{Analysis, Grade, Knowledge, LinkedFigure, Measurement};
+pub use measurement::{
+    Accuracy, Analysis, Grade, Knowledge, LinkedFigure, Measurement, PatientCount, Unconfirmed,
+};
 pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
 pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
 pub(crate) use medveil_anonymity::groups::Groups;

@@ -31,7 +31,13 @@ impl Builtin {
     #[doc(hidden)]
     pub fn digest(&self) -> [u8; 32] {
         let version = VERSIONS.iter().find(|version| version.text == self.text);
-        version.map_or_else(|| self.plan().digest(), Version::digest)
+        version.map_or_else(|| self.plan().digest(), |version| version.digests()[0])
+    }
+
+    /// Whether this is its digest, with or without the demand for a confirmed source dictionary.
+    #[doc(hidden)]
+    pub fn has_digest(&self, digest: &[u8; 32]) -> bool {
+        VERSIONS.iter().any(|it| it.text == self.text && it.digests().contains(digest))
     }
 }
 
@@ -39,7 +45,7 @@ impl Builtin {
 struct Version {
     text: &'static str,
     /// Kept, because pages and custodians look for a plan by its digest at each request.
-    digest: OnceLock<[u8; 32]>,
+    digests: OnceLock<[[u8; 32]; 2]>,
 }
 
 impl Version {
@@ -47,14 +53,19 @@ impl Version {
         Plan::from_toml(self.text).expect("a test reads every version of the built-in plans")
     }
 
-    fn digest(&self) -> [u8; 32] {
-        *self.digest.get_or_init(|| self.plan().digest())
+    /// Its own digest, and that with the demand for a confirmed source dictionary.
+    fn digests(&self) -> &[[u8; 32]; 2] {
+        self.digests.get_or_init(|| {
+            let plan = self.plan();
+            let (own, strict) = (plan.digest(), plan.requiring_confirmed(true));
+            [own, if strict.requires_confirmed() { strict.digest() } else { own }]
+        })
     }
 }
 
 static VERSIONS: LazyLock<Vec<Version>> = LazyLock::new(|| {
     let texts = all().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
-    texts.map(|text| Version { text, digest: OnceLock::new() }).collect()
+    texts.map(|text| Version { text, digests: OnceLock::new() }).collect()
 });
 
 /// The built-in plans that work on every format.
@@ -82,9 +93,11 @@ pub fn text(name: &str) -> Option<&'static str> {
 }
 
 /// The built-in plan with this digest, from this version or an earlier one. A contract names the
-/// digest of its plan, and must find the plan for as long as it is valid.
+/// digest of its plan, and must find the plan for as long as it is valid. The contract may have
+/// added the demand for a confirmed source dictionary.
 pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
-    VERSIONS.iter().find(|version| version.digest() == *digest).map(Version::plan)
+    let version = VERSIONS.iter().find(|version| version.digests().contains(digest))?;
+    Some(version.plan().requiring_confirmed(version.digests()[0] != *digest))
 }
 
 /// The earlier versions of the built-in plans. A released version never changes.

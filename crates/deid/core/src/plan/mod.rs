@@ -454,6 +454,25 @@ impl Plan {
         rules::infers_schema(rules::version(self))
     }
 
+    /// Whether the plan refuses a draft. A contract demands a confirmed source dictionary by naming
+    /// such a plan.
+    #[doc(hidden)]
+    pub fn requires_confirmed(&self) -> bool {
+        self.rules.iter().any(|rule| rule.infers() && rule.action.parameters()["confirmed"] == true)
+    }
+
+    /// The plan with or without that demand. It is unchanged if its rules know no drafts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn requiring_confirmed(mut self, is_required: bool) -> Plan {
+        for rule in self.rules.iter_mut().filter(|rule| rule.infers()) {
+            if let Some(action) = action::infer::with_confirmed(&*rule.action, is_required) {
+                rule.action = action;
+            }
+        }
+        self
+    }
+
     /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
     #[doc(hidden)]
     pub fn top_implied_age(&self) -> Option<f64> {

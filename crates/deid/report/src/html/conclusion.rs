@@ -23,6 +23,7 @@ fn grades(conclusion: &Conclusion) -> Markup {
                     small { b { (say("assumed by the plan", "方案假定")) } }
                 }
             }
+            @if let Some(lower) = grade.lower_guess { td .n { (percent(lower)) } }
             td .n {
                 (percent(grade.guess))
                 @if !grade.complete {
@@ -39,6 +40,9 @@ fn grades(conclusion: &Conclusion) -> Markup {
             thead { tr {
                 th scope="col" { (say("The recipient knows", "接收方掌握的信息")) }
                 th .n scope="col" { (say("By a best guess", "最佳猜测")) }
+                @if conclusion.is_draft() {
+                    th .n scope="col" { (say("With unconfirmed columns", "计入未确认的列")) }
+                }
                 th .n scope="col" { (say("With 90 % certainty", "有九成把握")) }
                 th .n scope="col" { (say("Patients looked for", "查找人数")) }
             } }

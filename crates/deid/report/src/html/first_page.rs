@@ -4,29 +4,32 @@ use maud::{Markup, html};
 
 use super::section::{fact, hash, release_model};
 use super::warnings::Checklist;
-use super::{losses, name, names, pictogram, say, text, words};
-use crate::{Document, Report, Sharing, Verdict};
+use super::{losses, name, names, pictogram, say, statement, text, words};
+use crate::{Document, Report, Sharing, Treatment, Verdict};
 
 pub(super) fn page(document: &Document) -> Markup {
     let (report, checklist) = (&document.report, Checklist::new(document));
     html! { div .first {
-        (header(report))
+        (header(document))
         (verdict(document, &checklist))
         @if let Some(conclusion) = &document.conclusion { (pictogram::section(conclusion)) }
         (losses::section(document))
-        @if report.exact { (treated(report)) }
+        h2 { (say("What leaves", "发布的内容")) }
+        (statement::manifest(&document.manifest, &say))
+        @if report.exact { (removed(report)) }
         (checklist.section())
-        (signatures(document))
+        @if document.draft { (unsigned()) } @else { (signatures(document)) }
     } }
 }
 
-fn header(report: &Report) -> Markup {
+fn header(Document { report, draft, .. }: &Document) -> Markup {
     let plan = &report.plan;
     let version = html! {
         (name(&plan.name)) " " (say("version", "第")) " " (plan.version) (say("", " 版"))
     };
     html! { header {
         p .kicker {
+            @if *draft { (say("Draft", "草稿")) " · " }
             (say("De-identification report", "去标识化报告"))
             @if report.exact {
                 " " span .internal { (say(
@@ -51,20 +54,19 @@ fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
     let (report, conclusion) = (&document.report, document.conclusion.as_ref());
     let (class, mark) = match document.sharing() {
         sharing if sharing.is_refusal() => ("verdict breached", "M7 7 L19 19 M19 7 L7 19"),
-        Sharing::LowRisk => ("verdict met", "M5 13 l6 6 L21 7"),
+        Sharing::LowRisk if !document.draft => ("verdict met", "M5 13 l6 6 L21 7"),
         _ => ("verdict caution", "M13 4 V16 M13 19 V22"),
     };
-    let risks = conclusion.map(|found| [Some(found.risk()), found.further_risk(), found.gaps()]);
     html! { section class=(class) {
         svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor"
             stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
         div {
             p .say { (words(&document.headline())) }
             (reasons(report))
-            @if let Some(risks) = risks.filter(|_| !report.keeps_identifiers()) {
+            @if let Some(conclusion) = conclusion.filter(|_| !report.keeps_identifiers()) {
                 p {
                     b { (say("Risk. ", "风险：")) }
-                    @for sentence in risks.iter().flatten() { (words(sentence)) " " }
+                    @for sentence in conclusion.risks() { (words(&sentence)) " " }
                 }
             }
             @if let Some(losses) = conclusion.and_then(|found| found.losses()) {
@@ -74,7 +76,7 @@ fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
                 @for step in conclusion.into_iter().flat_map(|found| found.advice()) {
                     (say(&step.en.replace('`', ""), &step.zh.replace('`', ""))) " "
                 }
-                (requirements(report)) " " (checklist.reminder())
+                (requirements(document)) " " (checklist.reminder())
             }
         }
     } }
@@ -117,12 +119,16 @@ fn reasons(report: &Report) -> Markup {
 }
 
 /// The state of the plan's own requirements, unless the headline says it.
-fn requirements(report: &Report) -> Markup {
-    match report.verdict {
+fn requirements(document: &Document) -> Markup {
+    match document.report.verdict {
         Verdict::Met => say("The plan's requirements are met.", "方案的隐私要求均已满足。"),
         Verdict::MetWithoutUse => say(
             "The plan's requirements are met, but some columns are almost pure noise.",
             "方案的隐私要求均已满足，但部分列几乎只剩噪声。",
+        ),
+        Verdict::NotMeasured if document.draft => say(
+            "The plan's requirements are not shown to be met until the columns are confirmed.",
+            "各列确认之前，不能认定方案的隐私要求已满足。",
         ),
         Verdict::NotMeasured => {
             say("The plan's requirements could not be measured.", "方案的隐私要求未能度量。")
@@ -131,13 +137,26 @@ fn requirements(report: &Report) -> Markup {
     }
 }
 
-fn treated(report: &Report) -> Markup {
-    let groups = report.treated_columns();
-    html! { @if !groups.is_empty() {
-        dl .treated { @for (title, columns) in &groups {
-            @let columns: Vec<&str> = columns.iter().map(String::as_str).collect();
-            div { dt { (text(*title)) } dd { (names(&columns, 16)) } }
-        } }
+fn removed(report: &Report) -> Markup {
+    let (groups, title) = (report.treated_columns(), Treatment::Removed.title());
+    html! { @if let Some((_, columns)) = groups.iter().find(|group| group.0 == title) {
+        @let columns: Vec<&str> = columns.iter().map(String::as_str).collect();
+        p .note { (text(title)) (say(": ", "：")) (names(&columns, 16)) }
+    } }
+}
+
+/// What a draft has in place of signatures.
+fn unsigned() -> Markup {
+    html! { section .sign {
+        h2 { (say("A draft cannot be signed", "草稿不能签署")) }
+        p {
+            (say(
+                "The data steward must confirm each table and column, and repeat the run. Use the \
+                 desk, or the command ",
+                "数据管理员须先确认每张表和每一列，再重新运行。可使用工作台，或运行命令 ",
+            ))
+            code .v { "medveil review" }
+        }
     } }
 }
 

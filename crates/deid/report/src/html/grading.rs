@@ -46,6 +46,12 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
         (calculation(grading))
         h3 { (say("4. Conclusion", "四、评估结论")) }
         p { (say("Level: ", "级别：")) b { (level.number()) } " · " (text(level.title())) }
+        @if grading.is_unproven {
+            p { (say(
+                "Level 3 needs a confirmed source dictionary and measured requirements.",
+                "源数据字典已确认、隐私要求已度量，方可评为 3 级。",
+            )) }
+        }
         @if grading.needs_recipient() {
             p { (say(
                 "The worst case was assumed for facts about the recipient that were not stated. \
@@ -158,6 +164,9 @@ fn calculation(grading: &Grading) -> Markup {
                     Some(knows) => {
                         (say("The joined release", "关联后的发布包"))
                         small { (say("known: ", "已知：")) (text(knowledge(knows))) }
+                        @if grading.counts_unconfirmed {
+                            small { (say("and unconfirmed columns", "及未确认的列")) }
+                        }
                     }
                     None => (name(&part.name)),
                 } }

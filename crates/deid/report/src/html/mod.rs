@@ -2,7 +2,7 @@
 //!
 //! `first_page` has all that a signer needs, with the pictures of `pictogram` and `losses`. The
 //! other modules write the sections of the appendix. `search` is the page of a search. `chart` and
-//! `figure` draw charts and format numbers.
+//! `figure` draw charts and format numbers. `statement` has the parts that other pages share.
 
 mod case;
 mod chart;
@@ -19,6 +19,7 @@ mod pictogram;
 mod risk;
 mod search;
 mod section;
+mod statement;
 mod utility;
 mod warnings;
 mod workload;
@@ -33,6 +34,8 @@ pub use medveil_page::{document, name, say};
 use medveil_words::Words;
 
 pub(crate) use self::figure::percent;
+#[doc(hidden)]
+pub use self::statement::{manifest_table, verdict_panel};
 use crate::{Document, SearchReport};
 
 /// The style of a run's page, in addition to that of all documents.

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use medveil_deid_core::assess::Grade;
 
 use super::{say, text};
-use crate::{Conclusion, knowledge, of_hundred};
+use crate::{Conclusion, knowledge, of_hundred, percent_found};
 
 pub(super) fn section(conclusion: &Conclusion) -> Markup {
     html! { @if !conclusion.grades.is_empty() { section {
@@ -22,14 +22,16 @@ pub(super) fn section(conclusion: &Conclusion) -> Markup {
 
 fn crowd(conclusion: &Conclusion, grade: &Grade, caption: &str) -> Markup {
     let found = of_hundred(grade.guess).min(100);
+    let lower = grade.lower_guess.map_or(found, of_hundred).min(found);
     let is_assumed = grade.knows == conclusion.knows;
     html! { figure .assumed[is_assumed] {
         svg viewBox="0 0 200 55" role="img" aria-labelledby=(caption) {
-            path .found d=(people(0..found)) {}
+            path .found d=(people(0..lower)) {}
+            @if lower < found { path .possible d=(people(lower..found)) {} }
             path .hidden d=(people(found..100)) {}
         }
         figcaption #(caption) {
-            strong { @if !grade.complete { "≈ " } (found) " %" } " "
+            strong { @if !grade.complete { "≈ " } (percent_found(grade)) " %" } " "
             (text(knowledge(grade.knows)))
             @if is_assumed {
                 small { (say("assumed by the plan", "方案的假定")) }

@@ -68,6 +68,9 @@ fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) ->
                         Some((guess, knows)) => {
                             (percent(guess))
                             small { (say("known: ", "已知：")) (text(knowledge(knows))) }
+                            @if grading.counts_unconfirmed {
+                                small { (say("and unconfirmed columns", "及未确认的列")) }
+                            }
                         }
                         None => { "–" small { (say("not measured", "未度量")) } }
                     }

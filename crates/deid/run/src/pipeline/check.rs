@@ -15,6 +15,7 @@ use crate::cluster;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::linked::{self, Compared, Comparison};
+use crate::measurement::holds_at_upper_end;
 use crate::request::Request;
 
 /// A release that meets its plan's requirements, with its report.
@@ -47,6 +48,7 @@ impl<'a> Check<'a> {
             add_recoding_refusals(request, recoding, &mut report);
         }
         let excess = medveil_report::excess_risk(&release.measurement);
+        let is_proven = holds_at_upper_end(&release.measurement, request.plan);
         request.study.set_measurement(Some(release.measurement));
         // A released plan keeps its releases, so under earlier rules the excess is only stated.
         let (refused, stated) = match request.rules().limits_measured_risk {
@@ -58,6 +60,10 @@ impl<'a> Check<'a> {
         add_breach(&mut report, stated);
         if report.verdict == Verdict::NotMeasured && schema.extract.open_questions().is_some() {
             withdraw_unmeasured(&mut report, &mut assessments);
+        }
+        if !is_proven && matches!(report.verdict, Verdict::Met | Verdict::MetWithoutUse) {
+            report.verdict = Verdict::NotMeasured;
+            withdraw_acceptance(&mut report);
         }
         Ok(Check { schema, folder, report, files, assessments, linked, earlier, details })
     }
@@ -123,12 +129,16 @@ fn add_breach(report: &mut Report, reason: Option<Words>) {
 
 /// Without quasi-identifiers nothing is breached and the attack finds nobody, which is no result.
 fn withdraw_unmeasured(report: &mut Report, assessments: &mut [(String, Assessment)]) {
-    for file in &mut report.files {
-        file.evaluation.iter_mut().for_each(|evaluation| evaluation.acceptable = false);
-    }
+    withdraw_acceptance(report);
     let of_report = report.files.iter_mut().flat_map(|file| &mut file.assessment);
     for assessment in of_report.chain(assessments.iter_mut().map(|(_, assessment)| assessment)) {
         assessment.found.take_if(|found| found.certain == 0.0);
+    }
+}
+
+fn withdraw_acceptance(report: &mut Report) {
+    for file in &mut report.files {
+        file.evaluation.iter_mut().for_each(|evaluation| evaluation.acceptable = false);
     }
 }
 

@@ -1,0 +1,117 @@
+//! Everything that leaves with a release: who gets it, why, of how many patients, and each column.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Not;
+
+use medveil_deid_core::assess::{Measurement, PatientCount};
+use serde::{Deserialize, Serialize};
+
+use crate::treated::{Treatment, short_name, table_name};
+use crate::{Conclusion, FileReport, Item, Report};
+
+/// The parts of `report.json` by which people decide on a release.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Statement {
+    pub conclusion: Conclusion,
+    /// It is empty for a report that has none.
+    #[serde(default)]
+    pub manifest: Manifest,
+}
+
+/// The contents of a release.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Manifest {
+    pub recipient: Option<String>,
+    pub purpose: Option<String>,
+    /// `None` if nothing tells the patients apart.
+    pub patients: Option<PatientCount>,
+    pub contents: Vec<ManifestEntry>,
+}
+
+/// The tables with the same columns, or all files of another format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ManifestEntry {
+    pub files: Vec<String>,
+    /// `None` for a reader who must not learn exact sizes.
+    pub records: Option<u64>,
+    /// The columns that leave with values. For other formats, what the rules have matched.
+    pub columns: Vec<ManifestColumn>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ManifestColumn {
+    pub name: String,
+    pub treatment: Treatment,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub unconfirmed: bool,
+}
+
+impl Manifest {
+    /// It needs the steward's report, because the counts in a release are rounded.
+    pub(crate) fn new(report: &Report, measurement: Option<&Measurement>) -> Manifest {
+        let (mut contents, mut positions) = (Vec::new(), BTreeMap::new());
+        for file in report.files.iter().filter(|file| file.has_output()) {
+            let unconfirmed = measurement.and_then(|all| all.unconfirmed.columns.get(&file.path));
+            let columns = leaving_columns(file, unconfirmed);
+            let key = (&file.format, table_name(file).map(|_| columns.clone()));
+            let at = *positions.entry(key).or_insert_with(|| {
+                contents.push(ManifestEntry::default());
+                contents.len() - 1
+            });
+            contents[at].add(file, columns);
+        }
+        let patients = measurement.and_then(|measurement| measurement.patients);
+        Manifest { recipient: None, purpose: None, patients, contents }
+    }
+}
+
+impl ManifestEntry {
+    /// A file of unstated size.
+    pub fn new(file: &str, columns: Vec<ManifestColumn>) -> ManifestEntry {
+        ManifestEntry { files: vec![file.to_owned()], records: None, columns }
+    }
+
+    /// The columns by treatment, the unchanged ones first.
+    pub fn by_treatment(&self) -> impl Iterator<Item = (Treatment, Vec<&ManifestColumn>)> {
+        let mut groups: BTreeMap<Treatment, Vec<_>> = BTreeMap::new();
+        self.columns
+            .iter()
+            .for_each(|column| groups.entry(column.treatment).or_default().push(column));
+        groups.into_iter().rev()
+    }
+
+    fn add(&mut self, file: &FileReport, mut columns: Vec<ManifestColumn>) {
+        self.files.push(file.path.clone());
+        *self.records.get_or_insert(0) += file.records_out;
+        let mut listed: BTreeSet<_> = self.columns.iter().cloned().collect();
+        columns.retain(|column| listed.insert(column.clone()));
+        self.columns.append(&mut columns);
+    }
+}
+
+impl ManifestColumn {
+    /// `None` if the column does not leave.
+    pub fn new(name: String, treatment: Treatment, unconfirmed: bool) -> Option<ManifestColumn> {
+        (treatment != Treatment::Removed).then_some(ManifestColumn { name, treatment, unconfirmed })
+    }
+}
+
+fn leaving_columns(
+    file: &FileReport,
+    unconfirmed: Option<&BTreeSet<String>>,
+) -> Vec<ManifestColumn> {
+    let column = |item: &Item| {
+        let name = match table_name(file) {
+            Some(_) => item.place.clone(),
+            None if item.place.contains(" | ") => short_name(&item.place) + " …",
+            None => short_name(&item.place),
+        };
+        let is_unconfirmed = unconfirmed.is_some_and(|names| names.contains(&item.place));
+        ManifestColumn::new(name, Treatment::new(file, item)?, is_unconfirmed)
+    };
+    file.items.iter().filter_map(column).collect()
+}
