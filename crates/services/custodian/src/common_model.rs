@@ -30,7 +30,7 @@ use crate::vault::Vault;
 use crate::versions::reading;
 
 /// The table whose entry in a schema holds the mapping.
-const PERSONS: &str = "person.csv";
+pub(crate) const PERSONS: &str = "person.csv";
 /// A note of shares begins with this, then has the dataset's version in four bytes.
 const TAG: [u8; 3] = *b"om1";
 

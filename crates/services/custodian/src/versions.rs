@@ -33,6 +33,7 @@ use crate::interrupt::{Interrupt, Point};
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::{self, Listing};
+use crate::persons::MappedSource;
 use crate::reason::Reason;
 use crate::records::MAX_RECORD;
 use crate::records::images::{self, MAX_IMAGE};
@@ -102,8 +103,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // The mark makes a source that was listed before parts were joined count as changed.
         let mark = if listing.has_parts() { " joined" } else { "" };
         let mapping = common_model::load(&self.settings.plans, label)?;
-        // So does this one for a source that was mapped before its merges were indexed.
-        let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " merges");
+        // So does this one for a source that was mapped before its persons were indexed.
+        let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " persons");
         let stamps = corrections.stamp() + &mapped.unwrap_or_default();
         let listed = listing.to_text() + mark + &stamps;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
@@ -180,17 +181,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
         let mut input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
-        let mapped;
+        let (tables, mapped);
         if let Some(mapping) = mapping {
             // The mapped tables are new, so the source itself must show that its export has ended.
             let original = Conversion { dataset: settings, input, sources: &sources, scratch };
             let listed = live_source::sources_text(&sources);
             let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
             check()?;
-            mapped = common_model::map((mapping, settings.label), input, &self.settings)?.0;
+            (tables, mapped) = common_model::map((mapping, settings.label), input, &self.settings)?;
             check()?;
-            self.index_mapped_source(&sources, mapped.path())?;
-            (input, sources) = (mapped.path(), live(mapped.path())?);
+            let source = MappedSource { input, mapping, mapped: &mapped, tables: tables.path() };
+            self.index_mapped_source(settings.label, &source, &sources)?;
+            (input, sources) = (tables.path(), live(tables.path())?);
         }
         let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
         let Some(registered) = &registered else {

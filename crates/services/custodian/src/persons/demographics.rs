@@ -33,10 +33,8 @@ pub(super) type ByNumber<'a> = BTreeMap<&'a str, Demographics>;
 /// Whether a registered schema has a file that says who its patients are.
 pub(super) fn are_in(schema: &str) -> bool {
     SchemaFile::parse(schema).unwrap_or_default().iter().any(|file| {
-        let columns = Columns::find(file);
         file.layout().is_some_and(|layout| has_links(layout.format()))
-            || !columns.identities.is_empty()
-            || !columns.name.is_empty()
+            || Columns::find(file).can_identify()
     })
 }
 
@@ -67,7 +65,7 @@ pub(super) fn read<'a>(
 }
 
 impl Demographics {
-    fn add_identity(&mut self, text: &str) {
+    pub(super) fn add_identity(&mut self, text: &str) {
         let found = match resident_id(text) {
             Some(id) => Some((hash(&id.to_eighteen()), true)),
             None => other_identity(text).map(|id| (hash(id.as_bytes()), false)),
@@ -110,18 +108,10 @@ impl Demographics {
     }
 
     fn add_fhir(&mut self, record: &[u8]) {
-        let text = std::str::from_utf8(record).unwrap_or_default().trim_start_matches('\u{feff}');
-        if text.contains("\"Patient\"")
-            && let Ok(resource) = serde_json::from_str(text)
-        {
-            self.add_resource(&resource);
-        }
+        fhir_patients(record).iter().for_each(|patient| self.add_patient(patient));
     }
 
-    fn add_resource(&mut self, resource: &Resource) {
-        if resource.resource_type != "Patient" {
-            return resource.entry.iter().for_each(|entry| self.add_resource(&entry.resource));
-        }
+    pub(super) fn add_patient(&mut self, resource: &Resource) {
         for identifier in items(&resource.identifier) {
             let number = text(&identifier["value"]);
             let code = text(&identifier["type"]["coding"][0]["code"]);
@@ -142,11 +132,29 @@ impl Demographics {
     }
 }
 
+/// The Patient resources in a record.
+pub(super) fn fhir_patients(record: &[u8]) -> Vec<Resource> {
+    let text = std::str::from_utf8(record).unwrap_or_default().trim_start_matches('\u{feff}');
+    let (mut pending, mut patients) = (Vec::<Resource>::new(), Vec::new());
+    if text.contains("\"Patient\"") {
+        pending.extend(serde_json::from_str::<Resource>(text).ok());
+    }
+    while let Some(resource) = pending.pop() {
+        if resource.resource_type == "Patient" {
+            patients.push(resource);
+        } else {
+            pending.extend(resource.entry.into_iter().rev().map(|entry| entry.resource));
+        }
+    }
+    patients
+}
+
 /// A FHIR Patient, or a Bundle with one.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Resource {
+pub(super) struct Resource {
     resource_type: String,
+    pub(super) id: Value,
     identifier: Value,
     name: Value,
     birth_date: Value,
@@ -161,29 +169,39 @@ struct Entry {
 
 /// The columns of a table that describe the patient, and not a relative or a doctor.
 #[derive(Default)]
-struct Columns<'a> {
+pub(super) struct Columns<'a> {
     identities: Vec<&'a str>,
     /// The name, or its parts.
     name: Vec<&'a str>,
-    birth: Option<&'a str>,
+    pub(super) birth: Option<&'a str>,
 }
 
 impl<'a> Columns<'a> {
     fn find(file: &'a SchemaFile) -> Self {
-        let (mut found, mut record_numbers) = (Self::default(), Vec::new());
-        for column in file.column_names() {
-            let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-            let has = |words: &str| words.split(' ').any(|word| header.contains(word));
-            let bare = PATIENT.split(' ').find_map(|prefix| header.strip_prefix(prefix));
-            let is_name = NAMES.split(' ').any(|name| name == bare.unwrap_or(&header));
+        let with_kind = |column: &'a str| {
             let modelled =
                 file.latest_model().and_then(|model| model.columns[model.position(column)?].kind);
-            match modelled.or_else(|| file.content_kind(column)) {
-                _ if has(OTHER_PEOPLE) => {}
+            (column, modelled.or_else(|| file.content_kind(column)))
+        };
+        Self::new(file.column_names().map(with_kind), file.inferred_patient())
+    }
+
+    /// Chooses among a table's columns, each with its kind.
+    pub(super) fn new(
+        columns: impl Iterator<Item = (&'a str, Option<Kind>)>,
+        patient: Option<&str>,
+    ) -> Self {
+        let (mut found, mut record_numbers) = (Self::default(), Vec::new());
+        for (column, kind) in columns {
+            let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+            let bare = PATIENT.split(' ').find_map(|prefix| header.strip_prefix(prefix));
+            let is_name = NAMES.split(' ').any(|name| name == bare.unwrap_or(&header));
+            match kind {
+                _ if is_about_others(&header) => {}
                 Some(Kind::CnResidentId | Kind::SocialSecurityNumber | Kind::Passport) => {
                     found.identities.push(column);
                 }
-                Some(Kind::MedicalRecordNumber) if file.inferred_patient() != Some(column) => {
+                Some(Kind::MedicalRecordNumber) if patient != Some(column) => {
                     record_numbers.push(column);
                 }
                 Some(Kind::PersonName) if is_name => found.name.push(column),
@@ -197,6 +215,17 @@ impl<'a> Columns<'a> {
         // Without a name beside it, a match could never be decided.
         found.identities.extend(record_numbers.into_iter().filter(|_| !found.name.is_empty()));
         found
+    }
+
+    pub(super) fn can_identify(&self) -> bool {
+        !self.identities.is_empty() || !self.name.is_empty()
+    }
+
+    /// Adds one row to what is known of its patient. `cell` gives the text in a column.
+    pub(super) fn add_row<'c>(&self, cell: impl Fn(&str) -> &'c str, known: &mut Demographics) {
+        self.identities.iter().for_each(|column| known.add_identity(cell(column)));
+        known.add_name(&Vec::from_iter(self.name.iter().map(|column| cell(column))).join(" "));
+        known.add_birth(self.birth.map(cell).unwrap_or_default());
     }
 
     fn read<'p>(
@@ -234,6 +263,11 @@ impl<'a> Columns<'a> {
         }
         Ok(())
     }
+}
+
+/// Whether a name in lower case speaks of relatives or staff.
+pub(super) fn is_about_others(name: &str) -> bool {
+    OTHER_PEOPLE.split(' ').any(|word| name.contains(word))
 }
 
 /// A number without separators; `None` if it is masked, rounded by a spreadsheet, or a filler.

@@ -103,12 +103,11 @@ impl Store {
     /// Replaces what a dataset says about these numbers, so that a correction ends a false match.
     pub(super) fn set_demographics(
         &self,
-        label: Slug,
+        label: &str,
         records: &ByNumber<'_>,
     ) -> Result<(), StoreError> {
         let mut delete = self.db.prepare("DELETE FROM person WHERE number = ?1 AND label = ?2")?;
         let mut insert = self.db.prepare("INSERT INTO person VALUES (?1, ?2, ?3, ?4, ?5, ?6)")?;
-        let label = label.as_str();
         for chunk in Vec::from_iter(records).chunks(CHUNK) {
             let write = self.db.unchecked_transaction()?;
             for (number, found) in chunk {

@@ -13,12 +13,15 @@
 mod demographics;
 mod index;
 mod links;
+mod mapped_source;
 mod resolve;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 pub(crate) use index::TABLES;
-use medveil_ledger::DatasetId;
+pub(crate) use mapped_source::MappedSource;
+use medveil_ledger::{DatasetId, Slug};
 use medveil_run::Source;
 pub(crate) use resolve::Person;
 
@@ -55,19 +58,25 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(is_complete)
     }
 
-    /// Indexes the merges in a source, which its `mapped` tables no longer show.
+    /// Indexes the identity numbers and merges in the `files` of a source, which its mapped tables
+    /// no longer show.
     pub(crate) fn index_mapped_source(
         &mut self,
-        sources: &[Source],
-        mapped: &Path,
+        label: Slug,
+        source: &MappedSource<'_>,
+        files: &[Source],
     ) -> Result<(), JobError> {
-        if sources.iter().any(|source| links::has_links(source.format)) {
-            let numbers = common_model::patient_numbers(mapped)?;
-            let filed = numbers.iter().flatten().map(String::as_str).collect();
-            let found = links::read(sources, &filed, &reading(mapped, &self.settings)?)?;
-            self.store.add_links(&found)?;
-            self.review.invalidate();
+        let numbers = common_model::patient_numbers(source.tables)?;
+        let filed = BTreeSet::from_iter(numbers.iter().flatten().map(String::as_str));
+        let job = reading(source.tables, &self.settings)?;
+        let mut records = filed.iter().map(|number| (*number, Default::default())).collect();
+        source.read(&mut records, &job)?;
+        // Under the bare label, the index of the mapped tables would replace these entries.
+        self.store.set_demographics(&format!("{label}/source"), &records)?;
+        if files.iter().any(|file| links::has_links(file.format)) {
+            self.store.add_links(&links::read(files, &filed, &job)?)?;
         }
+        self.review.invalidate();
         Ok(())
     }
 
@@ -79,7 +88,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let dataset = Dataset::read(copy, schema)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let records = demographics::read(&dataset, &patients)?;
-        self.store.set_demographics(settings.label, &records)?;
+        self.store.set_demographics(settings.label.as_str(), &records)?;
         if dataset.files.iter().any(|file| links::has_links(file.layout.format())) {
             let filed = records.into_keys().collect();
             let found = links::read(&live(copy)?, &filed, &reading(copy, &self.settings)?)?;

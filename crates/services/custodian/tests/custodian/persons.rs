@@ -119,19 +119,52 @@ fn an_identity_number_joins_records_of_fhir_and_hl7() {
     assert_eq!(absent(&world, release(&world, ConsentMode::OptOut), 1), [1, 2]);
 }
 
-#[test]
-fn an_objection_survives_a_merge_that_the_common_model_does_not_show() {
-    let others: String = (3..=20).map(|n| format!("{}\n", fhir_patient(&patient(n)))).collect();
-    let files = [("Patient.ndjson".to_owned(), fhir_merge("P0001", "P0002") + &others)];
+/// Those who are left out of a mapped dataset after the first patient's objection.
+fn absent_when_mapped(files: &[(&str, &str)], person_rule: &str) -> Vec<u8> {
+    let files = files.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned()));
     let world = World::new(0).holding(files, builtin::text("research-cohort").unwrap());
     world.chain().adopt_newest_rules();
     let mappings = world.home.path().join("plans/mappings");
-    let mapping = "version = 1\n\
-        person = [{ from = 'Patient', person = 'id', sex = 'gender', birth = 'birth' }]";
+    let mapping =
+        format!("version = 1\nperson = [{{ {person_rule}, sex = 'gender', birth = 'birth' }}]");
     fs::create_dir(&mappings).unwrap();
     fs::write(mappings.join(format!("{LABEL}.toml")), mapping).unwrap();
     record(&world, &row("P0001", "objection", 0));
-    assert_eq!(absent(&world, release(&world, ConsentMode::OptOut), 1), [1, 2]);
+    absent(&world, release(&world, ConsentMode::OptOut), 1)
+}
+
+#[test]
+fn an_objection_follows_fhir_merges_and_numbers_that_the_common_model_does_not_show() {
+    let others: String = (3..=20).map(|n| format!("{}\n", fhir_patient(&patient(n)))).collect();
+    let with_ssn = |id| {
+        let mut resource = fhir_patient(id);
+        resource["identifier"] =
+            json!([{ "system": "http://hl7.org/fhir/sid/us-ssn", "value": "078051120" }]);
+        format!("{resource}\n")
+    };
+    for pair in [fhir_merge("P0001", "P0002"), ["P0001", "P0002"].map(with_ssn).concat()] {
+        let files = [("Patient.ndjson", &*(pair + &others))];
+        assert_eq!(absent_when_mapped(&files, "from = 'Patient', person = 'id'"), [1, 2]);
+    }
+}
+
+#[test]
+fn an_identity_number_joins_the_records_of_a_mapped_dataset_whether_it_is_mapped_or_not() {
+    let table = |column: &str, number: fn(u8) -> String| {
+        let row = |n: u8| format!("{},F,1970-03-04,{}\n", patient(n), number(n.max(2)));
+        format!("patient_id,gender,birth,{column}\n{}", String::from_iter((1..=20).map(row)))
+    };
+    let rule = "from = 'people', person = 'patient_id'";
+    let cryptic = table("a20", |n| format!("ZX{n:02}4711Q"));
+    let declared = format!("{rule}, identity-number = 'a20'");
+    assert_eq!(absent_when_mapped(&[("people.csv", &cryptic)], &declared), [1, 2]);
+    let ssn = table("ssn", |n| format!("078-05-11{n:02}"));
+    assert_eq!(absent_when_mapped(&[("people.csv", &ssn)], rule), [1, 2]);
+    let (people, cards) = (table("ward", |_| "B".into()), table("resident_id", identity_number));
+    for (unread, expected) in [("cards.csv", &[1, 2][..]), ("guardians.csv", &[1])] {
+        let files = [("people.csv", people.as_str()), (unread, cards.as_str())];
+        assert_eq!(absent_when_mapped(&files, rule), expected, "{unread}");
+    }
 }
 
 #[test]

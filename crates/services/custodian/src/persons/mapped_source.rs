@@ -1,0 +1,111 @@
+//! Reads who the patients of a mapped dataset are. The common model has only resident numbers, and
+//! only those that the mapping names, so the source itself is read too.
+
+use std::io::{self, BufRead as _, BufReader, Read as _};
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_omop::{Mapped, Mapping};
+use medveil_run::{DatasetError, Discovery, Format, Source};
+use medveil_schema::table_name;
+use medveil_table::{Filter, Job};
+
+use super::demographics::{ByNumber, Columns, fhir_patients, is_about_others};
+use crate::common_model::PERSONS;
+use crate::reason::Reason;
+use crate::versions::unreadable;
+
+/// A source, and what its mapping has made of it.
+pub(crate) struct MappedSource<'a> {
+    pub(crate) input: &'a Path,
+    pub(crate) mapping: &'a Mapping,
+    pub(crate) mapped: &'a Mapped,
+    /// The folder of the mapped tables.
+    pub(crate) tables: &'a Path,
+}
+
+impl MappedSource<'_> {
+    /// Fills in the demographics of the mapped `patients`.
+    pub(super) fn read(&self, patients: &mut ByNumber<'_>, job: &Job<'_>) -> Result<(), Reason> {
+        // The first name and birth date count, so those that the steward has mapped come first.
+        for persons in list(&self.tables.join(PERSONS))? {
+            read_table(&persons, medveil_omop::PERSON_ID, patients, job).map_err(unreadable)?;
+        }
+        for (patient, number) in &self.mapped.other_numbers.pairs {
+            if let Some(known) = patients.get_mut(&*identity(patient)) {
+                known.add_identity(number);
+            }
+        }
+        let mut files = list(self.input)?;
+        files.sort_by_key(|file| !self.mapping.reads_persons_from(table_name(&file.name)));
+        for file in &files {
+            if matches!(file.format, Format::FhirJson | Format::FhirNdjson) {
+                read_resources(file, patients)
+                    .map_err(|error| Reason::Source { fault: format!("{}: {error}", file.name) })?;
+            } else if let Some(column) = self.patient_column(file, job) {
+                read_table(file, &column, patients, job).map_err(unreadable)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// `None` if a file is no table about the patients themselves.
+    fn patient_column(&self, file: &Source, job: &Job<'_>) -> Option<String> {
+        let table = table_name(&file.name).to_lowercase();
+        if is_about_others(&table) && !self.mapping.reads_persons_from(&table) {
+            return None;
+        }
+        let mut headers = file.headers(job).ok()?;
+        self.mapping.patient_column(&table, &headers).map(|at| headers.swap_remove(at))
+    }
+}
+
+fn list(path: &Path) -> Result<Vec<Source>, Reason> {
+    let found = Discovery::new(&[path.to_owned()]).map_err(|error| unreadable(error.into()))?;
+    Ok(found.ignore_skipped("the mapping has named them"))
+}
+
+fn read_table(
+    file: &Source,
+    patient: &str,
+    patients: &mut ByNumber<'_>,
+    job: &Job<'_>,
+) -> Result<(), DatasetError> {
+    let no_cells = |_: &str, _: &[ColumnFinding]| (Vec::new(), Filter::default());
+    let findings = file.select(&no_cells, job)?.0.findings;
+    let kinds = findings.iter().map(|finding| (finding.name.as_str(), finding.kind));
+    let columns = Columns::new(kinds, Some(patient));
+    if !columns.can_identify() && columns.birth.is_none() {
+        return Ok(());
+    }
+    file.read_rows(job, &mut |row| {
+        let cell = |column: &str| {
+            let at = findings.iter().position(|finding| finding.name == column);
+            at.and_then(|at| row.get(at).copied()).unwrap_or_default()
+        };
+        if let Some(known) = patients.get_mut(&*identity(cell(patient))) {
+            columns.add_row(cell, known);
+        }
+        ControlFlow::Continue(())
+    })
+}
+
+fn read_resources(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> {
+    let (mut reader, mut record) = (BufReader::new(file.open()?), Vec::new());
+    while !reader.fill_buf()?.is_empty() {
+        record.clear();
+        match file.format {
+            Format::FhirNdjson => reader.read_until(b'\n', &mut record)?,
+            _ => reader.read_to_end(&mut record)?,
+        };
+        for patient in fhir_patients(&record) {
+            let id = identity(patient.id.as_str().unwrap_or_default());
+            if let Some(known) = patients.get_mut(&*id) {
+                known.add_patient(&patient);
+            }
+        }
+    }
+    Ok(())
+}
