@@ -94,6 +94,12 @@ struct SignedRefusal<'a> {
     refusals: Vec<Provision>,
 }
 
+impl Reach {
+    fn may_deny(&self, rule: &Eligibility<'_>) -> bool {
+        self.refusals.is_empty() || self.refusals.iter().any(|refusal| rule.is_denied_by(refusal))
+    }
+}
+
 impl Unresolved {
     fn add_duplicate(&mut self, number: &str, refuser: &str, refusals: &[Provision]) {
         (self.duplicates.entry([number.to_owned(), refuser.to_owned()]))
@@ -171,6 +177,26 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
+    /// Counts the `members` whom no unresolved refusal concerns. It fails only for a hold that may
+    /// be about anybody: otherwise the failure would tell whether a held patient is among them.
+    pub(crate) fn count_unheld(
+        &self,
+        grant: &Grant,
+        tip: Tip,
+        mut members: BTreeSet<String>,
+    ) -> Result<usize, JobError> {
+        self.check_holds(grant, tip, &BTreeSet::new())?;
+        if !matches!(grant.terms.consent, ConsentMode::Waiver { .. }) {
+            let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
+            let holds = self.review.holds.iter().filter(|hold| hold.may_deny(&rule));
+            let pending = self.review.additions.iter().map(|(id, _)| id);
+            for id in holds.flat_map(|hold| &hold.patients).chain(pending) {
+                members.remove(id);
+            }
+        }
+        Ok(members.len())
+    }
+
     /// Whether a hold concerns a posted version of a release. That about a single patient cannot be
     /// suspended, only ended, so a hold must name them.
     pub(crate) fn holds_posted(
@@ -224,9 +250,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             && ask.subject != Subject::Cohort
             && ask.purposes.iter().all(|purpose| purpose.is_within(Purpose::ClinicalCare));
         let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
-        self.review.holds.iter().any(|Reach { patients, refusals }| {
+        self.review.holds.iter().any(|hold @ Reach { patients, .. }| {
             (patients.is_empty() && by_anybody && !is_own_care || !patients.is_disjoint(members))
-                && (refusals.is_empty() || refusals.iter().any(|one| rule.is_denied_by(one)))
+                && hold.may_deny(&rule)
         })
     }
 

@@ -136,13 +136,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    pub(crate) fn answer_counts(&self) -> Result<(), CustodianError> {
+    pub(crate) fn answer_counts(&mut self) -> Result<(), CustodianError> {
         for (id, dataset) in self.store.open_counts()? {
             let now_ms = self.ledger.tip()?.time_ms;
             let request = latest::<Request>(&self.ledger, &id)?.map(|found| found.value);
             if let Some(request) = request.filter(|request| request.is_open(now_ms)) {
                 let entries = match self.selection(id, &request.ask) {
                     Ok(Some(selection)) if selection.is_count() => {
+                        self.review_for_selection()?;
                         self.count_entries(id, dataset, &request, &selection)?
                     }
                     Ok(_) => Vec::new(),
@@ -216,7 +217,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.amend_for_selection(id, (dataset, dataset_version), &mut source, grant, selection)?;
         let source = &source;
         let draft = Draft { request: id, dataset, version: 1, source, grant, selection, tip };
-        let exact = self.members(&draft)?.selected.len();
+        let exact = self.count_unheld(grant, tip, self.members(&draft)?.selected)?;
         // Only this check of a release may precede approval: the others depend on patients' data.
         let release = ReleaseId::derive(id, dataset);
         self.check_columns(&draft, &self.store.given(dataset.0, request.organisation, release)?)?;

@@ -17,6 +17,7 @@ use medveil_protocol::document::{Document, DocumentKind};
 
 use crate::challenge::audited;
 use crate::common::key;
+use crate::latest_refusal::{import, record, row};
 use crate::world::*;
 
 const RULES: &str = "
@@ -152,6 +153,18 @@ fn every_version_has_only_the_selected_data_of_consenting_patients() {
     assert!(rows.iter().all(|row| row.len() == 4 && row[2] == "E11.9" && *row[1] > *"2018"));
     assert!(!world.release_folder(request, 2).join("patients.csv").exists());
     assert_eq!(audited(&world, request, 600).findings, []);
+}
+
+#[test]
+fn a_count_leaves_out_held_patients_and_is_refused_while_a_hold_may_be_about_anybody() {
+    let (world, everyone) = (hospital(""), criteria(&["n > 0"]));
+    assert!(matches!(count(&world, &everyone), Feasibility::About(40..)));
+    let undated = String::from_iter((1..=55).map(|n| format!("{},withdrawal,x\n", patient(n))));
+    import(&world, "undated.csv", &format!("patient,decision,date\n{undated}")).unwrap_err();
+    assert!(matches!(count(&world, &everyone), Feasibility::Below(_) | Feasibility::About(..=20)));
+    record(&world, &row("X9999", "withdrawal", 0));
+    let Feasibility::Refused(obstacle, _) = count(&world, &everyone) else { panic!("counted") };
+    assert_eq!(obstacle.name, "custodian.unresolved_refusals");
 }
 
 #[test]
