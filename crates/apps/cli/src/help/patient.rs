@@ -50,6 +50,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("form_of", "表单文件，其 SHA-256 用于未注明摘要的记录"),
             ("keep_broader", "范围较窄的同意与患者已有的较宽同意并存，而不取代后者"),
             ("files", "表格，或 FHIR Consent 资源（JSON、NDJSON）"),
+            ("eu_recipients", "用于 MII 同意：达到欧盟数据保护水平的成员，以逗号分隔"),
+            ("confirm_collection", "用于 MII 同意：确认数据集只收录各表单允许采集的数据"),
             ("accept_loss", "恢复备份后仍有记录无法找回时继续，并在账本上声明丢失"),
         ],
     ),

@@ -43,7 +43,7 @@ pub struct Hold {
     pub file: Option<String>,
     /// Its row in that file, counted from 1 without the header.
     pub row: Option<usize>,
-    /// The field that is at fault, or the sheet that was skipped.
+    /// The field that is at fault, or the sheet or column that was skipped.
     pub field: Option<String>,
     /// The words in a skipped part that may be ids.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -72,7 +72,7 @@ pub enum HoldCause {
     UnreadableFile,
     /// The file is one page of a search, and others are missing.
     MissingPages,
-    /// A sheet, a remark or a file beside the table was not read, and may name a patient.
+    /// A sheet, a remark, a note or a file beside the table was not read, and may name a patient.
     SkippedPart,
     /// The patient may be the person who refused under another number.
     PossibleDuplicate,

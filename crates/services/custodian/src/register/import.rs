@@ -43,8 +43,12 @@ pub enum Issue {
     NarrowedConsent,
     /// The file is one page of a search, and others are missing.
     MissingPages,
-    /// A consent also limits which data may be collected for the datasets.
+    /// A consent ends early, with its form's permission to collect data.
     CollectionLimits,
+    /// The table has columns that are not imported.
+    IgnoredColumns,
+    /// A note in such a column may report a refusal.
+    RefusalInNote,
 }
 
 /// The rows that have an issue, by issue and file.
@@ -73,6 +77,7 @@ pub struct Import<'a> {
     skipped: Vec<(Hold, Option<u64>)>,
     /// What was not read beside the tables, each with the hold that it causes if it is suspect.
     parts: Vec<(SkippedPart, Hold)>,
+    doubts: Vec<Doubt>,
     holds: Vec<Hold>,
     issues: Issues,
 }
@@ -82,6 +87,14 @@ struct ValidRow {
     place: Place,
     effect: Effect,
     is_new: bool,
+}
+
+/// A note that may report a refusal.
+struct Doubt {
+    hold: Hold,
+    place: Place,
+    /// The consent in the note's row, if the hold is about its patient.
+    consent: Option<RecordedDecision>,
 }
 
 /// The rows of a finished import.
@@ -113,6 +126,7 @@ impl<'a> Import<'a> {
             rows: Vec::new(),
             skipped: Vec::new(),
             parts: Vec::new(),
+            doubts: Vec::new(),
             holds: Vec::new(),
             issues: Issues::new(),
         })
@@ -181,6 +195,7 @@ impl<'a> Import<'a> {
                 self.holds.push(hold);
             }
         }
+        self.holds.extend(self.doubts.iter().map(|doubt| doubt.hold.clone()));
         self.store.replace_holds(&[], &self.holds)?;
         self.batch.take().expect("an import is stored once").store(accept_loss)
     }
@@ -192,6 +207,7 @@ impl<'a> Import<'a> {
     pub fn finish(mut self, summary: &Summary) -> Result<Findings, RegisterError> {
         let open = self.store.holds()?;
         self.store.replace_holds(&self.corrected(&open), &[])?;
+        self.settle_doubts()?;
         let mut narrowed = HashSet::new();
         if summary.recorded > 0 && !self.keeps_broader {
             self.recorder.database.changed(summary.batch - 1, summary.batch, |person| {
@@ -216,6 +232,7 @@ impl<'a> Import<'a> {
     /// [`RegisterError`] if the holds cannot be stored.
     pub fn reject(mut self) -> Result<Issues, RegisterError> {
         let suspects = self.parts.iter().filter(|(part, _)| part.is_suspect);
+        self.holds.extend(self.doubts.iter().map(|doubt| doubt.hold.clone()));
         self.holds.extend(suspects.map(|(_, hold)| hold.clone()));
         for row in self.rows.iter().filter(|row| row.is_new && row.effect == Effect::Deny) {
             self.holds.push(self.hold(HoldCause::NotImported, row.place, &row.patient, None, ""));
@@ -270,6 +287,7 @@ impl<'a> Import<'a> {
         if origin.limits_collection && matches!(row, Row::Valid(..)) {
             self.note(Issue::CollectionLimits, place);
         }
+        self.add_doubts(place, origin, &row);
         match row {
             Row::Valid(patient, decision) => return self.add_valid(place, patient, &decision),
             Row::Unreadable(field) => self.hold_unreadable(place, origin.patient, field),
@@ -285,6 +303,44 @@ impl<'a> Import<'a> {
             }
         }
         Ok(())
+    }
+
+    fn add_doubts(&mut self, place: Place, origin: Origin<'_>, row: &Row) {
+        if origin.has_notes {
+            self.note(Issue::IgnoredColumns, (place.0, 0));
+        }
+        // A row without a patient is held as unreadable.
+        for (patient, note) in origin.possible_refusals.iter().filter(|(id, _)| !id.is_empty()) {
+            let (patient, subject) = (identity(patient), format!("{}:{}", note.column, note.text));
+            let mut hold =
+                self.hold(HoldCause::SkippedPart, place, &patient, Some(note.column), &subject);
+            hold.possible_ids.insert(loose(&patient).into_owned());
+            let consent = match row {
+                Row::Valid(own, decision) if *own == patient => Some(decision.clone()),
+                _ => None,
+            };
+            self.doubts.push(Doubt { hold, place, consent });
+        }
+    }
+
+    /// Ends the holds on notes whose consent a recorded refusal has ended, and reports the others.
+    fn settle_doubts(&mut self) -> Result<(), RegisterError> {
+        let dismissed = self.store.dismissed_holds()?;
+        let (mut settled, mut open) = (BTreeSet::new(), BTreeSet::new());
+        for Doubt { hold, place, consent } in &self.doubts {
+            if dismissed.contains(&hold.id) {
+                continue;
+            }
+            let patient = hold.patient.as_deref().unwrap_or_default();
+            let recorded = self.recorder.database.decisions(patient, u64::MAX)?;
+            if consent.iter().any(|consent| recorded.iter().any(|other| ends(other, consent))) {
+                settled.insert(hold.id.as_str());
+            } else {
+                open.insert(hold.id.as_str());
+                note(&mut self.issues, Issue::RefusalInNote, *place);
+            }
+        }
+        Ok(self.store.replace_holds(&Vec::from_iter(&settled - &open), &[])?)
     }
 
     fn add_valid(
@@ -426,6 +482,13 @@ impl Findings {
 
 fn note(issues: &mut Issues, issue: Issue, (file, row): Place) {
     issues.entry((issue, file)).or_default().extend((row > 0).then_some(row));
+}
+
+/// Whether a decision refuses all that a consent permits, on its day or later.
+fn ends(decision: &RecordedDecision, consent: &RecordedDecision) -> bool {
+    let mut on_same_day = consent.clone();
+    on_same_day.date_ms = decision.date_ms;
+    decision.date_ms >= consent.date_ms && on_same_day.is_contradicted_by(decision)
 }
 
 fn absolute(path: &Path) -> String {

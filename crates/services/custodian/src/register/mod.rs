@@ -18,6 +18,7 @@ mod fhir;
 mod holds;
 mod import;
 mod narrowing;
+mod notes;
 mod openings;
 mod pages;
 mod recorder;
@@ -105,8 +106,10 @@ pub fn read(
     sink: &mut dyn FnMut(usize, Row) -> Result<(), RegisterError>,
 ) -> Result<(), RegisterError> {
     let mut pages = Pages::default();
-    let skipped =
-        read_file(path, defaults, job, &mut pages, &mut |origin, row| sink(origin.number, row))?;
+    let skipped = read_file(path, defaults, job, &mut pages, &mut |origin, row| {
+        let is_doubtful = !origin.possible_refusals.is_empty();
+        sink(origin.number, if is_doubtful { Row::Unreadable("note") } else { row })
+    })?;
     if let Some(part) = skipped.iter().find(|part| part.is_suspect) {
         return Err(RegisterError::Invalid(part.describe()));
     }

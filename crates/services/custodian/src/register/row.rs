@@ -11,6 +11,7 @@ use medveil_ledger::{ChainId, Digest, OrganisationId};
 use medveil_protocol::build;
 use medveil_protocol::register::{DecisionKind, RecordedDecision};
 
+use super::notes::Note;
 use crate::credential_records::this_year;
 
 const DAY_MS: u64 = 86_400_000;
@@ -29,12 +30,27 @@ pub struct Defaults {
     pub form: Option<String>,
     /// The form's digest, for rows without one.
     pub digest: Option<Digest>,
+    /// The members with the EU's level of data protection, as the steward has confirmed. An MII
+    /// consent covers only these, unless it permits others.
+    #[doc(hidden)]
+    pub eu_recipients: Vec<OrganisationId>,
+    /// Whether the steward has confirmed that the datasets hold only the data that each MII
+    /// consent lets the hospital collect.
+    #[doc(hidden)]
+    pub is_collection_confirmed: bool,
 }
 
 impl Defaults {
     /// No defaults, for an import at this time.
     pub fn new(chain: ChainId, now_ms: u64) -> Self {
-        Self { chain, now_ms, form: None, digest: None }
+        Self {
+            chain,
+            now_ms,
+            form: None,
+            digest: None,
+            eu_recipients: Vec::new(),
+            is_collection_confirmed: false,
+        }
     }
 
     /// Whether a date has not begun in any time zone.
@@ -83,15 +99,19 @@ pub(super) struct Origin<'a> {
     pub(super) date_ms: Option<u64>,
     /// What a skipped row would have done; `None` if it decides nothing about data.
     pub(super) effect: Option<Effect>,
-    /// Whether its form also limits which data the hospital may collect for its datasets.
+    /// Whether its consent ends early, with the form's permission to collect data.
     pub(super) limits_collection: bool,
+    /// Whether its table has columns that are not imported.
+    pub(super) has_notes: bool,
+    /// The patients whose refusal one of its notes may report, each with that note.
+    pub(super) possible_refusals: &'a [(String, Note<'a>)],
 }
 
 impl<'a> Fields<'a> {
     /// The origin of a row of a table, which is skipped only if it is a consent.
     pub(super) fn origin(&self, number: usize) -> Origin<'a> {
         let (patient, date_ms) = (self.patient, self.day(self.date));
-        Origin { number, patient, date_ms, effect: Some(Effect::Permit), limits_collection: false }
+        Origin { number, patient, date_ms, effect: Some(Effect::Permit), ..Origin::default() }
     }
 
     /// Validates the fields.

@@ -10,25 +10,8 @@ use medveil_errors::{Message, message};
 use medveil_ledger::Digest;
 use medveil_run::{Part, Skipped};
 
+use super::notes::mentions_refusal;
 use super::spelling::loose;
-
-/// Parts of words that speak of a refusal.
-const REFUSAL_WORDS: &[&str] = &[
-    "withdr",
-    "object",
-    "refus",
-    "revok",
-    "declin",
-    "opt out",
-    "opt-out",
-    "opted",
-    "exclu",
-    "撤",
-    "拒绝",
-    "不同意",
-    "退出",
-    "排除",
-];
 
 /// Phrases that report one person's refusal. A title or a cover sheet has no use for them.
 const REFUSAL_REPORTS: &str = "withdrew|has withdrawn|withdrawn:|refused|objected|opted out|\
@@ -91,6 +74,13 @@ impl IdPatterns {
         SkippedPart { skipped, is_suspect, ids, digest: digest(text.as_bytes()) }
     }
 
+    /// The words of a text that look like the table's ids, apart from `own`, in their loose form.
+    pub(super) fn other_ids(&self, text: &str, own: &str) -> BTreeSet<String> {
+        let (mut ids, own) = (self.possible_ids(text, false), identity(own));
+        ids.retain(|id| self.fits(id) && !is_year(id) && *id != loose(&own));
+        ids
+    }
+
     /// In a sheet, even a small number may be an id if it has a cell to itself.
     fn possible_ids(&self, text: &str, is_sheet: bool) -> BTreeSet<String> {
         let mut ids = BTreeSet::new();
@@ -136,11 +126,6 @@ fn pattern(id: &str) -> (String, usize) {
         _ if letters.contains(&'#') => (String::from_iter(letters), 0),
         _ => (String::new(), id.len()),
     }
-}
-
-fn mentions_refusal(text: &str) -> bool {
-    let text = text.to_lowercase();
-    REFUSAL_WORDS.iter().any(|word| text.contains(word))
 }
 
 fn reports_refusal(text: &str) -> bool {

@@ -12,6 +12,7 @@ use medveil_errors::message;
 use medveil_run::{DatasetError, Discovery, Source, TableColumns};
 use medveil_table::{Filter, Job};
 
+use super::notes::Note;
 use super::skipped::{IdPatterns, SkippedPart};
 use super::{Defaults, Fields, Origin, RegisterError, Row, Sink, invalid};
 
@@ -41,7 +42,7 @@ pub(super) fn read(
     let job = &with_header(path, job)?;
     let (sources, mut skipped) = list(path)?.into_parts();
     let source = only_table(path, &sources)?;
-    let table = load(source, &HEADERS, job)?;
+    let table = load(source, |_| true, job)?;
     skipped.extend(source.skipped_rows(job)?);
     let mut seen = Vec::new();
     // A misspelt `study` or `until` would widen every consent.
@@ -67,12 +68,12 @@ pub(super) fn read(
     column(path, &table, HEADERS[1])?;
     let dates = DateFormat::infer(&column(path, &table, HEADERS[2])?.labels, job.hints.dates);
     let columns = HEADERS.map(|names| column(path, &table, names).ok());
+    let patterns = IdPatterns::new(&patients.labels, patients.rows());
+    let note_columns =
+        Vec::from_iter(table.columns.iter().filter(|(name, _)| name.starts_with('_')));
     for row in 0..patients.rows() {
         let cells =
             columns.map(|column| column.map(|column| text(column, row)).unwrap_or_default());
-        if cells.iter().all(|cell| cell.is_empty()) {
-            continue;
-        }
         let [
             patient,
             decision,
@@ -103,14 +104,24 @@ pub(super) fn read(
             dates,
         };
         let parsed = fields.parse(defaults);
+        let notes =
+            note_columns.iter().map(|(column, cells)| Note { column, text: cells.cell(row) });
+        let mut possible_refusals = Vec::new();
+        for note in notes.filter(|note| !cell::text(note.text).trim().is_empty()) {
+            let refusers = note.possible_refusers(&fields, &parsed, &patterns);
+            possible_refusals.extend(refusers.into_iter().map(|patient| (patient, note)));
+        }
+        if possible_refusals.is_empty() && cells.iter().all(|cell| cell.is_empty()) {
+            continue;
+        }
         // Only a faulty row needs its date read a second time.
         let origin = match parsed {
             Row::Valid(..) => Origin { number: row + 1, ..Origin::default() },
             _ => fields.origin(row + 1),
         };
-        sink(origin, parsed)?;
+        let has_notes = !note_columns.is_empty();
+        sink(Origin { has_notes, possible_refusals: &possible_refusals, ..origin }, parsed)?;
     }
-    let patterns = IdPatterns::new(&patients.labels, patients.rows());
     Ok(skipped.into_iter().map(|part| patterns.examine(part)).collect())
 }
 
@@ -120,7 +131,7 @@ pub(super) fn read(
 /// [`RegisterError`] if the table is unreadable or lacks the column.
 pub fn patient_ids(path: &Path, job: &Job<'_>) -> Result<Vec<String>, RegisterError> {
     let (job, sources) = (with_header(path, job)?, list(path)?.report_skipped());
-    let table = load(only_table(path, &sources)?, &HEADERS[..1], &job)?;
+    let table = load(only_table(path, &sources)?, |name| is_one_of(name, HEADERS[0]), &job)?;
     let ids = column(path, &table, HEADERS[0])?;
     Ok((0..ids.rows()).map(|row| cell::identity(&text(ids, row)).into_owned()).collect())
 }
@@ -146,10 +157,14 @@ fn only_table<'a>(path: &Path, sources: &'a [Source]) -> Result<&'a Source, Regi
     Err(invalid(path, problem))
 }
 
-fn load(source: &Source, headers: &[&[&str]], job: &Job<'_>) -> Result<TableColumns, DatasetError> {
+fn load(
+    source: &Source,
+    is_wanted: fn(&str) -> bool,
+    job: &Job<'_>,
+) -> Result<TableColumns, DatasetError> {
     let wanted = |_: &str, findings: &[ColumnFinding]| {
         let names = findings.iter().map(|finding| finding.name.clone());
-        let names = names.filter(|name| headers.iter().any(|names| is_one_of(name, names)));
+        let names = names.filter(|name| is_wanted(name));
         (names.collect(), Filter::default())
     };
     Ok(source.select(&wanted, job)?.0)

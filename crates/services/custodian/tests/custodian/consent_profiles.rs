@@ -4,12 +4,12 @@
 use medveil_custodian::register::{HoldCause, Issue, Row};
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::terms::ConsentMode;
-use medveil_ledger::vocabulary::{DataClass, Purpose};
-use medveil_protocol::register::{DecisionKind, RecordedDecision};
+use medveil_ledger::vocabulary::{DataClass, Purpose, Recipients};
+use medveil_protocol::register::{DecisionKind, RecordedDecision, narrowings};
 use serde_json::{Value, json};
 
 use crate::latest_refusal::{causes, hospital, import, release};
-use crate::register::{decide, parse};
+use crate::register::{decide, parse, parse_confirming};
 use crate::scene::set;
 
 const MII: &str = "2.16.840.1.113883.3.1937.777.24";
@@ -83,6 +83,44 @@ fn a_signed_broad_consent_permits_health_research_and_objects_to_nothing() {
     for (end, expected) in [("2025-01-01", Answer::Silent), ("3000-01-01", Answer::Permitted)] {
         assert_eq!(decide(&broad(SIGNED, &[rule("permit", &[8], SIGNED, end)])), expected);
     }
+}
+
+/// The consent that a form comes to, or what the steward has yet to confirm.
+fn confirming(
+    rules: &[Value],
+    collection: bool,
+    eu_recipients: &[&str],
+) -> Result<RecordedDecision, &'static str> {
+    match parse_confirming(&broad(SIGNED, rules), collection, eu_recipients).unwrap().remove(0) {
+        Row::Valid(_, decision) => Ok(decision),
+        Row::Skipped(field) | Row::Unreadable(field) => Err(field),
+    }
+}
+
+#[test]
+fn a_broad_consent_covers_no_rows_outside_its_period_of_collection() {
+    let days = |rules: &[Value], is_confirmed| {
+        let consent = confirming(rules, is_confirmed, &["hospital-1"]);
+        consent.map(|it| (it.provision.until_ms - it.date_ms) / 86_400_000)
+    };
+    let (five_years, thirty_years) = (Ok(1826), Ok(10_957));
+    let collection = || rule("permit", &[6], SIGNED, "2029-05-05");
+    assert_eq!(days(&[collection(), permit(&[8, 45])], false), five_years);
+    assert_eq!(days(&[permit(&[1, 44])], false), five_years);
+    assert_eq!(days(&[permit(&[8, 45])], false), Err("collection"));
+    assert_eq!(days(&[collection(), permit(&[8])], false), Err("collection"));
+    assert_eq!(days(&[collection(), permit(&[8])], true), thirty_years);
+}
+
+#[test]
+fn a_broad_consent_covers_only_the_named_eu_recipients_unless_it_permits_others() {
+    let worldwide = confirming(&[permit(&[8, 49])], true, &[]).unwrap();
+    assert_eq!(worldwide.provision.recipients, Recipients::anyone());
+    assert_eq!(confirming(&[permit(&[8])], true, &[]).err(), Some("eu-recipients"));
+    let both = ["north", "south"].map(|name| confirming(&[permit(&[8])], true, &[name]).unwrap());
+    let north = Recipients::new([], ["north".parse().unwrap()]).unwrap();
+    assert_eq!(both[0].provision.recipients, north);
+    assert!(narrowings(&both, &[1, 2]).is_empty(), "a later import adds its members");
 }
 
 #[test]

@@ -28,9 +28,20 @@ const NOW_MS: u64 = 1_767_225_600_000;
 const CHAIN: ChainId = ChainId([1; 32]);
 
 pub fn parse(text: &str) -> Result<Vec<Row>, RegisterError> {
+    parse_confirming(text, true, &["hospital-1"])
+}
+
+/// Reads a file with what its steward confirms about MII consents.
+pub fn parse_confirming(
+    text: &str,
+    collection: bool,
+    eu_recipients: &[&str],
+) -> Result<Vec<Row>, RegisterError> {
     let file = tempfile::Builder::new().suffix(".csv").tempfile().unwrap();
     std::fs::write(&file, text).unwrap();
     let mut defaults = Defaults::new(CHAIN, NOW_MS);
+    defaults.is_collection_confirmed = collection;
+    defaults.eu_recipients = eu_recipients.iter().map(|name| name.parse().unwrap()).collect();
     (defaults.form, defaults.digest) = (Some("v1".into()), Some(Digest([2; 32])));
     let job = Job {
         threads: std::num::NonZeroUsize::MIN,

@@ -1,8 +1,10 @@
 //! What stands beside a table of decisions is named, and holds releases if it may name a patient.
 
+use std::io::Write as _;
 use std::path::Path;
 
-use medveil_custodian::register::HoldCause;
+use medveil_custodian::register::{HoldCause, Issue, Row};
+use medveil_deid_core::input::List;
 use medveil_ledger::terms::ConsentMode;
 use medveil_run::{Discovery, Part, collect_skipped};
 use rust_xlsxwriter::{Note, Workbook};
@@ -122,4 +124,119 @@ fn discovery_accounts_for_files_sheets_and_comments() {
     assert_eq!(Vec::from_iter(parts), expected);
     let (_, reported) = collect_skipped(|| [found().report_skipped(), found().report_skipped()]);
     assert_eq!(reported.len(), expected.len());
+}
+
+#[test]
+fn a_note_is_suspect_only_if_it_may_report_a_refusal_that_its_row_lacks() {
+    let (consent, withdrawal) = ("consent,2025-03-01,health-research", "withdrawal,2025-03-01,");
+    let limited = "objection,2025-03-01,genetic-research";
+    for (decision, column, note, is_suspect) in [
+        (consent, "_note", "WITHDREW by phone", true),
+        (consent, "_note", "doesn't want to take part", true),
+        (consent, "_note", "no objection then; revoked in May", true),
+        (consent, "_备注", "5月来电撤回", true),
+        (consent, "_withdrawn_on", "2025-05-01", true),
+        (withdrawal, "_note", "P0007 withdrew too", true),
+        (limited, "_note", "has since withdrawn from everything", true),
+        (consent, "_note", "call 5550147; sister of P0007", false),
+        (consent, "_note", "told of her right to withdraw; no objections", false),
+        (consent, "_是否撤回", "否", false),
+        (withdrawal, "_note", "P0001 withdrew by phone (5550147)", false),
+        (limited, "_note", "refuses gene tests", false),
+    ] {
+        let table = format!("patient,decision,date,purpose,{column}\nP0001,{decision},{note}\n");
+        assert_eq!(matches!(parse(&table).unwrap()[..], [Row::Valid(..)]), !is_suspect, "{note}");
+    }
+}
+
+#[test]
+fn a_refusal_in_a_note_holds_releases_until_it_is_recorded_or_dismissed() {
+    let table = "patient,decision,date,purpose,_note\n\
+        P0001,consent,2025-03-01,health-research,withdrew in April\n\
+        P0002,consent,2025-03-01,health-research,declined a copy of the form\n\
+        P0003,consent,2025-03-01,health-research,ward 7\n";
+    let world = hospital();
+    let suspect_rows = |text: &str| {
+        let mut issues = import(&world, "forms.csv", text).unwrap();
+        Vec::from_iter(issues.remove(&(Issue::RefusalInNote, 0)).unwrap_or_default())
+    };
+    assert_eq!(suspect_rows(table), [1, 2]);
+    let request = release(&world, ConsentMode::OptOut);
+    assert_eq!(causes(&world, request), [HoldCause::SkippedPart; 2]);
+    let corrected = format!("{table}P0001,withdrawal,2025-04-01,,\n");
+    assert_eq!(suspect_rows(&corrected), [2]);
+    let mut keeper = world.keeper();
+    keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
+    assert!(suspect_rows(&corrected).is_empty());
+    keeper.turn().unwrap();
+    assert_eq!(absent(&world, request, 1), [1]);
+    import(&world, "forms.csv", &format!("{corrected},,,,P0004 withdrew\n")).unwrap_err();
+}
+
+fn skipped_texts(path: &Path) -> Vec<String> {
+    let (_, skipped) = Discovery::new(&[path.to_owned()]).unwrap().into_parts();
+    skipped.iter().map(|part| part.text().unwrap()).collect()
+}
+
+#[test]
+fn the_comments_of_an_ods_file_are_read_without_its_cells() {
+    let comment = "<office:annotation><dc:date>2025-03-01</dc:date>\
+        <text:p>with<text:span>drew</text:span></text:p></office:annotation>";
+    for (extra, expected) in [(comment, &["withdrew"][..]), ("<draw:line/>", &[])] {
+        let cell = |extra: &str| {
+            let start = "<table:table-cell office:value-type='string'>";
+            format!("{start}{extra}<text:p>a</text:p></table:table-cell>")
+        };
+        let content = format!(
+            "<office:spreadsheet><table:table table:name='Forms'><table:table-row>{}\
+             </table:table-row></table:table></office:spreadsheet>",
+            [extra, ""].map(cell).concat()
+        );
+        let file = tempfile::Builder::new().prefix("forms").suffix(".ods").tempfile().unwrap();
+        let mut zip = zip::ZipWriter::new(file.as_file());
+        let options = zip::write::SimpleFileOptions::default();
+        for (name, text) in [
+            ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
+            ("META-INF/manifest.xml", "<manifest:manifest/>"),
+            ("content.xml", content.as_str()),
+        ] {
+            zip.start_file(name, options.compression_method(zip::CompressionMethod::Stored))
+                .unwrap();
+            zip.write_all(text.as_bytes()).unwrap();
+        }
+        zip.finish().unwrap();
+        assert_eq!(skipped_texts(file.path()), expected);
+    }
+}
+
+#[test]
+fn the_comments_of_an_xls_file_are_read_in_both_encodings() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("visits.xls");
+    std::fs::write(&path, include_bytes!("../../../../deid/sheets/tests/visits.xls")).unwrap();
+    assert!(skipped_texts(&path).is_empty());
+
+    let mut records = Vec::new();
+    let mut plain = cfb::open(&path).unwrap();
+    std::io::copy(&mut plain.open_stream("Workbook").unwrap(), &mut records).unwrap();
+    let end_of_sheet = records.windows(4).rposition(|bytes| bytes == b"\x0a\0\0\0").unwrap();
+    // A text object of four characters: two narrow ones, two wide ones, and their formatting.
+    let comment = b"\xb6\x01\x12\0\0\0\0\0\0\0\0\0\0\0\x04\0\x02\0\0\0\0\0\
+        \x3c\0\x03\0\0P1\x3c\0\x05\0\x01\xa4\x64\xde\x56\x3c\0\x02\0\0x";
+    records.splice(end_of_sheet..end_of_sheet, *comment);
+    let file = std::fs::File::create_new(folder.path().join("noted.xls")).unwrap();
+    let mut noted = cfb::CompoundFile::create_with_version(cfb::Version::V3, file).unwrap();
+    noted.create_stream("Workbook").unwrap().write_all(&records).unwrap();
+    noted.flush().unwrap();
+    assert_eq!(skipped_texts(&folder.path().join("noted.xls")), ["P1撤回"]);
+}
+
+#[test]
+fn the_hidden_sheets_of_a_list_are_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("list.xlsx");
+    save(&path, ("Hidden", "A17"));
+    let (rows, skipped) = collect_skipped(|| List::open(&path, 1 << 20).unwrap().rows().count());
+    let parts = Vec::from_iter(skipped.into_iter().map(|skipped| skipped.part));
+    assert_eq!((rows, parts), (3, vec![Part::HiddenSheet("Hidden".into())]));
 }

@@ -108,7 +108,7 @@ struct Form {
     rows: Vec<Row>,
     /// Whether it denies something, even if that is not recorded.
     refuses: bool,
-    /// Whether it also limits which data the hospital may collect for its datasets.
+    /// Whether its consent ends early, with its permission to collect data.
     limits_collection: bool,
 }
 

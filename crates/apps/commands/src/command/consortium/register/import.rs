@@ -14,10 +14,10 @@ use medveil_custodian::register::{
 use medveil_custodian::store::Store;
 use medveil_deid_core::cell::identity;
 use medveil_errors::message;
-use medveil_ledger::Digest;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::patient::Patient;
+use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, paths};
 use serde::Serialize;
 
@@ -35,13 +35,26 @@ pub struct ImportArgs {
     /// Tables, or FHIR Consent resources as JSON or NDJSON
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// After a restore, go on although decisions are lost, and declare this on the ledger
-    #[arg(long)]
-    accept_loss: bool,
+    #[command(flatten)]
+    confirmations: Confirmations,
     #[command(flatten)]
     batch: BatchArgs,
     #[command(flatten)]
     run: RunArgs,
+}
+
+// What only the steward can know.
+#[derive(Args, Debug, Default)]
+struct Confirmations {
+    /// After a restore, go on although decisions are lost, and declare this on the ledger
+    #[arg(long)]
+    accept_loss: bool,
+    /// For MII consents: the members with the EU's level of data protection, separated by commas
+    #[arg(long, value_name = "MEMBER", value_delimiter = ',')]
+    eu_recipients: Vec<OrganisationId>,
+    /// For MII consents: confirm that your datasets get only data that each form lets you collect
+    #[arg(long)]
+    confirm_collection: bool,
 }
 
 /// `medveil consent record`.
@@ -121,7 +134,7 @@ struct Report<'a> {
 pub fn import(args: &ImportArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
     let job = crate::command::job(&args.run, &never, &|_| ());
-    run(&args.batch, &args.files, args.accept_loss, console, |import| {
+    run(&args.batch, &args.files, &args.confirmations, console, |import| {
         // Every file is read, so that the refusals in all of them hold releases if one fails.
         let results: Vec<_> = args.files.iter().map(|path| import.read(path, &job)).collect();
         results.into_iter().collect()
@@ -141,13 +154,13 @@ pub fn record(args: &RecordArgs, console: &Console) -> Result<(), Failure> {
     fields.class = args.class.as_deref().unwrap_or_default();
     fields.commerce = args.commerce.as_deref().unwrap_or_default();
     fields.until = args.until.as_deref().unwrap_or_default();
-    run(&args.batch, &[], false, console, |import| import.enter(&fields))
+    run(&args.batch, &[], &Confirmations::default(), console, |import| import.enter(&fields))
 }
 
 fn run(
     args: &BatchArgs,
     files: &[PathBuf],
-    accept_loss: bool,
+    confirmations: &Confirmations,
     console: &Console,
     read: impl FnOnce(&mut Import<'_>) -> Result<(), RegisterError>,
 ) -> Result<(), Failure> {
@@ -159,6 +172,15 @@ fn run(
     defaults.form.clone_from(&args.form);
     defaults.digest = args.form_of.as_deref().map(digest_of).transpose()?;
     let (names, store) = (names(&signer, console)?, hospital.store()?);
+    defaults.is_collection_confirmed = confirmations.confirm_collection;
+    defaults.eu_recipients.clone_from(&confirmations.eu_recipients);
+    if let Some(unknown) = defaults.eu_recipients.iter().find(|id| !names.members.contains(*id)) {
+        return Err(Failure::invalid(message!(
+            "consent.input",
+            "--eu-recipients: `{unknown}` is not a member",
+            "--eu-recipients：`{unknown}` 不是联盟成员"
+        )));
+    }
 
     let recorder =
         Recorder::open(&hospital.settings, &hospital.ledger, hospital.id).map_err(failed)?;
@@ -192,7 +214,10 @@ fn run(
                 "未记录任何内容：无效的记录可能是拒绝或撤回"
             )));
         }
-        Ok((import.store(accept_loss).map_err(failed)?, post(&recorder, &signer, console)?))
+        Ok((
+            import.store(confirmations.accept_loss).map_err(failed)?,
+            post(&recorder, &signer, console)?,
+        ))
     });
     let (summary, height) = match recorded {
         Ok(recorded) => recorded,
@@ -304,6 +329,18 @@ impl Finding<'_> {
             Issue::Skipped("status") => {
                 console.text("skipped: not in force by its", "尚未生效，已跳过：")
             }
+            Issue::Skipped("collection") => console.text(
+                "MII consent skipped: it covers only data from its period of collection. If your \
+                 datasets get no others, pass --confirm-collection. Unconfirmed:",
+                "MII 同意已跳过：它只涵盖采集期内的数据。若数据集不含其他数据，\
+                 请加 --confirm-collection。待确认：",
+            ),
+            Issue::Skipped("eu-recipients") => console.text(
+                "MII consent skipped: it covers only recipients with the EU's level of data \
+                 protection. Name them with --eu-recipients. Unconfirmed:",
+                "MII 同意已跳过：它只涵盖达到欧盟数据保护水平的接收方。\
+                 请用 --eu-recipients 列出。待确认：",
+            ),
             Issue::Skipped(_) => console.text(
                 "consent skipped: missing, invalid or unsupported",
                 "同意记录已跳过：字段缺失、无效或不受支持",
@@ -333,10 +370,18 @@ impl Finding<'_> {
                 "该患者较晚签署、范围较窄的同意已取代范围较宽的同意",
             ),
             Issue::CollectionLimits => console.text(
-                "MII Broad Consent recorded for health research. It applies to all of the \
-                 patient's rows, so register only data that the form lets you collect",
-                "已将 MII 泛知情同意记录为同意健康研究。它适用于该患者的全部记录，\
-                 因此请只登记表单允许收集的数据",
+                "MII consent recorded only until its period of collection ends, since it does \
+                 not cover later data (see --confirm-collection)",
+                "MII 同意不涵盖采集期之后的数据，故其效力只记录到采集期结束\
+                 （见 --confirm-collection）",
+            ),
+            Issue::IgnoredColumns => console.text(
+                "columns that start with `_` were not imported, only searched for words of refusal",
+                "以 `_` 开头的列未导入，仅检查了其中是否有表示拒绝或撤回的词语",
+            ),
+            Issue::RefusalInNote => console.text(
+                "a note may report a refusal; releases with its patient wait",
+                "备注可能提到拒绝或撤回，涉及该患者的发布已暂停",
             ),
             Issue::MissingPages => console.text(
                 "this is one page of a search, and others are missing",
@@ -392,6 +437,15 @@ impl Report<'_> {
                 "some refusals match no patient or study; releases wait until you resolve them: \
                  see `medveil consent holds`",
                 "部分拒绝或撤回未匹配到患者或研究，处理之前相关发布暂停：\
+                 请运行 `medveil consent holds`"
+            )));
+        }
+        if self.issues.iter().any(|finding| finding.issue == Issue::RefusalInNote) {
+            return Err(Failure::refusal(message!(
+                "consent.skipped_part",
+                "some notes may report a refusal; record each refusal, or dismiss its hold: see \
+                 `medveil consent holds`",
+                "部分备注可能提到拒绝或撤回；请逐一登记，或解除相应的暂停：\
                  请运行 `medveil consent holds`"
             )));
         }
