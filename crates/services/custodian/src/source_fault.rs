@@ -7,6 +7,7 @@ use std::path::Path;
 
 use crate::changes::{Snapshot, TableSize, display_name, file_at, has_lines};
 use crate::classes::columns::classify;
+use crate::fhir_source::without_quotation;
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
 
@@ -23,8 +24,8 @@ pub(crate) struct SourceFault {
 
 impl From<Reason> for SourceFault {
     fn from(reason: Reason) -> Self {
-        let message = reason.to_string();
-        SourceFault { name: reason.name(), details: message.clone(), message }
+        let details = reason.to_string();
+        SourceFault { name: reason.name(), message: without_quotation(&details).into(), details }
     }
 }
 

@@ -17,7 +17,7 @@ use crate::settings::DAY;
 const SCHEME: &str = "fhir:";
 
 /// The names of the parts after the URL.
-const NAMES: [&str; 11] = [
+const NAMES: [&str; 12] = [
     "types",
     "group",
     "mode",
@@ -29,6 +29,7 @@ const NAMES: [&str; 11] = [
     "scope",
     "token-url",
     "files",
+    "files-sas",
 ];
 
 /// A FHIR server, what is read from it, and the place of the credentials.
@@ -46,6 +47,8 @@ pub(crate) struct Address {
     pub(super) credentials: Option<Credentials>,
     /// The origin of an export's files, if it is not the server's.
     pub(super) files: Option<String>,
+    /// The shared access signature for those files. Azure exports into a private storage account.
+    pub(super) files_sas: Option<Secret>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,6 +113,25 @@ impl Address {
         origin(url) == origin(&self.base)
     }
 
+    /// Whether a type is left out by scopes that name types one by one.
+    pub(super) fn is_out_of_scope(&self, name: &str) -> bool {
+        let Some(Credentials::Smart(SmartClient { scope, .. })) = &self.credentials else {
+            return false;
+        };
+        let has = |name: &str| scope.contains(&format!("system/{name}."));
+        has("Patient") && !has("*") && !has(name)
+    }
+
+    /// The URL of an export's file, with the shared access signature if it is on their host.
+    pub(super) fn signed(&self, url: &str) -> Result<String, Reason> {
+        let Some(place) = self.files_sas.as_ref().filter(|_| origin(url) == self.files) else {
+            return Ok(url.to_owned());
+        };
+        let signature = place.read().map_err(|error| self.denied(error))?;
+        let separator = if url.contains('?') { '&' } else { '?' };
+        Ok(format!("{url}{separator}{}", signature.trim().trim_start_matches('?')))
+    }
+
     /// An answer that cannot be used.
     pub(super) fn invalid(&self, fault: &str) -> Reason {
         Reason::Source { fault: format!("{}: {fault}", self.base) }
@@ -172,6 +194,10 @@ impl FromStr for Address {
         };
         let hours = values.get("hours").map_or(Ok(DAY), |hours| hours.parse());
         let token_url = checked("token-url", &|url| origin(url).is_some())?;
+        let files_sas = secret(&values, "files-sas")?;
+        if files_sas.is_some() && !values.contains_key("files") {
+            return Err(AddressError::Value("files"));
+        }
         Ok(Address {
             text: text.to_owned(),
             base: base.to_owned(),
@@ -185,20 +211,25 @@ impl FromStr for Address {
             hours: hours.map_err(|_| AddressError::Value("hours"))?,
             credentials: credentials(&values, token_url)?,
             files: checked("files", &|url| origin(url).is_some())?.as_deref().and_then(origin),
+            files_sas,
         })
     }
+}
+
+fn secret(
+    values: &BTreeMap<&str, &str>,
+    name: &'static str,
+) -> Result<Option<Secret>, AddressError> {
+    let place = values.get(name).map(|value| Secret::new(name, value));
+    place.transpose().map_err(|_| AddressError::Secret(name))
 }
 
 fn credentials(
     values: &BTreeMap<&str, &str>,
     token_url: Option<String>,
 ) -> Result<Option<Credentials>, AddressError> {
-    let secret = |name: &'static str| {
-        let place = values.get(name).map(|value| Secret::new(name, value));
-        place.transpose().map_err(|_| AddressError::Secret(name))
-    };
     let text = |name: &str| values.get(name).map(|value| (*value).to_owned());
-    match (secret("token")?, text("client"), secret("key")?, text("kid")) {
+    match (secret(values, "token")?, text("client"), secret(values, "key")?, text("kid")) {
         (None, Some(id), Some(key), Some(key_id)) => {
             let scope = text("scope").unwrap_or_else(|| "system/*.read".to_owned());
             Ok(Some(Credentials::Smart(SmartClient { id, key, key_id, scope, token_url })))

@@ -4,29 +4,37 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::time::{Duration, Instant};
 
 use serde::Deserialize;
+use serde_json::Value;
 
-use super::client::{Client, FHIR_JSON, broken, expect_status, header, read_json, retry_after};
+use super::client::{
+    Client, FHIR_JSON, Fault, MAX_PAUSE, broken, expect_status, header, read_json, retry_after,
+};
+use super::references::is_shared;
 use super::resources::Files;
-use crate::error::JobError;
-use crate::reason::Reason;
 use crate::records::MAX_RECORD;
 
 /// The longest time that a server may take to prepare an export.
 const TIMEOUT: Duration = Duration::from_secs(24 * 3600);
-
-/// The most seconds between two status requests, unless the server names its own.
-const MAX_POLL_INTERVAL_S: u64 = 60;
 
 const MAX_REDIRECTS: usize = 3;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Manifest {
-    requires_access_token: bool,
+    /// Oracle Soarian writes it as a string, and older versions of HAPI leave it out.
+    #[serde(default)]
+    requires_access_token: Value,
     output: Vec<Item>,
     /// Files of OperationOutcomes. Version 3 of the standard calls them `outcome`.
     #[serde(default, alias = "outcome")]
-    error: Vec<Item>,
+    error: Option<Vec<Item>>,
+}
+
+impl Manifest {
+    fn requires_token(&self) -> Option<bool> {
+        let stated = &self.requires_access_token;
+        stated.as_bool().or_else(|| stated.as_str()?.to_lowercase().parse().ok())
+    }
 }
 
 #[derive(Deserialize)]
@@ -39,51 +47,76 @@ pub(super) fn export(
     client: &mut Client<'_>,
     types: &[&str],
     files: &mut Files<'_>,
-) -> Result<(), JobError> {
-    let address = client.address;
-    let level = address.group.as_ref().map_or("Patient".to_owned(), |id| format!("Group/{id}"));
-    let url = format!("{}/{level}/$export?_type={}", address.base, types.join(","));
-    let begun = client.get(&url, &[FHIR_JSON, ("prefer", "respond-async")], true)?;
-    expect_status(address, &begun, 202)?;
-    let status = header(&begun, "content-location").map(|link| client.resolve(link));
-    let status = status.ok_or_else(|| address.invalid("the export has no Content-Location"))?;
-    let result = await_manifest(client, &status).map_err(JobError::from).and_then(|manifest| {
-        let mut items = manifest.error.iter().chain(&manifest.output);
-        items.try_for_each(|item| download(client, item, manifest.requires_access_token, files))
+) -> Result<(), Fault> {
+    let own = Vec::from_iter(types.iter().copied().filter(|name| !is_shared(name)));
+    let status = match kick_off(client, types) {
+        // HAPI exports only the types that refer to a patient.
+        Err(fault) if fault.is_refusal() && (1..types.len()).contains(&own.len()) => {
+            kick_off(client, &own)?
+        }
+        begun => begun?,
+    };
+    client.has_export = true;
+    let result = await_manifest(client, &status).and_then(|manifest| {
+        manifest.error.iter().flatten().chain(&manifest.output).try_for_each(|item| {
+            client.retrying(|client| download(client, item, manifest.requires_token(), files))
+        })
     });
     // The export is a copy of all patients' data, which should not stay on the server.
     client.delete(&status);
     result
 }
 
-fn await_manifest(client: &mut Client<'_>, status: &str) -> Result<Manifest, Reason> {
-    let (start, mut pause) = (Instant::now(), 1);
-    while start.elapsed() < TIMEOUT {
-        let answer = client.get(status, &[("accept", "application/json")], true)?;
-        if answer.status() != 202 {
-            return read_json(client.address, answer);
-        }
-        client.wait(retry_after(&answer).unwrap_or(pause).max(1))?;
-        pause = MAX_POLL_INTERVAL_S.min(2 * pause);
-    }
-    Err(client.address.unreachable("the export did not end within a day"))
+/// Begins an export, and returns the URL of its status.
+fn kick_off(client: &mut Client<'_>, types: &[&str]) -> Result<String, Fault> {
+    let address = client.address;
+    let level = address.group.as_ref().map_or("Patient".to_owned(), |id| format!("Group/{id}"));
+    let url = format!("{}/{level}/$export?_type={}", address.base, types.join(","));
+    let begun = client.retrying(|client| {
+        let answer = client.get(&url, &[FHIR_JSON, ("prefer", "respond-async")], true)?;
+        expect_status(address, answer, 202, "check `group=`, `scope=`, `types=` and `mode=`")
+    })?;
+    let status = header(&begun, "content-location").map(|link| client.resolve(link));
+    status.ok_or_else(|| address.invalid("the export has no Content-Location").into())
 }
 
+fn await_manifest(client: &mut Client<'_>, status: &str) -> Result<Manifest, Fault> {
+    let (start, mut pause) = (Instant::now(), 1);
+    while start.elapsed() < TIMEOUT {
+        let manifest = client.retrying(|client| {
+            let answer = client.get(status, &[("accept", "application/json")], true)?;
+            if answer.status() != 202 {
+                return read_json(client.address, answer).map(Some);
+            }
+            client.wait(retry_after(&answer).unwrap_or(pause).max(1))?;
+            Ok(None)
+        })?;
+        if let Some(manifest) = manifest {
+            return Ok(manifest);
+        }
+        pause = MAX_PAUSE.min(2 * pause);
+    }
+    Err(client.address.unreachable("the export did not end within a day").into())
+}
+
+/// Reads one file. It can be repeated, since a resource that comes again replaces the earlier one.
 fn download(
     client: &mut Client<'_>,
     item: &Item,
-    needs_token: bool,
+    requires_token: Option<bool>,
     files: &mut Files<'_>,
-) -> Result<(), JobError> {
+) -> Result<(), Fault> {
     const NDJSON: [(&str, &str); 1] = [("accept", "application/fhir+ndjson")];
-    let address = client.address;
-    let mut answer = client.get(&client.resolve(&item.url), &NDJSON, needs_token)?;
+    let (address, url) = (client.address, client.resolve(&item.url));
+    let needs_token = requires_token.unwrap_or(address.is_own(&url));
+    let mut answer = client.get(&address.signed(&url)?, &NDJSON, needs_token)?;
     for _ in 0..MAX_REDIRECTS {
         let link = header(&answer, "location").filter(|_| answer.status().is_redirection());
         let Some(url) = link.map(|link| client.resolve(link)) else { break };
         answer = client.get(&url, &NDJSON, needs_token && address.is_own(&url))?;
     }
-    expect_status(address, &answer, 200)?;
+    let advice = "a file of the export is not available (Azure's storage needs `files-sas=`)";
+    let answer = expect_status(address, answer, 200, advice)?;
     let (mut body, mut line, mut found) =
         (BufReader::new(answer.into_body().into_reader()), Vec::new(), 0);
     loop {

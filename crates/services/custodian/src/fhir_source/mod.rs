@@ -4,11 +4,13 @@
 //! - It contacts only the hosts that the address names, and follows no link elsewhere.
 //! - The same resources give the same files, in whatever order and pages they come.
 //! - An answer with fewer resources than the server counts is an error, not a smaller dataset.
-//! - No message has a secret, a URL of a page, or words of the server. They may name a patient.
+//! - No message has a secret or the URL of a page. The server's words go only to the steward.
 
 mod address;
 mod bulk;
 mod client;
+mod outcome;
+mod references;
 mod resources;
 mod search;
 mod sign_in;
@@ -25,17 +27,20 @@ use serde_json::Value;
 use self::address::Mode;
 pub(crate) use self::address::{Address, AddressError};
 use self::client::Client;
+pub(crate) use self::outcome::without_quotation;
 use crate::database_source::period;
 use crate::error::JobError;
 use crate::reason::Reason;
 
 /// The types that are read if the server has them, unless the address names others.
-const CLINICAL_TYPES: [&str; 12] = [
+const CLINICAL_TYPES: [&str; 14] = [
     "AllergyIntolerance",
     "Condition",
     "DiagnosticReport",
+    "DocumentReference",
     "Encounter",
     "Immunization",
+    "Medication",
     "MedicationAdministration",
     "MedicationDispense",
     "MedicationRequest",
@@ -108,7 +113,9 @@ fn retrieve(address: &Address, folder: &Path, cancelled: &AtomicBool) -> Result<
     }
     let offered =
         Vec::from_iter(items(&statement, "rest").flat_map(|rest| items(rest, "resource")));
-    let is_offered = |name: &&str| offered.iter().any(|resource| resource["type"] == *name);
+    let is_offered = |name: &&str| {
+        !address.is_out_of_scope(name) && offered.iter().any(|resource| resource["type"] == *name)
+    };
     let types: Vec<&str> = match address.types.is_empty() {
         true => CLINICAL_TYPES.into_iter().filter(is_offered).collect(),
         false => address.types.iter().map(String::as_str).collect(),
@@ -128,21 +135,19 @@ fn retrieve(address: &Address, folder: &Path, cancelled: &AtomicBool) -> Result<
     match address.mode.unwrap_or(if can_export { Mode::Export } else { Mode::Search }) {
         Mode::Export => bulk::export(&mut client, &types, &mut files)?,
         Mode::Search => {
-            types.iter().try_for_each(|name| search::read_all(&mut client, name, &mut files))?;
+            for name in &types {
+                match search::read_all(&mut client, name, &mut files) {
+                    Err(fault) if fault.is_refusal() && references::is_shared(name) => {}
+                    read => read?,
+                }
+            }
         }
     }
+    references::fetch(&mut client, &mut files)?;
     files.finish()
 }
 
 /// The items of an array in a JSON object.
 fn items<'a>(object: &'a Value, name: &str) -> std::slice::Iter<'a, Value> {
     object[name].as_array().map_or(&[][..], Vec::as_slice).iter()
-}
-
-/// Whether an OperationOutcome reports that something is missing.
-fn is_failure(outcome: &Value) -> bool {
-    items(outcome, "issue").any(|issue| {
-        matches!(issue["severity"].as_str(), Some("error" | "fatal"))
-            || matches!(issue["code"].as_str(), Some("too-costly" | "incomplete"))
-    })
 }

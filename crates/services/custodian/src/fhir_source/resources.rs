@@ -1,6 +1,6 @@
 //! Collects the resources of a server into one file for each type, ordered by id.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
@@ -8,7 +8,8 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::address::Address;
-use super::is_failure;
+use super::outcome::Outcome;
+use super::references::{self, DRUGS, Reference};
 use crate::error::{JobError, file_fault};
 
 /// The resources so far. They wait in a file without a name, since they may not fit in memory.
@@ -19,6 +20,7 @@ pub(super) struct Files<'a> {
     size: u64,
     /// The start and the length of each resource in the spool, by type and id.
     places: BTreeMap<String, BTreeMap<String, (u64, u64)>>,
+    referenced: BTreeSet<Reference>,
 }
 
 #[derive(Deserialize)]
@@ -35,19 +37,21 @@ impl<'a> Files<'a> {
         types: &[&str],
     ) -> Result<Self, JobError> {
         let spool = BufWriter::new(tempfile::tempfile_in(folder).map_err(file_fault(folder))?);
-        let places = types.iter().map(|name| ((*name).to_owned(), BTreeMap::new())).collect();
-        Ok(Files { address, folder, spool, size: 0, places })
+        let places =
+            types.iter().chain(&DRUGS).map(|name| ((*name).to_owned(), BTreeMap::new())).collect();
+        Ok(Files { address, folder, spool, size: 0, places, referenced: BTreeSet::new() })
     }
 
     /// Adds a resource of a wanted type. One that comes again replaces the earlier one.
     pub(super) fn add(&mut self, json: &[u8]) -> Result<(), JobError> {
-        let invalid = |fault| JobError::from(self.address.invalid(fault));
+        let invalid = |fault: &str| JobError::from(self.address.invalid(fault));
         let head: Head = serde_json::from_slice(json)
             .map_err(|_| invalid("a resource is damaged or too long"))?;
         if head.resource_type == "OperationOutcome"
-            && is_failure(&serde_json::from_slice(json).unwrap_or_default())
+            && let Some(outcome) = Some(Outcome::parse(json)).filter(Outcome::is_failure)
         {
-            return Err(invalid("it reports that resources are missing; see its own log"));
+            let fault = "it reports that resources are missing; see its own log";
+            return Err(invalid(&format!("{fault}{}", outcome.quote_code())));
         }
         let Some(places) = self.places.get_mut(&head.resource_type) else { return Ok(()) };
         let id = head.id.ok_or_else(|| invalid("a resource has no id"))?;
@@ -55,7 +59,14 @@ impl<'a> Files<'a> {
         self.spool.write_all(&line).map_err(file_fault(self.folder))?;
         places.insert(id, (self.size, line.len() as u64));
         self.size += line.len() as u64;
+        self.referenced.extend(references::find(json, &self.address.base));
         Ok(())
+    }
+
+    /// Takes the next reference to a wanted resource that has not come.
+    pub(super) fn next_missing(&mut self) -> Option<Reference> {
+        std::iter::from_fn(|| self.referenced.pop_first())
+            .find(|(name, id)| self.places.get(name).is_some_and(|ids| !ids.contains_key(id)))
     }
 
     /// The number of distinct resources of a type.
@@ -65,7 +76,7 @@ impl<'a> Files<'a> {
 
     /// Writes the files of the types that have resources.
     pub(super) fn finish(self) -> Result<(), JobError> {
-        let Files { address, folder, spool, size, places } = self;
+        let Files { address, folder, spool, size, places, .. } = self;
         if size == 0 {
             return Err(address.invalid("it has no resources of these types").into());
         }

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::client::Client;
+use super::client::{Client, Fault};
 use super::resources::Files;
-use crate::error::JobError;
 
 /// The resources that are asked for at once. A server may give fewer.
 const PAGE: usize = 500;
@@ -39,7 +38,7 @@ pub(super) fn read_all(
     client: &mut Client<'_>,
     name: &str,
     files: &mut Files<'_>,
-) -> Result<(), JobError> {
+) -> Result<(), Fault> {
     let address = client.address;
     let mut next = Some(format!("{}/{name}?_count={PAGE}", address.base));
     let (mut visited, mut total) = (BTreeSet::new(), None);

@@ -12,8 +12,7 @@ use ureq::http::HeaderValue;
 use zeroize::Zeroizing;
 
 use super::address::{Address, Credentials, SmartClient};
-use super::client::{broken, read_json};
-use crate::reason::Reason;
+use super::client::{Fault, broken, read_json, read_outcome};
 
 /// The lifetime of an assertion in seconds. The limit is 300, by the server's clock.
 const LIFETIME: i64 = 240;
@@ -25,7 +24,7 @@ const P384: usize = 48;
 pub(super) fn authorization(
     address: &Address,
     agent: &Agent,
-) -> Result<Option<HeaderValue>, Reason> {
+) -> Result<Option<HeaderValue>, Fault> {
     let token = match &address.credentials {
         None => return Ok(None),
         Some(Credentials::Token(place)) => place.read().map_err(|error| address.denied(error))?,
@@ -41,7 +40,7 @@ fn request_token(
     address: &Address,
     client: &SmartClient,
     agent: &Agent,
-) -> Result<Zeroizing<String>, Reason> {
+) -> Result<Zeroizing<String>, Fault> {
     let url = client.token_url.clone().map_or_else(|| discover(address, agent), Ok)?;
     let assertion = assertion(client, &url).map_err(|fault| address.denied(fault))?;
     let form = [
@@ -54,15 +53,18 @@ fn request_token(
     let answer = answer.map_err(|error| broken(address, error))?;
     if let status @ (400 | 401 | 403) = answer.status().as_u16() {
         let advice = "check `client`, `key`, `kid`, `scope` and this machine's clock";
-        return Err(address.denied(format!("the sign-in returned {status}; {advice}")));
+        let said = read_outcome(answer).quote();
+        return Err(address
+            .denied(format!("the sign-in returned {status}; {advice}{said}"))
+            .into());
     }
     let granted: Value = read_json(address, answer)?;
     let token = granted["access_token"].as_str().map(|token| Zeroizing::new(token.to_owned()));
-    token.ok_or_else(|| address.denied("the sign-in returned no token"))
+    token.ok_or_else(|| address.denied("the sign-in returned no token").into())
 }
 
 /// The token endpoint that the server names. One on another host must be in the address.
-fn discover(address: &Address, agent: &Agent) -> Result<String, Reason> {
+fn discover(address: &Address, agent: &Agent) -> Result<String, Fault> {
     let url = format!("{}/.well-known/smart-configuration", address.base);
     let answer = agent.get(url).header("accept", "application/json").call();
     let answer = answer.map_err(|error| broken(address, error))?;
@@ -72,7 +74,7 @@ fn discover(address: &Address, agent: &Agent) -> Result<String, Reason> {
     };
     let endpoint = configuration["token_endpoint"].as_str().filter(|url| address.is_own(url));
     endpoint.map(str::to_owned).ok_or_else(|| {
-        address.invalid("it names no token endpoint on its own host; give `token-url=`")
+        address.invalid("it names no token endpoint on its own host; give `token-url=`").into()
     })
 }
 

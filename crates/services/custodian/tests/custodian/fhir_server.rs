@@ -31,6 +31,10 @@ struct State {
     asked: Vec<String>,
     /// Replaces a text in every answer.
     fault: Option<(String, String)>,
+    /// Whole answers, each given once in place of the usual one to a request that starts so.
+    script: Vec<(&'static str, String)>,
+    /// Whether a request had a token.
+    saw_token: bool,
     ended: bool,
 }
 
@@ -81,6 +85,11 @@ impl State {
         let length = header("content-length: ").map_or(0, |length| length.parse().unwrap());
         reader.take(length).read_to_string(&mut body).unwrap();
         let request = head[0].rsplit_once(' ').unwrap().0.replacen("/r4", "", 1);
+        self.saw_token |= header("authorization: ").is_some();
+        if let Some(at) = self.script.iter().position(|(start, _)| request.starts_with(start)) {
+            let _ = stream.write_all(self.script.remove(at).1.as_bytes());
+            return self.asked.push(request);
+        }
         let (status, headers, mut body) = match request.as_str() {
             "GET /.well-known/smart-configuration" => {
                 (200, String::new(), json!({ "token_endpoint": self.url("token") }).to_string())
@@ -213,9 +222,15 @@ fn hospital() -> World {
 /// Reads the server, and returns why the dataset is not up to date. Another `round` makes another
 /// address, as another period would.
 fn read(world: &World, server: &Server, round: u32) -> Option<String> {
+    read_with(world, server, round, "")
+}
+
+/// The same, with further `parts` of the address.
+fn read_with(world: &World, server: &Server, round: u32, parts: &str) -> Option<String> {
     let mut settings = world.settings();
     let (base, hours) = (server.state().base.clone(), u32::MAX - round);
-    let address = format!("fhir:{base};client=medveil;key=file:ehr.pem;kid=k1;hours={hours}");
+    let address =
+        format!("fhir:{base};client=medveil;key=file:ehr.pem;kid=k1;hours={hours};{parts}");
     settings.datasets[0].path = Place::Folder(address.into());
     let (settings, book) = (settings.within(world.home.path()), world.book.clone());
     let mut keeper =
@@ -280,4 +295,89 @@ fn a_faulty_server_is_named_and_the_last_good_version_stays() {
         assert!(!fault.unwrap().1.unwrap().contains("P00"));
     }
     assert_eq!((registered(&world), other.state().asked.len()), ((1, 20), 0));
+}
+
+fn response(status: u16, body: &Value) -> String {
+    let length = body.to_string().len();
+    format!("HTTP/1.1 {status} X\r\nretry-after: 0\r\ncontent-length: {length}\r\n\r\n{body}")
+}
+
+fn failure(status: u16, code: &str, diagnostics: &str) -> String {
+    let issue = json!({ "severity": "error", "code": code, "diagnostics": diagnostics });
+    response(status, &json!({ "resourceType": "OperationOutcome", "issue": [issue] }))
+}
+
+#[test]
+fn an_export_survives_transient_errors_and_a_broken_download() {
+    let (world, server) = (hospital(), Server::start(10, true));
+    let mut script = vec![("GET /status", failure(500, "transient", "")); 7];
+    script.push(("GET /files/Patient", "HTTP/1.1 200 X\r\ncontent-length: 99\r\n\r\n{".into()));
+    script.push(("GET /files/Observation", response(500, &Value::Null)));
+    server.state().script = script;
+    assert_eq!((read(&world, &server, 0), registered(&world)), (None, (1, 20)));
+    let state = server.state();
+    let exports = state.asked.iter().filter(|request| request.contains("$export")).count();
+    assert_eq!((exports, state.script.len()), (1, 0));
+}
+
+#[test]
+fn a_manifest_may_ask_for_the_token_in_a_string_or_not_at_all() {
+    let (world, server) = (hospital(), Server::start(10, true));
+    for (round, habit) in (0..).zip([r#""requiresAccessToken":"true""#, r#""message":"""#]) {
+        server.state().fault = Some((r#""requiresAccessToken":true"#.into(), habit.into()));
+        assert_eq!((read(&world, &server, round), registered(&world)), (None, (1, 20)));
+    }
+}
+
+#[test]
+fn private_files_get_their_signature_and_never_the_token() {
+    let (world, server, storage) = (hospital(), Server::start(1, true), Server::start(0, false));
+    let mut file = tempfile::NamedTempFile::new_in(world.home.path()).unwrap();
+    file.write_all(b"?sp=r&sig=a%2B\n").unwrap();
+    let url = storage.state().url("blob");
+    let manifest = json!({ "requiresAccessToken": false, "output": [{ "url": url }] });
+    server.state().script = vec![("GET /status", response(200, &manifest))];
+    let resource = json!({ "resourceType": "Patient", "id": "P0001" });
+    storage.state().script = vec![("GET /blob?sp=r&sig=a%2B", response(200, &resource))];
+    let parts = format!("files={url};files-sas=file:{}", file.path().display());
+    assert_eq!((read_with(&world, &server, 0, &parts), registered(&world)), (None, (1, 1)));
+    assert!(!storage.state().saw_token);
+}
+
+#[test]
+fn drugs_that_an_export_refuses_are_read_by_their_references() {
+    let (world, server) = (hospital(), Server::start(1, true));
+    let types = ["Patient", "Medication", "MedicationRequest", "DocumentReference"];
+    let rest = json!({ "resource": types.map(|name| json!({ "type": name })) });
+    let statement = json!({ "resourceType": "CapabilityStatement", "rest": [rest] });
+    let order = json!({
+        "resourceType": "MedicationRequest", "id": "m", "subject": { "reference": "Patient/P0001" },
+        "medicationReference": { "reference": server.state().url("Medication/w/_history/2") },
+    });
+    let ingredients = ["Medication/w", "Substance/gone", "Medication/.."]
+        .map(|link| json!({ "itemReference": { "reference": link } }));
+    let drug = json!({ "resourceType": "Medication", "id": "w", "ingredient": ingredients });
+    let refused = "GET /Patient/$export?_type=DocumentReference,Medication,";
+    server.state().script = vec![
+        ("GET /metadata", response(200, &statement)),
+        (refused, failure(400, "processing", "")),
+        ("GET /files/Observation", response(200, &order)),
+        ("GET /Medication/w", response(200, &drug)),
+        ("GET /Substance/gone", failure(404, "not-found", "")),
+    ];
+    assert_eq!((read_with(&world, &server, 0, "mode=export"), registered(&world)), (None, (1, 3)));
+    let state = server.state();
+    assert!(state.script.is_empty());
+    assert_eq!(state.asked.iter().filter(|request| request.contains("/Medication/")).count(), 1);
+}
+
+#[test]
+fn the_steward_gets_the_servers_explanation_without_ids() {
+    let (world, server) = (hospital(), Server::start(1, true));
+    let said = "one export in 24 hours\u{1b};\nlast was Patient/abc P0001";
+    server.state().script = vec![("GET /Patient/$export", failure(400, "business-rule", said))];
+    assert_eq!(read(&world, &server, 0).as_deref(), Some("custodian.source"));
+    let source = world.keeper().store().source(LABEL.parse().unwrap()).unwrap();
+    let fault = source.unwrap().1.unwrap();
+    assert!(fault.ends_with("business-rule: one export in 24 hours; last was … …"), "{fault}");
 }
