@@ -38,3 +38,12 @@ broken=$({
 if tail -n +2 data/north/患者.csv | cut -d, -f1-3 | tr , '\n' | grep . | grep -rlFf - study --include '*.csv'; then
   exit 1
 fi
+
+# A fetch that fails for one hospital keeps the pooled tables, and says that they are outdated.
+cp -r study/omop-5.4 before
+rm study/east/omop/receipt.json
+if as institute release fetch north/pooled --out study --lang en 2>fetch.txt; then
+  exit 1
+fi
+grep -q 'omop-5.4: not updated' fetch.txt
+diff -r before study/omop-5.4

@@ -186,7 +186,7 @@ fn fetch_all(
 ) -> Result<Value, Failure> {
     let (node, mut fetched, mut faults) = (client.signer().client(), Vec::new(), Vec::new());
     let (mut names, mut missing) = (Vec::new(), Vec::new());
-    pool::discard(out)?;
+    pool::before_fetch(out)?;
     for &id in datasets {
         let dataset = get::<Record<Dataset>>(node, &paths::dataset(id), console)?;
         let name = format!("{}/{}", dataset.value.organisation, dataset.value.label);
@@ -214,6 +214,9 @@ fn fetch_all(
         names.push(name);
     }
     let pooled = pool::after_fetch(out, (&names, &missing), is_json, console);
+    if !matches!(pooled, Ok(Some(_))) {
+        pool::warn_if_outdated(out, console);
+    }
     // The duty to delete does not depend on the pooling.
     let deletions = release_deletions::write(out, &names)?;
     if !is_json {

@@ -95,7 +95,7 @@ pub(super) fn await_release(
     signer: &Signer,
     console: &Console,
 ) -> Result<ReleaseId, Failure> {
-    let start = Instant::now();
+    let (start, mut has_told) = (Instant::now(), false);
     loop {
         let (request, parts) = deliveries(id, signer, console)?;
         let part = parts.iter().find(|part| part.dataset == dataset);
@@ -113,6 +113,11 @@ pub(super) fn await_release(
             // Only the next delivery is late. The ledger decides whether this one can be used.
             console.note(obstacle);
             return Ok(ReleaseId::derive(id, dataset));
+        }
+        if !has_told && start.elapsed() > Duration::from_secs(10) {
+            console
+                .note(console.text("waiting for a hospital's release", "正在等待医院生成发布包"));
+            has_told = true;
         }
         std::thread::sleep(Duration::from_millis(500));
     }

@@ -70,18 +70,30 @@ pub(super) fn run(args: &PoolArgs, console: &Console) -> Result<(), Failure> {
     if args.json { console.json(&summary) } else { print(&summary, &args.out, console) }
 }
 
-/// Removes the pooled tables of a fetch, which may hold patients who are about to be withdrawn.
-pub(in crate::command) fn discard(out: &Path) -> Result<(), Failure> {
+/// Refuses a fetch whose pooled tables cannot be replaced, since other files are among them.
+pub(in crate::command) fn before_fetch(out: &Path) -> Result<(), Failure> {
     let folder = out.join(POOLED);
     if folder.exists() {
-        // It refuses a folder in which the recipient has put other files.
-        drop(Stage::new(&folder, &[], true).map_err(Failure::invalid)?);
-        std::fs::remove_dir_all(&folder).map_err(at(&folder))?;
+        Stage::new(&folder, &[], true).map_err(Failure::invalid)?;
     }
     Ok(())
 }
 
-/// Pools the releases of a fetch, if all have arrived and are in the common model.
+/// Warns of pooled tables that a fetch has left as they were.
+pub(in crate::command) fn warn_if_outdated(out: &Path, console: &Console) {
+    let folder = out.join(POOLED);
+    if folder.exists() {
+        let text = console.text(
+            "not updated, so it may hold patients who have withdrawn. Fetch again, or delete them \
+             from it, before you attest a deletion",
+            "未更新，其中可能仍有已撤回的患者。确认删除之前，请重新获取，或自行从中删除这些患者",
+        );
+        console.warn(format!("{}: {text}", folder.display()));
+    }
+}
+
+/// Pools the releases of a fetch, if all have arrived and are in the common model. The earlier
+/// pooled tables stay until the new ones are complete.
 pub(in crate::command) fn after_fetch(
     out: &Path,
     (names, missing): (&[String], &[String]),
@@ -120,10 +132,15 @@ pub(in crate::command) fn after_fetch(
 
 /// The `care_site_id` that the release with this name has in the pooled tables of a fetch.
 pub(in crate::command) fn site_number(out: &Path, name: &str) -> Option<usize> {
-    let own = std::fs::read(out.join(name).join("receipt.json")).ok()?;
+    // The tables may be those of an earlier delivery, which has the same study.
+    let study = |receipt: PathBuf| {
+        let receipt: serde_json::Value =
+            serde_json::from_slice(&std::fs::read(receipt).ok()?).ok()?;
+        receipt.get("study").cloned()
+    };
+    let own = study(out.join(name).join("receipt.json"))?;
     let path = |number: usize| out.join(POOLED).join(format!("about/receipts/site-{number}.json"));
-    let mut receipts = (1..).map_while(|number| std::fs::read(path(number)).ok());
-    receipts.position(|receipt| receipt == own).map(|index| index + 1)
+    (1..).map(path).map_while(study).position(|study| study == own).map(|index| index + 1)
 }
 
 /// The releases in a folder, with their names: the folder itself, or those at `OWNER/LABEL`.
