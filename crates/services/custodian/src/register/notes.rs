@@ -15,8 +15,8 @@ const REFUSALS: &str = "withdr|object|refus|revok|revoc|declin|rescind|retract|c
     optout|opts out|opted|opting|exclu|no longer|not consent|no consent|not agree|disagree|\
     not want|not wish|not release|not share|not use|not include|not for research|no research|\
     her mind|his mind|their mind|changed mind|be removed|be deleted|to stop|dropped out|\
-    widerruf|widerspr|abgelehnt|撤|拒绝|拒絕|不同意|退出|排除|取消|反悔|反对|作废|终止|不再|不愿|\
-    不参加|不得|勿用|要求删除";
+    widerruf|widerspr|abgelehnt|撤|拒绝|拒絕|不同意|退出|排除|取消|反悔|反对|作废|不再|不愿|\
+    不参加|不得发布|不得使用|不得用于|勿用于|终止参|要求删除";
 
 /// Phrases with such a part that report no refusal.
 const HARMLESS: &str = "no objection|not object|not withdr|never withdr|no withdrawal|not refus|\
