@@ -59,6 +59,15 @@ pub enum Notice {
     Formula,
     /// An age was removed, because it and a later date show the patient to be among the oldest.
     ImpliedAge,
+    /// A cell of a confirmed column is certainly of this kind.
+    #[doc(hidden)]
+    Contradiction(Kind),
+    /// A cell of a confirmed column resembles this kind, and was released.
+    #[doc(hidden)]
+    Resemblance(Kind),
+    /// A kept column repeats the protected column with this index.
+    #[doc(hidden)]
+    Copy(usize),
 }
 
 impl Extract {

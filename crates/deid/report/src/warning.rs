@@ -30,6 +30,8 @@ const EMPTY_RECORDS: &str = "empty-records";
 impl Warning {
     /// The codes of the warnings that every front end shows the steward, the gravest first.
     pub const ATTENTION: &[&str] = &[
+        Self::OVERRULED,
+        Self::SUSPECT_CELLS,
         "residual",
         "stray-cells",
         Self::CHANGED_BY_CHECK,
@@ -61,6 +63,12 @@ impl Warning {
     /// The code of the warning that the check has protected or joined a column.
     #[doc(hidden)]
     pub const CHANGED_BY_CHECK: &str = "changed-by-check";
+    /// The code of the warning that the steward has overruled the check.
+    #[doc(hidden)]
+    pub const OVERRULED: &str = "overruled";
+    /// The code of the warning that cells were released although they may identify.
+    #[doc(hidden)]
+    pub const SUSPECT_CELLS: &str = "suspect-cells";
     /// The code of the note that names the columns which inference emptied or pseudonymised.
     #[doc(hidden)]
     pub const GUESSED: &str = "guessed";
@@ -139,6 +147,7 @@ impl Warning {
             "residual" | "stray-cells" | "formulas" | "join-orphans" | "zeros-restored" | "note"
         ) || [Self::CHANGED_BY_CHECK, Self::GUESSED, Self::LOOSE_KEY, Self::QUESTION]
             .contains(&self.code)
+            || self.code == Self::SUSPECT_CELLS
             || matches!(self.code, "merged-patients" | "implied-ages" | "content-lost")
             || [Self::STUDY_DIFFERS, Self::STUDY_RECORD, Self::STUDY_FOLLOWED].contains(&self.code)
     }

@@ -35,6 +35,9 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
     }
     let rules = request.rules();
     let mut sources = intake::list(inputs, scope(rules))?;
+    if rules.follows_dictionary {
+        intake::follow_delimiter(&mut sources, job.hints.delimiter)?;
+    }
     if rules.corrects_reading {
         intake::correct_reading(&mut sources)?;
     }
@@ -65,6 +68,12 @@ pub(super) fn for_receipt(
     let files: BTreeMap<&str, _> = unmoved.chain(by_path).collect();
     let rules = Rules::of_run(plan, study);
     let mut sources = intake::list_as(inputs, scope(rules), as_stored)?;
+    if rules.follows_dictionary && !as_stored {
+        // A stated delimiter is that of every table that is named as a text.
+        let texts = receipt.files.iter().filter(|file| file.path.to_lowercase().contains(".txt"));
+        let mut dialects = texts.filter_map(|file| Dialect::of_source(&file.format));
+        intake::follow_delimiter(&mut sources, dialects.next().map(|dialect| dialect.delimiter))?;
+    }
     if rules.corrects_reading && !as_stored {
         intake::correct_reading(&mut sources)?;
     }

@@ -13,6 +13,8 @@ use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::{Text, Words, words};
 use serde_json::Value;
 
+use crate::check::objections;
+
 /// A join in words.
 pub fn describe_join(join: &Join) -> Words {
     let Join { rows, orphans, .. } = join;
@@ -62,9 +64,16 @@ impl<'a> Review<'a> {
 
     pub(super) fn add_warnings(&mut self, file: &FileReceipt, report: &mut FileReport) {
         let Review { plan, extract, .. } = *self;
-        let notices = extract.notices(&file.path).into_iter();
-        report.warnings.extend(notices.map(|(column, what, row)| notice(plan, &column, what, row)));
-        if let Some(table) = extract.schema().table(&file.path).filter(|_| file.input.records > 0) {
+        let table = extract.schema().table(&file.path);
+        for (column, what, row) in extract.notices(&file.path) {
+            report.warnings.extend(match what {
+                Notice::Contradiction(_) | Notice::Copy(_) => {
+                    table.and_then(|table| unanswered(table, &column, what, row))
+                }
+                _ => Some(notice(plan, &column, what, row)),
+            });
+        }
+        if let Some(table) = table.filter(|_| file.input.records > 0) {
             self.table(table, file, &mut report.warnings);
         }
     }
@@ -219,6 +228,19 @@ fn zeros(column: &Column) -> Warning {
     )
 }
 
+/// Evidence that would stop the release if the column were confirmed.
+fn unanswered(table: &Table, header: &str, notice: Notice, record: u64) -> Option<Warning> {
+    let column = &table.columns[table.position(header)?];
+    let Words { en, zh } = objections::describe(table, notice, record)?;
+    let name = header.escape_debug();
+    let words = words!(
+        "{name} is released, but {en}; correct it with `medveil review`",
+        "{name} 已发布，但{zh}；请用 `medveil review` 更正"
+    );
+    let is_open = !column.reviewed && !column.is_confirmed_by_person();
+    is_open.then_some(Warning { code: Warning::SUSPECT_CELLS, words })
+}
+
 fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
     let (code, Words { en, zh }) = match notice {
         Notice::Residual(kind) => (
@@ -233,6 +255,13 @@ fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
             words(
                 format!("cells of another kind ({kind}) were removed or cleaned"),
                 format!("已删除或清理其他种类的单元格（{}）", kind.title().zh),
+            ),
+        ),
+        Notice::Resemblance(kind) => (
+            Warning::SUSPECT_CELLS,
+            words(
+                format!("cells that resemble another kind ({kind}) were released as confirmed"),
+                format!("部分单元格疑似其他种类（{}），已按确认结果发布", kind.title().zh),
             ),
         ),
         Notice::ImpliedAge => (

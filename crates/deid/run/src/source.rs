@@ -81,6 +81,8 @@ pub struct Source {
     pub(super) rows_above: Option<u32>,
     /// Whether `text` is CSV that was made from parts, JSON lines or a statistical file.
     pub(super) is_converted: bool,
+    /// Whether the user or a container has stated its format.
+    pub(super) is_declared: bool,
     /// The container of a note, unless it is plain text.
     pub(super) container: Option<Container>,
     /// The patient of a note, if the other files of the run know them.
@@ -154,6 +156,7 @@ impl Source {
             origin: None,
             encoding: None,
             is_converted: false,
+            is_declared: false,
             container: None,
             patient: None,
             labels: BTreeMap::new(),
@@ -434,7 +437,7 @@ pub struct Sources {
     pub(super) unpacked_images: NamedCopies,
     /// Files in folders that cannot be read, by name.
     pub(super) unreadable: Vec<(String, SourceError)>,
-    /// Why files were skipped although they may hold data, by name.
+    /// Why files were skipped or read as text although they may hold data, by name.
     pub(super) explanations: Vec<(String, Words)>,
     /// Names in archives that are listed in the wrong code page.
     pub(super) misread_names: intake::MisreadNames,

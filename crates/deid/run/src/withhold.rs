@@ -98,6 +98,7 @@ pub(super) fn scan_readable(
     job: &Job<'_>,
 ) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
     let mut found = intake::list(inputs, Scope::ByContent)?;
+    intake::follow_delimiter(&mut found, job.hints.delimiter)?;
     intake::correct_reading(&mut found)?;
     let (mut unreadable, mut first_error) = (found.take_unreadable(), None);
     let (mut files, mut sources) = (Vec::new(), Vec::new());

@@ -65,7 +65,10 @@ impl Inference {
         let profiles = &profile.columns;
         let names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
         let (standard, (headers, verdicts)) = if weighs_evidence {
-            (Standard::recognise(&names, classifier::standards()), classifier::columns(&profile))
+            (
+                Standard::recognise(&names, classifier::standards()),
+                classifier::columns(&profile, self.classifier),
+            )
         } else {
             (Standard::recognise(&names, frozen::standards()), frozen::columns(&profile))
         };

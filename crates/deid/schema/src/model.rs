@@ -511,6 +511,26 @@ impl Column {
         self.confirmed_by.as_ref().is_some_and(|name| !name.trim().is_empty())
     }
 
+    /// Whether a person has confirmed this entry. A standard cannot vouch for one site's cells.
+    #[doc(hidden)]
+    pub fn is_confirmed_by_person(&self) -> bool {
+        self.is_confirmed() && !self.confirmed_by.iter().any(|name| name.starts_with("standard:"))
+    }
+
+    /// Whether the steward has given a reason to release it against the check.
+    #[doc(hidden)]
+    pub fn is_overruled(&self) -> bool {
+        self.is_confirmed_by_person() && self.overruled.iter().any(|why| !why.trim().is_empty())
+    }
+
+    /// Whether the entry says that its cells are of several kinds, each to be treated as its own.
+    #[doc(hidden)]
+    pub fn is_screened_by_cell(&self) -> bool {
+        let has_results = self.of.is_some() || self.roles.contains(&Role::Results);
+        self.value_type == ValueType::Narrative
+            || self.value_type == ValueType::Mixed && has_results
+    }
+
     /// Whether its kind allows it to hold the results of several items.
     #[doc(hidden)]
     pub fn may_hold_results(&self) -> bool {

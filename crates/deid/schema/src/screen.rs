@@ -51,6 +51,33 @@ pub fn stray(column: &Column, cell: &str, matters: impl Fn(&Kind) -> bool) -> Op
     tests.iter().filter_map(|test| test()).find(matters)
 }
 
+/// Like [`stray`], but only by a form that clinical terms and codes do not have by chance.
+#[doc(hidden)]
+pub fn certainly_stray(
+    column: &Column,
+    cell: &str,
+    matters: impl Fn(&Kind) -> bool,
+) -> Option<Kind> {
+    let value = &*cell::text(cell);
+    if text::number(value).is_some() {
+        // Only a check digit tells a person's number from a long code.
+        let is_code = column.value_type == ValueType::Code && text::is_digits(value);
+        let is_certain = |kind: &Kind| !is_code || *kind == Kind::CnResidentId;
+        return hidden_identifier(value).filter(is_certain).filter(matters);
+    }
+    let has_eponyms = matches!(
+        column.kind,
+        Some(Kind::Diagnosis | Kind::Procedure | Kind::Drug | Kind::Geography | Kind::Institution)
+    );
+    let found = [
+        hidden_identifier(value),
+        has_street(value).then_some(Kind::Address),
+        (!has_eponyms && text::has_full_name(value)).then_some(Kind::PersonName),
+        dates::mentions_day(value).then_some(Kind::EventDate),
+    ];
+    found.into_iter().flatten().find(matters)
+}
+
 /// The doctor or hospital in a value that many patients share.
 fn named_in_category(column: &Column, value: &str) -> Option<Kind> {
     if !matches!(column.value_type, ValueType::Category | ValueType::Mixed) {

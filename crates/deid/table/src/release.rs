@@ -20,6 +20,7 @@ use crate::execute::{self, Rows, Transformed};
 use crate::generalise::{Chosen, Generalisation};
 use crate::linkage::{Follow, Tie, patient_columns};
 use crate::linking::Linking;
+use crate::modelled::{Copies, CopyTest};
 use crate::outcome::TableOutcome;
 use crate::trial::sample_block;
 
@@ -33,6 +34,7 @@ pub(crate) struct Executor<'a> {
     chosen: Option<&'a Chosen>,
     follow: Option<Follow<'a>>,
     linking: Option<Linking<'a>>,
+    copies: CopyTest,
     spec: Spec,
     followed: Followed,
     /// `None` if the records keep their order.
@@ -61,6 +63,7 @@ pub(crate) struct BlockFigures {
     pub(crate) ranks: Vec<u128>,
     pub(crate) counts: Vec<Counts>,
     pub(crate) refused: Vec<Option<(Refusal, u64)>>,
+    pub(crate) copies: Copies,
     pub(crate) part: Part,
     pub(crate) persons: Option<Persons>,
     /// The patients of the released records, if they are counted.
@@ -82,6 +85,7 @@ pub(crate) struct Totals {
     pub(crate) bytes: u64,
     counts: Vec<Counts>,
     refused: Vec<Option<(Refusal, u64)>>,
+    copies: Copies,
     assessor: Assessor,
     persons: Option<Persons>,
     contributions: Option<Contributions>,
@@ -104,7 +108,10 @@ impl<'a> Executor<'a> {
         let follow = ties.and_then(|ties| Follow::new(binding, ties));
         let followed = assessor.followed();
         let linking = Linking::new(terms, binding, chosen);
-        (Executor { terms, binding, chosen, follow, linking, spec, followed, order }, assessor)
+        let copies = CopyTest::new(binding);
+        let executor =
+            Executor { terms, binding, chosen, follow, linking, copies, spec, followed, order };
+        (executor, assessor)
     }
 
     /// Empty totals. `header` is the first leaf of the input, if it has a header.
@@ -119,6 +126,7 @@ impl<'a> Executor<'a> {
             bytes: 0,
             counts: vec![Counts::default(); columns],
             refused: vec![None; columns],
+            copies: Copies::default(),
             assessor,
             persons: self.follow.as_ref().map(Follow::persons),
             contributions: is_counted.then(Contributions::new),
@@ -182,6 +190,7 @@ impl<'a> Executor<'a> {
             ranks: ranks.unwrap_or_default(),
             counts: done.counts.clone(),
             refused: done.refused.clone(),
+            copies: self.copies.block(binding, rows, done, first),
             part,
             persons: self.follow.as_ref().map(|follow| follow.block(binding, rows, records, done)),
             patients: match beside.counted {
@@ -221,6 +230,7 @@ impl Totals {
         for (first, next) in self.refused.iter_mut().zip(block.refused) {
             *first = first.or(next);
         }
+        self.copies.append(block.copies);
         self.assessor.absorb(block.part);
         self.dropped.extend(block.dropped);
         self.followed += block.followed;
@@ -239,6 +249,7 @@ impl Totals {
         binding: Binding,
         generalisation: Option<Generalisation>,
     ) -> TableOutcome {
+        self.copies.report(&binding);
         TableOutcome {
             format,
             patients: patient_columns(&binding),

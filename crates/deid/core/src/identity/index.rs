@@ -33,7 +33,7 @@ pub enum NumberColumn {
     Subject(Option<Kind>),
     /// Another column, with its kind.
     Other(Option<Kind>),
-    /// A key that must stay a unique integer. It is listed in the crosswalk, but never linked.
+    /// An integer key, or one with its own space. It is listed in the crosswalk, but never linked.
     Surrogate,
     /// A field or the path of a document.
     Document,

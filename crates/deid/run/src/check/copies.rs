@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::{Column, ValueType};
+use medveil_schema::{Column, Role, ValueType};
 use medveil_words::{Text, Words, words};
 
 use super::common_days::CommonDays;
@@ -14,7 +14,7 @@ use super::disclosure::{Disclosure, Kept, Protected, Relation};
 use super::durations::Starts;
 use super::question::Answer;
 use super::sample::ColumnSample;
-use super::treatment::{Basis, class, is_impersonal};
+use super::treatment::{Basis, class, is_clinical, is_impersonal};
 use super::{Inspection, Place};
 
 /// Bounds the comparisons in a very wide table. The columns with the most values come first.
@@ -64,12 +64,13 @@ impl<'a> Inspection<'a> {
             let is_shown_age =
                 || protected.iter().any(|(at, it)| *at == place && it.is_shown_age());
             let is_shown = treatment.is_kept() || is_shown_age();
-            if protected.is_empty() || !is_shown || self.is_reviewed(place) {
+            let is_answered = self.is_reviewed(place) && !self.is_confirmed(place);
+            if protected.is_empty() || !is_shown || is_answered {
                 continue;
             }
             let kept = Kept::new(own, treatment.basis);
             let others = protected.iter().filter(|_| treatment.is_kept());
-            let found = others.filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
+            let found = others.filter_map(|of| Some((of, self.disclosure(place, &kept, &of.1)?)));
             let is_age = self.column(place).kind == Some(Kind::Age);
             let may_begin = |at: usize| !is_age || sources[at].2.kind == Some(Kind::BirthDate);
             let is_suspect = suspects.is_some_and(|names| names.contains(&self.column(place).name));
@@ -81,16 +82,40 @@ impl<'a> Inspection<'a> {
                 self.protect(place, (*source, of.sample), &found);
             }
         }
-        let has_several_births = protected.iter().any(|(at, column)| {
+        self.check_births(table, &protected);
+    }
+
+    fn disclosure(
+        &self,
+        place: Place,
+        kept: &Kept<'_>,
+        protected: &Protected<'_>,
+    ) -> Option<Disclosure> {
+        let found = protected.disclosed_by(kept);
+        if !self.follows_dictionary {
+            return found;
+        }
+        let mut found = found.or_else(|| protected.abbreviated_by(kept))?;
+        // A diagnosis may go with an age or a place, and still says more than they do.
+        let is_vouched_for = self.is_confirmed(place) || is_clinical(self.column(place));
+        found.is_firm &= !(is_vouched_for && found.relation == Relation::Determines);
+        Some(found)
+    }
+
+    fn check_births(&mut self, table: usize, protected: &[(Place, Protected<'_>)]) {
+        let several_births = protected.iter().find(|(at, column)| {
             self.column(*at).kind == Some(Kind::BirthDate) && column.varies_within_patients()
         });
-        if let Some((at, _)) = self.owners(table).filter(|_| has_several_births) {
+        if let Some(((at, _), (births, _))) = self.owners(table).zip(several_births) {
             let evidence = words!(
                 "has several birth dates for one number, so different people may get one \
                  pseudonym; if each site counts from 1, export a number that includes the site",
                 "同一编号对应多个出生日期，不同的人可能得到同一假名；若各院区分别编号，\
                  请导出含院区的编号"
             );
+            if self.column(*births).roles.contains(&Role::OwnBirth) {
+                self.dispute((table, at), evidence.clone());
+            }
             self.ask((table, at), Concern::BrokenJoin, evidence, Vec::new());
         }
     }
@@ -147,6 +172,12 @@ impl<'a> Inspection<'a> {
             true => describe(found, &self.column(source).name.escape_debug().to_string()),
             false => describe(found, &self.name(source)),
         };
+        if self.is_confirmed(place) {
+            if found.is_firm && self.treatment(place).basis != Basis::Name {
+                self.dispute(place, evidence);
+            }
+            return;
+        }
         let protect = self.protection(place, after.clone());
         // The plan's author has decided about a column that a rule names.
         let is_free = self.treatment(place).basis != Basis::Name && !before.required;
@@ -208,6 +239,7 @@ fn describe(found: &Disclosure, source: &str) -> Words {
         Relation::Converts(_) => Text::new("gives, in another unit,", "以另一单位重复了"),
         Relation::Contains => Text::new("contains", "包含"),
         Relation::IsPart => Text::new("holds a part of", "含有部分"),
+        Relation::Abbreviates => Text::new("abbreviates", "缩写了"),
         Relation::IsLinear => Text::new("can be converted into", "可换算出"),
         Relation::Relabels => Text::new("is another coding of", "以另一种编码重复了"),
         Relation::Determines => Text::new("determines", "可推出"),

@@ -23,6 +23,8 @@ pub(super) enum Relation {
     Converts(&'static str),
     Contains,
     IsPart,
+    /// Initials or a phonetic code of a name.
+    Abbreviates,
     IsLinear,
     /// Other labels for the same groups.
     Relabels,
@@ -141,6 +143,30 @@ impl<'a> Protected<'a> {
         let found = self.linear(kept, &pairs).or_else(|| self.excerpted(kept, &pairs));
         let found = found.or_else(|| self.date_part(kept, &pairs));
         found.or_else(|| self.dependent(kept, &pairs)).or_else(|| self.copied_in_a_stretch(kept))
+    }
+
+    /// Initials, Soundex codes and pinyin codes all begin with a letter that follows from the
+    /// name's first. Each name counts once, because a doctor's name also fixes the department.
+    pub(super) fn abbreviated_by(&self, kept: &Kept<'_>) -> Option<Disclosure> {
+        if self.column.kind != Some(Kind::PersonName) || !self.is_hidden() {
+            return None;
+        }
+        let initial = |text: &str| {
+            let letter = text.chars().next().filter(|letter| letter.is_alphabetic())?;
+            u16::try_from(letter.to_ascii_uppercase()).ok()
+        };
+        let mut seen = BTreeSet::new();
+        let initials = |row: &usize| {
+            let pair = initial(self.sample.text(*row)).zip(initial(kept.sample.text(*row)))?;
+            seen.insert(self.sample.rows[*row]).then_some(pair)
+        };
+        let pairs: Vec<Pair> = self.rows.iter().filter_map(initials).collect();
+        if count_distinct(pairs.iter().map(|pair| pair.1).collect()) < 6 {
+            return None;
+        }
+        let support = mostly(&pairs, 6, |(own, other)| Some(own == other))
+            .or_else(|| determines(pairs.iter().copied()))?;
+        Some(Disclosure { relation: Relation::Abbreviates, support, is_firm: true })
     }
 
     /// A copy in consecutive rows only, as when a later export has filled the column differently.

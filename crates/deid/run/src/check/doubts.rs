@@ -1,6 +1,7 @@
 //! Turns the classifier's doubts into questions.
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::detect::header_kind;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Assessment, Clue, Doubt, Topic, ValueType};
 use medveil_words::{Words, words};
@@ -48,6 +49,15 @@ impl Inspection<'_> {
         places.filter(|place| self.may_change && !self.is_reviewed(*place)).map(refusal).collect()
     }
 
+    /// Whether a column counts as text only because nothing else fits. The cleaner needs sentences,
+    /// and would release most of a list of streets.
+    fn may_be_no_text(&self, place: Place) -> bool {
+        let is_brief = |text: &str| text.len() <= 60 && !text.contains('。');
+        self.follows_dictionary
+            && header_kind(&self.column(place).name) != Some(Kind::FreeText)
+            && self.sample(place).percent(is_brief) >= 70
+    }
+
     fn find(&self, file: &str, name: &str) -> Option<Place> {
         let table = self.tables.binary_search_by(|table| table.file.as_str().cmp(file)).ok()?;
         let column = self.tables[table].position(name)?;
@@ -77,7 +87,10 @@ impl Inspection<'_> {
             }
             let is_screened = other.value_type == ValueType::Narrative;
             if doubt.topic == Topic::Kind && is_screened && now.change != Change::Removed {
-                return;
+                if !self.may_be_no_text(place) {
+                    return;
+                }
+                concern = Concern::TypedText;
             }
             if doubt.topic == Topic::Kind && otherwise.change == Change::Removed && !now.is_kept() {
                 concern = Concern::PossibleLeak;

@@ -58,6 +58,8 @@ pub(super) struct Inclusion {
 pub(super) struct Candidates<'a> {
     pub(super) all: Vec<Candidate<'a>>,
     parents: HashMap<u64, Vec<usize>>,
+    /// Whether numbers among other codes count as numbers. ICD-9 has `4019` and `V5861`.
+    reads_mixed_codes: bool,
 }
 
 /// Bounds the work for each column where many tables number their rows from 1.
@@ -88,7 +90,7 @@ impl<'a> Candidate<'a> {
 }
 
 impl<'a> Candidates<'a> {
-    pub(super) fn new(all: Vec<Candidate<'a>>) -> Self {
+    pub(super) fn new(all: Vec<Candidate<'a>>, reads_mixed_codes: bool) -> Self {
         let mut parents: HashMap<u64, Vec<usize>> = HashMap::new();
         for (at, parent) in all.iter().enumerate().filter(|(_, column)| column.is_parent) {
             for hash in &parent.values.hashes {
@@ -96,7 +98,7 @@ impl<'a> Candidates<'a> {
                 holders.extend((holders.len() < PARENTS_PER_VALUE).then_some(at));
             }
         }
-        Candidates { all, parents }
+        Candidates { all, parents, reads_mixed_codes }
     }
 
     /// The parents that have nine in ten of a column's values: the strongest, then the smallest.
@@ -124,7 +126,9 @@ impl<'a> Candidates<'a> {
             }
             let is_partial = missing * 9 > shared.len();
             let is_enough = may_be_partial && shared.len() >= 10 && missing <= 2 * shared.len();
-            let strength = (!is_partial || is_enough).then(|| strength(own, other, &shared))??;
+            let are_numbers = self.reads_mixed_codes || own.integers.is_some();
+            let strength = || strength(own, other, &shared, are_numbers);
+            let strength = (!is_partial || is_enough).then(strength)??;
             let found = Inclusion { parent, strength, shared: shared.len(), is_partial };
             let needs_proof = is_partial || own.exposure == Exposure::Cleaned;
             (!needs_proof || may_be_partial && strength == Strength::Distinctive).then_some(found)
@@ -148,8 +152,13 @@ pub(super) fn lookups<'a>(
 }
 
 /// `None` for two counters that start alike: one of them always includes the other.
-fn strength(child: &Candidate<'_>, parent: &Candidate<'_>, shared: &[&str]) -> Option<Strength> {
-    let (Some(_), Some(all)) = (&child.integers, &parent.integers) else {
+fn strength(
+    child: &Candidate<'_>,
+    parent: &Candidate<'_>,
+    shared: &[&str],
+    are_numbers: bool,
+) -> Option<Strength> {
+    let Some(all) = parent.integers.as_ref().filter(|_| are_numbers) else {
         let is_long = shared.iter().all(|text| text.len() >= 3);
         return (is_long && shared.len() >= 3).then_some(Strength::Distinctive);
     };

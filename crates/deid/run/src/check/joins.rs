@@ -15,7 +15,7 @@ use super::inclusion::{Candidate, Candidates, Exposure, Inclusion, Strength, loo
 use super::outcome::{Join, JoinSide};
 use super::question::Answer;
 use super::sample::ColumnSample;
-use super::treatment::{Basis, class};
+use super::treatment::{Basis, class, is_clinical};
 use super::{Inspection, Place, edited};
 
 /// The number of shared values whose released forms are compared.
@@ -50,8 +50,8 @@ impl<'a> Inspection<'a> {
 
     /// Returns each referencing column with its parent.
     pub(super) fn check_joins(&mut self) -> BTreeMap<Place, Place> {
-        let candidates =
-            Candidates::new(self.places().filter_map(|at| self.candidate(at)).collect());
+        let candidates = self.places().filter_map(|at| self.candidate(at)).collect();
+        let candidates = Candidates::new(candidates, self.follows_dictionary);
         let (mut primaries, mut referenced) = (BTreeMap::new(), BTreeSet::new());
         for place in self.places() {
             match self.column(place) {
@@ -101,6 +101,22 @@ impl<'a> Inspection<'a> {
         let place = |found: &Inclusion| all.all[found.parent].place;
         let mut found = all.including(at);
         let own = self.treatment(child);
+        if self.follows_dictionary && is_clinical(self.column(child)) {
+            found.retain(|found| {
+                found.strength == Strength::Distinctive && !found.is_partial
+                    || self.treatment(place(found)).is_kept()
+            });
+        }
+        if own.is_kept() && own.basis != Basis::Name && self.is_confirmed(child) {
+            let leak = found.iter().find(|found| self.shows_identifiers(place(found), found));
+            if let Some(name) = leak.map(|found| self.name(place(found))) {
+                let evidence = words!(
+                    "has the values of the protected column `{name}`",
+                    "含有受保护的列“{name}”的取值"
+                );
+                self.dispute(child, evidence);
+            }
+        }
         let agrees = |found: &&Inclusion| {
             let other = (&self.treatment(place(found)), self.column(place(found)));
             own.agrees(self.column(child), other)
@@ -154,6 +170,34 @@ impl<'a> Inspection<'a> {
         }
         self.ask_about_join(child, &parents, is_broken, is_firm && !is_anchor);
         is_broken.then_some(parent)
+    }
+
+    /// Whether an inclusion proves that a column has the identifiers of patients or their records.
+    fn shows_identifiers(&self, parent: Place, found: &Inclusion) -> bool {
+        let is_proof = match found.strength {
+            Strength::Distinctive => true,
+            // Years and weights lie in blocks of four digits too.
+            Strength::SameBlock => {
+                self.is_patient(parent)
+                    && found.shared >= 5
+                    && self.sample(parent).percent(|number| number.len() > 4) == 100
+            }
+            Strength::SameRange | Strength::Chance => false,
+        };
+        is_proof
+            && class(self.column(parent)) == Some(Class::DirectIdentifier)
+            && !self.tables[parent.0].reference
+            && !self.treatment(parent).is_kept()
+    }
+
+    /// Whether a person has confirmed any part of the join that a column has.
+    fn has_confirmed_join(&self, place: Place) -> bool {
+        let key = &self.column(place).key;
+        let is_confirmed = |at: Place| {
+            let is_declared = || self.declared(at).is_some_and(|entry| entry.key.is_some());
+            self.is_confirmed(at) || self.tables[at.0].confirmed_by.is_some() && is_declared()
+        };
+        key.is_some() && self.places().filter(|at| self.column(*at).key == *key).any(is_confirmed)
     }
 
     /// Whether an inclusion between columns with different treatments deserves attention.
@@ -221,10 +265,13 @@ impl<'a> Inspection<'a> {
         let joined = referencing(self.column(child), self.column(parent));
         let can_repair = other.change.is_token()
             && own.basis != Basis::Name
+            && !self.has_confirmed_join(child)
             && self.treatment_of(child.0, &joined).agrees(&joined, (&other, self.column(parent)));
         let concern = if is_firm && can_repair && self.may_change {
             for (place, column) in self.joined_columns(child, parent) {
-                self.tables[place.0].columns[place.1] = column;
+                if !self.is_confirmed(place) {
+                    self.tables[place.0].columns[place.1] = column;
+                }
             }
             let Words { en, zh } = &evidence;
             let change = words!("{en}, so it gets the same pseudonyms", "{zh}，因此使用相同的假名");
@@ -299,7 +346,9 @@ impl<'a> Inspection<'a> {
             }
             let (key, is_patient) = (column.key.clone(), self.is_patient(parent));
             for (at, table) in self.tables.iter_mut().enumerate() {
-                let is_open = |table: &Table| table.link().is_none() && !table.reference;
+                let is_open = |table: &Table| {
+                    table.link().is_none() && !table.reference && table.confirmed_by.is_none()
+                };
                 let link = table.columns.iter().find(|column| column.key == key);
                 if let Some(name) = link.filter(|_| is_open(table)).map(|link| link.name.clone()) {
                     *(if is_patient { &mut table.patient } else { &mut table.through }) =
@@ -323,10 +372,14 @@ impl<'a> Inspection<'a> {
         let treatment = self.treatment(child);
         let is_planned = treatment.change != Change::Removed
             && treatment.agrees(self.column(child), (&self.treatment(parent), self.column(parent)));
+        let leaves = |place: Place| self.treatment(place).change != Change::Removed;
+        let key = &self.column(child).key;
+        let is_declared = key.is_some() && *key == self.column(parent).key;
         Join {
             child: side(child, ours),
             parent: side(parent, theirs),
             is_planned,
+            is_required: is_declared && self.is_confirmed(child) && leaves(child) && leaves(parent),
             compared: lookups(own, other).count(),
             missing: lookups(own, other).filter(|(_, found)| found.is_none()).count(),
             is_sampled: own.level > 0 || other.level > 0,
@@ -348,6 +401,8 @@ pub(super) fn referencing(column: &Column, target: &Column) -> Column {
     edited(target.clone(), |new| {
         (new.name, new.label) = (column.name.clone(), column.label.clone());
         (new.required, new.reviewed, new.primary) = (column.required, false, false);
+        (new.confirmed_by, new.overruled, new.known_as) = (None, None, None);
+        (new.roles, new.fact, new.series) = Default::default();
         // As a second number of the row's patient, a mother's number would merge her with her baby.
         if new.kind.map(Kind::namespace) == Some(Kind::UniqueId.namespace()) {
             new.kind = Some(Kind::UniqueId);

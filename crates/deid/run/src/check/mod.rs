@@ -17,6 +17,7 @@
 mod answers;
 mod common_days;
 mod concern;
+mod contents;
 mod copies;
 mod dependence;
 mod disclosure;
@@ -25,6 +26,7 @@ mod durations;
 mod guesses;
 mod inclusion;
 mod joins;
+pub(crate) mod objections;
 mod outcome;
 mod question;
 mod sample;
@@ -40,6 +42,7 @@ use medveil_report::{Report, Warning};
 use medveil_schema::{Column, Schema, Table};
 use medveil_words::{Text, Words, words};
 
+use self::objections::Dispute;
 pub(crate) use self::outcome::{Findings, JoinOutputs};
 pub use self::question::{Answer, Question};
 use self::sample::ColumnSample;
@@ -62,6 +65,7 @@ pub(crate) fn inspect(
         plan: request.plan,
         study: request.study,
         may_change: request.rules().checks_release,
+        follows_dictionary: request.rules().follows_dictionary,
         tables: inferred.tables().to_vec(),
         declared,
         samples,
@@ -72,6 +76,7 @@ pub(crate) fn inspect(
             .collect(),
         asked: BTreeSet::new(),
         questions: Vec::new(),
+        disputes: Vec::new(),
         warnings: Vec::new(),
         emptied_durations: BTreeSet::new(),
     };
@@ -87,23 +92,29 @@ pub(crate) fn inspect(
     for table in 0..inspection.tables.len() {
         inspection.check_copies(table, inspection.partner(table, &parents), &common);
     }
+    if inspection.follows_dictionary {
+        inspection.check_contents();
+    }
     inspection.ask_about_recalled();
     let doubts = inferred.doubts();
-    let refusals = inspection.merged_patients(&doubts);
+    let mut refusals = inspection.merged_patients(&doubts);
     inspection.ask_about_doubts(&doubts);
     inspection.check_guesses(&joins);
     inspection.check_measurability();
     inspection.name_uncompared();
-    let Inspection { tables, questions, warnings, emptied_durations, .. } = inspection;
+    let Inspection { tables, questions, disputes, warnings, emptied_durations, .. } = inspection;
+    let schema = Schema::new(tables).with_assessments(inferred);
+    refusals.extend(objections::refusals(&schema, &disputes));
     let findings = Findings {
-        is_checked: !tables.is_empty(),
+        is_checked: !schema.tables().is_empty(),
         questions: concern::rank(questions),
+        disputes,
         joins,
         warnings,
         refusals,
         emptied_durations,
     };
-    (Schema::new(tables).with_assessments(inferred), findings)
+    (schema, findings)
 }
 
 /// Refuses an answer about a column that its table no longer has.
@@ -133,8 +144,8 @@ pub(crate) fn check_answers(declared: &Schema, samples: &Samples) -> Result<(), 
     Ok(())
 }
 
-/// Refuses a run that would merge different patients, and one that requires answers to all
-/// questions while any is open.
+/// Refuses a run that would merge different patients or whose samples refute a confirmed entry, and
+/// one that requires answers to all questions while any is open.
 pub(crate) fn require_review(request: &Request<'_>, found: &Findings) -> Result<(), DatasetError> {
     let is_required = request.study.extract().is_some_and(|given| given.requires_review());
     let mut reasons = found.refusals.clone();
@@ -161,6 +172,7 @@ struct Inspection<'a> {
     study: &'a Study,
     /// Older rules must repeat their releases, so under them the check only reports.
     may_change: bool,
+    follows_dictionary: bool,
     tables: Vec<Table>,
     /// The steward's declarations, by input file.
     declared: &'a Schema,
@@ -171,6 +183,7 @@ struct Inspection<'a> {
     input_names: BTreeMap<&'a str, &'a str>,
     asked: BTreeSet<Place>,
     questions: Vec<Question>,
+    disputes: Vec<Dispute>,
     warnings: Vec<(String, Warning)>,
     emptied_durations: BTreeSet<String>,
 }
@@ -223,8 +236,21 @@ impl<'a> Inspection<'a> {
         Some(&table.columns[table.position(&self.column(place).name)?])
     }
 
+    /// Whether the steward has decided about a column. It is then neither questioned nor changed.
     fn is_reviewed(&self, place: Place) -> bool {
-        self.declared(place).is_some_and(|column| column.reviewed)
+        self.is_confirmed(place) || self.declared(place).is_some_and(|column| column.reviewed)
+    }
+
+    fn is_confirmed(&self, place: Place) -> bool {
+        self.follows_dictionary && self.column(place).is_confirmed_by_person()
+    }
+
+    /// Notes firm evidence against a column, if it is confirmed.
+    fn dispute(&mut self, place: Place, evidence: Words) {
+        if self.is_confirmed(place) {
+            let (file, header) = (&self.tables[place.0].file, &self.column(place).name);
+            self.disputes.push((file.clone(), header.clone(), evidence));
+        }
     }
 
     /// `remove` holds also in an entry that leaves the rest to inference.

@@ -9,6 +9,7 @@ use medveil_schema::Table;
 use medveil_table::{Fate, TableOutcome};
 use medveil_words::{Text, Words, counted, words};
 
+use super::objections::Dispute;
 use super::question::{MAX_QUESTIONS, Question};
 use super::treatment::released;
 
@@ -19,6 +20,8 @@ pub(crate) struct Findings {
     pub(super) is_checked: bool,
     /// The most urgent first.
     pub(super) questions: Vec<Question>,
+    /// What the samples show against confirmed entries, whether overruled or not.
+    pub(crate) disputes: Vec<Dispute>,
     pub(super) joins: Vec<Join>,
     /// The changes that the check has made, and the guesses, each with its file.
     pub(super) warnings: Vec<(String, Warning)>,
@@ -34,6 +37,8 @@ pub(super) struct Join {
     pub(super) parent: JoinSide,
     /// Whether the plan treats both alike. This decides where no released values can be compared.
     pub(super) is_planned: bool,
+    /// Whether a confirmed entry declares it, and both sides leave.
+    pub(super) is_required: bool,
     /// The number of the child's values that were looked up, and of those that the parent lacks.
     pub(super) compared: usize,
     pub(super) missing: usize,
@@ -131,6 +136,21 @@ impl Findings {
     /// The number of open questions; `None` if nothing was checked.
     pub(crate) fn open_questions(&self) -> Option<usize> {
         self.is_checked.then(|| self.questions().len())
+    }
+
+    /// The confirmed joins that the release has broken.
+    pub(crate) fn broken_joins(&self, outputs: &JoinOutputs) -> Vec<Dispute> {
+        let joins = self.joins.iter().enumerate();
+        let broken = joins.filter(|(at, join)| join.is_required && !outputs.holds(*at, join));
+        let dispute = |Join { child, parent, .. }: &Join| {
+            let other = &parent.qualified;
+            let evidence = words!(
+                "would no longer join {other}, because the two columns are treated differently",
+                "与 {other} 的处理方式不同，两者将无法关联"
+            );
+            (child.file.clone(), child.header.clone(), evidence)
+        };
+        broken.map(|(_, join)| dispute(join)).collect()
     }
 
     /// Adds the findings to the reports. They replace the verdicts on the schema's own joins.

@@ -84,6 +84,11 @@ pub(super) fn is_impersonal(table: &Table, column: &Column) -> bool {
     table.reference || column.value_type == ValueType::Public
 }
 
+/// Whether a column has diagnoses, procedures, drugs or results.
+pub(super) fn is_clinical(column: &Column) -> bool {
+    class(column) == Some(Class::Sensitive)
+}
+
 pub(super) fn class(column: &Column) -> Option<Class> {
     column.kind.map(Kind::class)
 }
@@ -110,7 +115,7 @@ fn is_modelled(plan: &Plan, table: &Table, column: &Column) -> bool {
     let knows = privacy.knows.unwrap_or(Knows::Demographics);
     !table.reference
         && match &privacy.quasi_identifiers[..] {
-            [] => column.kind.is_some_and(|kind| knows.of(kind)),
+            [] => column.kind.is_some_and(|kind| knows.of(kind)) || column.is_demographic(),
             named => named.iter().any(|name| same_header(name, &column.name)),
         }
 }

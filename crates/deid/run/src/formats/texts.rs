@@ -404,6 +404,18 @@ pub(crate) fn is_delimited(head: &[u8]) -> bool {
     !lines.iter().any(|line| line.contains('\0')) && are_rows(&lines)
 }
 
+/// Whether this delimiter parts the first line into names, and most other lines into as many cells.
+pub(crate) fn has_columns(head: &[u8], delimiter: u8) -> bool {
+    let lines = if head.contains(&delimiter) { first_lines(head) } else { Vec::new() };
+    let ([header, rows @ ..], delimiter) = (&lines[..], char::from(delimiter)) else {
+        return false;
+    };
+    // Some exports end each row with a delimiter.
+    let columns = header.split(delimiter).count();
+    let fits = |row: &&String| (columns..=columns + 1).contains(&row.split(delimiter).count());
+    !is_narrative(header, delimiter) && rows.iter().filter(fits).count() * 4 > rows.len() * 3
+}
+
 fn first_lines(head: &[u8]) -> Vec<String> {
     const LINES: usize = 40;
     // The last line may be cut off, even within a letter.

@@ -144,6 +144,7 @@ impl Entry {
                 None => self.name.clone(),
             };
         let mut source = Source::new(self.path.clone(), name, format, inner.size().map_err(fail)?);
+        source.is_declared = declared.is_some();
         (source.text, source.container) = (inner.content, container);
         if compression != Packing::Plain {
             source.packing = Packing::of_name(Path::new(&source.name));

@@ -31,6 +31,7 @@ use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::Spool;
 pub(super) use code_page::MisreadNames;
+pub(super) use delimiters::follow_delimiter;
 pub(super) use headers::correct_reading;
 pub(super) use side_files::is_housekeeping;
 
@@ -39,6 +40,7 @@ mod code_page;
 pub(super) mod comments;
 pub(super) mod converted;
 pub(super) mod declared;
+mod delimiters;
 mod discs;
 mod entry;
 pub(super) mod full_text;

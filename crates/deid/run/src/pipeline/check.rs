@@ -11,6 +11,7 @@ use medveil_words::Words;
 
 use super::release::{Details, Release, ReleasedPatients, compares_tables};
 use super::schema::Schema;
+use crate::check::objections;
 use crate::cluster;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
@@ -44,6 +45,9 @@ impl<'a> Check<'a> {
             None => report,
         };
         let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
+        if request.rules().follows_dictionary {
+            test_dictionary(schema, &details, &mut report);
+        }
         if let Some(recoding) = recoding {
             add_recoding_refusals(request, recoding, &mut report);
         }
@@ -109,6 +113,17 @@ fn compare_patients(
         compared.loss = linked::loss_of_one(&report.files, records, contributions);
     }
     Ok(compared)
+}
+
+/// Holds the confirmed entries against what was written.
+fn test_dictionary(schema: &Schema<'_>, details: &Details, report: &mut Report) {
+    let mut disputes = objections::in_written_rows(&schema.extract);
+    disputes.extend(details.broken_joins.iter().chain(&schema.findings.disputes).cloned());
+    let dictionary = schema.extract.schema();
+    objections::record_overrulings(dictionary, &disputes, &mut report.files);
+    for reason in objections::refusals(dictionary, &disputes) {
+        add_breach(report, Some(reason));
+    }
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {

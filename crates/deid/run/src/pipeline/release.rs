@@ -18,6 +18,7 @@ use super::bound_plan::BoundPlan;
 use super::recoding::Recoding;
 use super::schema::Schema;
 use crate::check::JoinOutputs;
+use crate::check::objections::Dispute;
 use crate::dictionary::{self, Dictionary};
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
@@ -64,6 +65,7 @@ pub(super) struct Details {
     pub(super) dropped: BTreeMap<String, Vec<u64>>,
     pub(super) image_origins: Vec<u64>,
     pub(super) unused_rules: Vec<usize>,
+    pub(super) broken_joins: Vec<Dispute>,
 }
 
 impl<'a> Release<'a> {
@@ -250,6 +252,7 @@ impl<'a> Writer<'a> {
             first.warnings.extend(schema.identity_warnings.iter().cloned());
         }
         schema.findings.add_warnings(&joins, &mut reports);
+        details.broken_joins = schema.findings.broken_joins(&joins);
         earlier.warn_of_changed_pseudonyms(request, &mut reports);
         let assessed = |file: &FileReport| Some((file.path.clone(), file.assessment.clone()?));
         let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();

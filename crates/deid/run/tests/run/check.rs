@@ -1,5 +1,8 @@
 //! The check of a release against its input, and its questions.
 
+mod confirmed;
+mod drafts;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
@@ -130,6 +133,13 @@ impl Extract {
         dataset::questions(&request, &job(&AtomicBool::new(false))).expect("readable tables")
     }
 
+    fn verifies(&self) -> bool {
+        let (inputs, key) = (&[self.path("in")], &MasterKey::from_bytes(KEY));
+        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+        let (receipt, never) = (self.path("out/receipt.json"), AtomicBool::new(false));
+        dataset::verify(&receipt, Some(&rerun), &job(&never)).expect("a readable receipt").holds()
+    }
+
     /// The cells of a column, sorted.
     fn cells(&self, side: &str, place: &str) -> Vec<String> {
         let (table, column) = place.split_once('.').expect("table.column");
@@ -215,10 +225,7 @@ fn copy_of_an_age_is_top_coded_and_the_receipt_repeats_it() {
     let released = extract.run(SAFE_HARBOR).unwrap();
     assert_eq!(extract.cells("out", "t.zq"), extract.cells("out", "t.age"));
     assert!(!extract.is_kept("t.zq") && released.receipt.open_questions().is_some());
-    let (inputs, key) = (&[extract.path("in")], &MasterKey::from_bytes(KEY));
-    let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
-    let (receipt, never) = (extract.path("out/receipt.json"), AtomicBool::new(false));
-    assert!(dataset::verify(&receipt, Some(&rerun), &job(&never)).unwrap().holds());
+    assert!(extract.verifies());
 }
 
 #[test]

@@ -26,6 +26,7 @@ mod patients;
 mod readers;
 mod references;
 mod relatives;
+mod second_look;
 mod sites;
 mod stays;
 #[cfg(test)]
@@ -46,6 +47,7 @@ pub(crate) use self::stays::propose as propose_stay;
 use crate::draft::{Draft, Verdict};
 use crate::evidence::Assessment;
 use crate::header::Header;
+use crate::infer::Classifier;
 use crate::keys::Keys;
 use crate::model::table_name;
 use crate::profile::Profile;
@@ -77,12 +79,15 @@ pub(crate) fn announced(item: &str) -> Option<Kind> {
 }
 
 /// Judges the columns of a table, each by itself and then beside the others.
-pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
+pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>, Vec<Verdict>) {
     let (table, profiles) = (table_name(&profile.file), &profile.columns);
     let headers: Vec<Header> = profiles.iter().map(|column| header(&column.finding.name)).collect();
     let mut verdicts = Vec::with_capacity(profiles.len());
     for (column, header) in profiles.iter().zip(&headers) {
         let mut verdict = weigh::by_name(column, header);
+        if classifier == Classifier::Dictionary {
+            second_look::revise(&readers::Candidate::bare(column, header), &mut verdict);
+        }
         if let Some(label) = profile.labels.get(&column.finding.name) {
             weigh::by_label(column, label, &mut verdict);
         }

@@ -36,10 +36,10 @@ pub(super) fn fate(
     let action = in_space.as_deref().unwrap_or(action);
     let role = if name == "lookup" {
         NumberColumn::in_table(column.kind, is_subject)
-    } else if column.integer {
+    } else if column.integer || column.space.is_some() {
         is_subject.then_some(NumberColumn::Surrogate)
     } else {
-        NumberColumn::in_table(column.kind, is_subject).filter(|_| column.space.is_none())
+        NumberColumn::in_table(column.kind, is_subject)
     };
     let key = |inner: Box<dyn Transform>| Key {
         inner: PatientIndex::bind(site.study.patients(), role, inner),

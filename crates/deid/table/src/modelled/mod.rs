@@ -7,9 +7,11 @@
 //! | `ages` | age groups |
 //! | `answers` | demographics among results |
 //! | `screen` | the cells of kept columns |
+//! | `copies` | kept columns that repeat a protected one |
 
 mod ages;
 mod answers;
+mod copies;
 mod dates;
 mod keys;
 mod screen;
@@ -32,6 +34,7 @@ use serde_json::{Value, json};
 
 pub(super) use self::ages::{OLDEST, bounds};
 use self::answers::Answers;
+pub(super) use self::copies::{Copies, CopyTest};
 pub(super) use self::keys::IntegerPseudonyms;
 pub use self::keys::patient_pseudonyms;
 pub(super) use self::screen::Screen;

@@ -1,5 +1,8 @@
 //! Checks every cell of a kept column. A cell of another kind is treated as the plan treats that
 //! kind, and one with an identifier of the run is removed.
+//!
+//! A column that a person has confirmed is tested instead. A resemblance changes nothing there, and
+//! certain evidence is noted, so that the run's check stops the release.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -15,7 +18,8 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
-use medveil_schema::screen::{announced, can_be, is_range, stray};
+use medveil_schema::screen::{announced, can_be, certainly_stray, is_range, stray};
+use medveil_schema::{Hit, ValueType};
 
 use super::{FILLER, Modelled};
 use crate::bind::{Binding, BoundColumn};
@@ -33,6 +37,7 @@ pub(crate) struct Screen {
     named: Vec<bool>,
     /// Whether `600-1200` is a range, and no serial number.
     keeps_ranges: bool,
+    follows_dictionary: bool,
     /// Fingerprints of recent cells that are harmless with any patient.
     harmless: Vec<AtomicU64>,
     /// What recent item names announce.
@@ -67,9 +72,14 @@ impl Screen {
             actions: [Kind::Age, Kind::FreeText].into_iter().filter_map(prepared).collect(),
             named: columns.iter().map(is_named).collect(),
             keeps_ranges: rules.corrects_reading,
+            follows_dictionary: rules.follows_dictionary,
             harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),
             items: Mutex::default(),
         }
+    }
+
+    pub(crate) fn is_kept_by_name(&self, at: usize) -> bool {
+        self.named[at]
     }
 
     /// The rows of a column that must change, each with its new text or `None`. `patients` is
@@ -96,6 +106,12 @@ impl Screen {
             !self.kept.contains(kind)
                 && (!self.named[at] || kind.class() == Class::DirectIdentifier)
         };
+        let is_tested = self.follows_dictionary
+            && column.is_confirmed_by_person()
+            && column.value_type != ValueType::Narrative;
+        let note = |notice, row: usize| {
+            model.extract.notice(&model.table.file, &column.name, notice, records[row].origin().1);
+        };
         let (seed, mut changes) = (push(SEED, &column.name), Vec::new());
         let answers = self.answers(model, at, rows);
         let mut answers = answers.into_iter().peekable();
@@ -104,8 +120,7 @@ impl Screen {
         };
         for (row, text) in rows.column(at).enumerate().filter(|(_, text)| !text.is_empty()) {
             if let Some((_, kind)) = answers.next_if(|(own, _)| *own == row) {
-                let record = records[row].origin().1;
-                model.extract.notice(&model.table.file, &column.name, Notice::Stray(kind), record);
+                note(Notice::Stray(kind), row);
                 changes.push((row, removed(text)));
                 continue;
             }
@@ -126,6 +141,17 @@ impl Screen {
             }
             let (patient, record) =
                 (patients.get(row).map_or("", |patient| patient), &records[row]);
+            if is_tested && item.is_none() {
+                let notice = test_cell(model, at, (text, patient), kind, matters);
+                notice.into_iter().for_each(|notice| note(notice, row));
+                // What stops a release must not show in a preview or a query either.
+                if matches!(notice, Some(Notice::Stray(_) | Notice::Contradiction(_)))
+                    && !column.is_overruled()
+                {
+                    changes.push((row, removed(text)));
+                }
+                continue;
+            }
             let canonical = binding.canonical(patient).unwrap_or(patient);
             let subject = Some(Secret(canonical)).filter(|_| !patient.is_empty());
             let cell = Cell { value: Secret(text), subject, record, occurrence: at as u32 };
@@ -133,7 +159,7 @@ impl Screen {
             let treated =
                 kind.and_then(|kind| Some((Notice::Stray(kind), self.treat(kind, &cell)?)));
             if let Some((notice, new)) = treated.or_else(residual) {
-                model.extract.notice(&model.table.file, &column.name, notice, record.origin().1);
+                note(notice, row);
                 changes.push((row, new.or_else(|| removed(text))));
             }
         }
@@ -168,6 +194,33 @@ impl Screen {
         }
         let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| announced(item));
         rows.column(column).map(kind).collect()
+    }
+}
+
+/// Tests a cell of a confirmed column. `resembled` is the kind that a draft would take it for.
+fn test_cell(
+    model: &Modelled,
+    at: usize,
+    (text, patient): (&str, &str),
+    resembled: Option<Kind>,
+    matters: impl Fn(&Kind) -> bool,
+) -> Option<Notice> {
+    let column = &model.table.columns[at];
+    // The names and dates in a code list are those of its terms.
+    let is_personal = |kind: &Kind| {
+        matters(kind)
+            && !(model.table.reference && matches!(kind, Kind::PersonName | Kind::EventDate))
+    };
+    // Among many rows, some code or amount equals its patient's short number.
+    let is_chance = |hit: &Hit| hit.span.len() <= 6 && text.parse::<f64>().is_ok();
+    let hit = model.extract.index().identifiers().find(text, patient);
+    let known = hit.as_ref().filter(|hit| !is_chance(hit)).map(|hit| hit.kind);
+    match known.or_else(|| resembled.and_then(|_| certainly_stray(column, text, is_personal))) {
+        Some(kind) if column.is_screened_by_cell() && !column.is_overruled() => {
+            Some(Notice::Stray(kind))
+        }
+        Some(kind) => Some(Notice::Contradiction(kind)),
+        None => hit.map(|hit| hit.kind).or(resembled).map(Notice::Resemblance),
     }
 }
 

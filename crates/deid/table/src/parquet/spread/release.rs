@@ -25,6 +25,7 @@ use crate::bind::{Binding, BoundColumn, Fate};
 use crate::contributions::Contributions;
 use crate::generalise::{Chosen, Generalisation};
 use crate::linkage::{Tie, TieRecipe, patient_columns};
+use crate::modelled::Copies;
 use crate::outcome::{Protection, TableOutcome};
 use crate::parquet::file::{BatchSizes, Sink, Source};
 use crate::parquet::record::header;
@@ -47,6 +48,7 @@ struct Sums {
     followed: u64,
     counts: Vec<Counts>,
     refused: Vec<Option<(Refusal, u64)>>,
+    copies: Copies,
     persons: Option<Persons>,
     /// The records for the measure of risk, of a bounded size.
     sample: TableSample,
@@ -129,6 +131,7 @@ impl Spread {
             release.total(&head, records, terms, &|each| self.run(&step, each), job)?
         };
         noted.restore(&binding, terms);
+        sums.copies.report(&binding);
         if let Some(linker) = terms.beside.alike.and_then(Alike::linker) {
             linker.add_table(sums.sample);
         }
@@ -259,9 +262,10 @@ impl Release {
                 patients.extend(done.patients);
                 left_out.extend(done.left_out);
                 ranks.extend(done.ranks);
-                let BlockFigures { followed, counts, refused, persons, .. } = done;
+                let BlockFigures { followed, counts, refused, copies, persons, .. } = done;
                 let released = records.num_rows() as u64;
-                sums.add(Sums { released, followed, counts, refused, persons, ..Sums::default() })?;
+                let sample = TableSample::default();
+                sums.add(Sums { released, followed, counts, refused, copies, persons, sample })?;
                 sink.write(&records)
             },
         )?;
@@ -284,6 +288,7 @@ impl Sums {
     fn add(&mut self, later: Sums) -> Result<(), TableError> {
         self.released += later.released;
         self.followed += later.followed;
+        self.copies.append(later.copies);
         self.sample.merge(later.sample);
         self.counts.iter_mut().zip(later.counts).for_each(|(total, part)| *total += part);
         self.refused

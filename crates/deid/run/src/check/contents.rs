@@ -1,0 +1,101 @@
+//! Kept columns that disclose by themselves: row numbers, and identifiers under a wrong entry.
+
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::screen::stray;
+use medveil_words::words;
+
+use super::concern::Concern;
+use super::sample::{ColumnSample, number};
+use super::treatment::{Basis, is_clinical, is_impersonal};
+use super::{Inspection, Place};
+
+/// Fewer rows prove nothing.
+const FEWEST_ROWS: usize = 20;
+
+/// The number of a column's values that are searched for identifiers.
+const SEARCHED: usize = 48;
+
+impl Inspection<'_> {
+    pub(super) fn check_contents(&mut self) {
+        let is_shown = |place: &Place| {
+            let treatment = self.treatment(*place);
+            treatment.is_kept()
+                && treatment.basis != Basis::Name
+                && !is_impersonal(&self.tables[place.0], self.column(*place))
+        };
+        for place in self.places().filter(is_shown).collect::<Vec<_>>() {
+            self.check_row_numbers(place);
+            if self.is_confirmed(place) && self.column(place).may_hold_results() {
+                self.check_identifiers(place);
+            }
+        }
+    }
+
+    /// Sorting by a row number undoes the shuffle, and most exports are in the order of time.
+    fn check_row_numbers(&mut self, place: Place) {
+        if !self.plan.shuffles()
+            || is_clinical(self.column(place))
+            || self.tables[place.0].link().is_none() && self.tables.len() > 1
+            || !counts_rows(self.sample(place))
+        {
+            return;
+        }
+        let is_ordered_date = |at: usize| {
+            let (date, sample) = ((place.0, at), self.sample((place.0, at)));
+            self.column(date).is_date()
+                && sample.is_sorted
+                && sample.labels.len() >= FEWEST_ROWS
+                && !self.treatment(date).is_kept()
+        };
+        let is_firm = (0..self.samples(place.0).len()).any(is_ordered_date);
+        let evidence = words!(
+            "numbers the rows, so sorting by it restores the order of the input",
+            "是行的序号，按它排序即可还原输入的顺序"
+        );
+        if self.is_reviewed(place) {
+            if is_firm {
+                self.dispute(place, evidence);
+            }
+            return;
+        }
+        let answers = vec![self.with_kind(place, Kind::UniqueId), self.keeping(place)];
+        if is_firm {
+            self.change(place, self.emptied(place), &evidence);
+        }
+        let concern = if is_firm { Concern::Protected } else { Concern::PossibleLeak };
+        self.ask(place, concern, evidence, answers);
+    }
+
+    /// One value may resemble a name by chance, but not half of them.
+    fn check_identifiers(&mut self, place: Place) {
+        let identifies =
+            |kind: &Kind| kind.class() == Class::DirectIdentifier && *kind != Kind::UniqueId;
+        let column = self.column(place);
+        if column.kind == Some(Kind::FreeText) || column.is_screened_by_cell() {
+            return;
+        }
+        let values = || self.sample(place).labels.iter().take(SEARCHED);
+        let found: Vec<Kind> = values().filter_map(|it| stray(column, it, identifies)).collect();
+        let (count, searched) = (found.len(), values().count());
+        if count >= 5 && count * 2 >= searched {
+            let (kind, title) = (found[0], found[0].title().zh);
+            let evidence = words!(
+                "{count} of {searched} sampled values are identifiers (`{kind}`)",
+                "抽样的 {searched} 个取值中有 {count} 个是标识符（{title}）"
+            );
+            self.dispute(place, evidence);
+        }
+    }
+}
+
+/// Whether each row has the next whole number. A filter may have left gaps.
+fn counts_rows(sample: &ColumnSample) -> bool {
+    let rows = sample.rows.len();
+    if !sample.is_sorted || rows < FEWEST_ROWS || sample.labels.len() < rows {
+        return false;
+    }
+    let whole = |text| number(text).filter(|number| number.fract() == 0.0);
+    let numbers: Option<Vec<f64>> = sample.labels.iter().map(whole).collect();
+    let highest = numbers.and_then(|numbers| numbers.into_iter().reduce(f64::max));
+    sample.values.is_unique && highest.is_some_and(|last| last <= 2.0 * sample.distinct as f64)
+}
