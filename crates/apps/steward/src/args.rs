@@ -172,12 +172,15 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// A schema file from `scan --write-schema`; what it leaves out is inferred
+    /// The source dictionary from `medveil review`; without one, the release is a draft
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
     /// Refuse the release while a question about a column is open (see `medveil review`)
     #[arg(long)]
     pub require_reviewed: bool,
+    /// Refuse a draft: every table, and every column that leaves, must be confirmed
+    #[arg(long)]
+    pub require_confirmed: bool,
     /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
@@ -252,11 +255,40 @@ pub struct ReviewArgs {
     /// The plan of the release: a file, or the name of a built-in plan
     #[arg(long)]
     pub plan: String,
-    /// The schema file that keeps the answers; it is created or rewritten
+    /// The source dictionary that keeps the answers; it is created or rewritten
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
-    /// An answer, as TABLE.COLUMN=ANSWER; TABLE.COLUMN alone accepts the proposed one, and
-    /// TABLE.COLUMN=all those of its group
+    /// The name of the person who confirms; it appears in the receipt
+    #[arg(long, value_name = "NAME", requires = "schema")]
+    pub by: Option<String>,
+    /// Confirm a table with its patient: a column, through:COLUMN, each-row or nobody
+    #[arg(long, value_name = "TABLE=PATIENT", requires = "by")]
+    pub patient: Vec<String>,
+    /// Make TABLE.COLUMN reference another column, or `nothing`
+    #[arg(long, value_name = "COLUMN=PARENT", requires = "by")]
+    pub join: Vec<String>,
+    /// Confirm TABLE.COLUMN with these choices, such as age or category,visit or remove;
+    /// `unanswered` stands for all other columns that may identify
+    #[arg(long, value_name = "COLUMN=CHOICES", requires = "by")]
+    pub set: Vec<String>,
+    /// Confirm as proposed: a TABLE, a TABLE.COLUMN, `tables`, `bulk` or `all`; columns that may
+    /// identify stay open
+    #[arg(long, value_name = "WHAT", requires = "by")]
+    pub confirm: Vec<String>,
+    /// Release TABLE.COLUMN although the check objects; the reason appears in the report
+    #[arg(long, value_name = "COLUMN=REASON", requires = "by")]
+    pub overrule: Vec<String>,
+    /// Write the sheet to a new .xlsx or .csv file, with masked examples
+    #[arg(long, value_name = "FILE")]
+    pub write_sheet: Option<PathBuf>,
+    /// Put real examples into that file, which is then patient data
+    #[arg(long, requires = "write_sheet")]
+    pub with_values: bool,
+    /// Take the answers from such a file
+    #[arg(long, value_name = "FILE", requires = "schema")]
+    pub read_sheet: Option<PathBuf>,
+    /// Settle a question of --json without confirming: TABLE.COLUMN=ANSWER; TABLE.COLUMN alone
+    /// accepts the proposed answer, and TABLE.COLUMN=all those of its group
     #[arg(long, value_name = "ANSWER", requires = "schema")]
     pub answer: Vec<String>,
     /// The key file of the release, for the questions that the study's earlier releases raise

@@ -56,14 +56,14 @@ pub enum Command<LinkArgs: Args> {
     #[command(after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\
                             \n  medveil scan extract.csv --write-hierarchies hierarchies")]
     Scan(ScanArgs),
-    /// Show the doubtful columns and keys of an extract, and record your answers
+    /// Confirm the tables and columns of an extract, in a source dictionary
     #[command(after_help = "Examples:
-  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml
-  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml \\
-      --answer visits.yrs=age
+  medveil review extract/ --plan research-cohort --schema dictionary.toml
+  medveil review extract/ --plan research-cohort --write-sheet columns.xlsx
+  medveil review extract/ --plan research-cohort --schema dictionary.toml \\
+      --by Lin --set visits.yrs=age --confirm all
 
-At a terminal, --schema without --answer asks each question in turn. The output
-shows patient data.")]
+At a terminal, the first form asks line by line. The output shows patient data.")]
     Review(ReviewArgs),
     /// De-identify files or folders by a plan
     #[command(after_help = "Example:\

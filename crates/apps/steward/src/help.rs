@@ -123,20 +123,33 @@ const TEXTS: &[Texts] = &[
     (
         "review",
         &[
-            ("about", "列出数据中存疑的列与关联键，并记录您的回答"),
+            ("about", "确认数据中的各表与各列，并记入源数据字典"),
             (
                 "after",
                 "示例：
-  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml
-  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml \\
-      --answer visits.yrs=age
+  medveil review extract/ --plan research-cohort --schema dictionary.toml
+  medveil review extract/ --plan research-cohort --write-sheet columns.xlsx
+  medveil review extract/ --plan research-cohort --schema dictionary.toml \\
+      --by Lin --set visits.yrs=age --confirm all
 
-在终端中，指定 --schema 而不加 --answer 时会逐一提问。输出中含有患者数据。",
+在终端中，第一种用法会逐行提问。输出中含有患者数据。",
             ),
             ("inputs", "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库"),
             ("plan", "发布所用的方案：方案文件，或内置方案的名称"),
-            ("schema", "保存回答的结构文件；不存在则新建，否则改写"),
-            ("answer", "回答，写作 表.列=回答；只写 表.列 表示采用建议，表.列=all 表示整组采用"),
+            ("schema", "保存回答的源数据字典；不存在则新建，否则改写"),
+            ("by", "确认人的姓名；会写入回执"),
+            ("patient", "确认某表及其患者：列名、through:列名、each-row 或 nobody"),
+            ("join", "使 表.列 关联到另一列；`nothing` 表示不关联"),
+            ("set", "按所给选项确认 表.列，如 age 或 remove；`unanswered` 指其余可能识别个人的列"),
+            ("confirm", "按建议确认：表、表.列、`tables`、`bulk` 或 `all`；不含可能识别个人的列"),
+            ("overrule", "不采纳核查意见，仍发布 表.列；理由会写入报告"),
+            ("write_sheet", "将确认表写入新的 .xlsx 或 .csv 文件，示例值已遮盖"),
+            ("with_values", "在该文件中写入真实的示例值；文件因此属于患者数据"),
+            ("read_sheet", "从填好的确认表读取回答"),
+            (
+                "answer",
+                "只答复 --json 中的问题而不确认：表.列=回答；省略回答即采用建议，all 指整组",
+            ),
             ("key", "发布所用的密钥文件；指定后，也列出本研究此前的发布引出的问题"),
             ("study", "研究编号 [默认：方案名称]"),
             ("earlier", "此前发布的文件夹，与 `deid` 的同名选项相同"),
@@ -146,6 +159,7 @@ const TEXTS: &[Texts] = &[
     (
         "deid",
         &[
+            ("require_confirmed", "拒绝生成草稿：各表及所有要发布的列均须已确认"),
             ("require_reviewed", "仍有关于列的问题待确认时拒绝发布（见 `medveil review`）"),
             ("need", "研究必需的列，可写列名或类别；其他列优先泛化"),
             ("about", "按方案对文件或文件夹去标识化"),
@@ -169,7 +183,7 @@ const TEXTS: &[Texts] = &[
             ("key", "密钥文件 [默认：临时密钥，用后即弃]"),
             ("study", "研究编号：假名与日期平移仅在同一研究内一致 [默认：方案名称]"),
             ("subject", "标识患者的列，可写作 表.列 [默认：按方案，否则自动推断]"),
-            ("schema", "由 `scan --write-schema` 写出的结构文件；未写明的部分自动推断"),
+            ("schema", "由 `medveil review` 确认的源数据字典；未指定时，发布的是草稿"),
             ("seed", "64 位十六进制数，用以改变噪声 [默认：由密钥与研究得出]"),
             ("earlier", "此前向同一接收方发布的文件夹（须用同一密钥生成）：一并检查，并沿用其选择"),
             ("trial", "供工作台预览使用：将本次运行的选择写入此文件，而不写入研究记录"),

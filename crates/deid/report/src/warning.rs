@@ -30,6 +30,7 @@ const EMPTY_RECORDS: &str = "empty-records";
 impl Warning {
     /// The codes of the warnings that every front end shows the steward, the gravest first.
     pub const ATTENTION: &[&str] = &[
+        Self::UNCONFIRMED_WITHHELD,
         Self::OVERRULED,
         Self::SUSPECT_CELLS,
         "residual",
@@ -53,6 +54,9 @@ impl Warning {
     pub const COLUMNS_LOST: &str = "columns-lost";
     /// The code of the warning that tables of a dataset are missing from its release.
     pub const TABLES_OMITTED: &str = "tables-omitted";
+    /// The code of the warning that names the new or changed columns and tables of an export.
+    #[doc(hidden)]
+    pub const UNCONFIRMED_WITHHELD: &str = "unconfirmed-withheld";
     /// The code of the warning that says how local recoding changed the columns.
     pub const RECODED: &str = "locally-recoded";
     /// The code of the warning that a released DICOM study lacks images.

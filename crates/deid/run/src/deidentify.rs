@@ -34,8 +34,9 @@ pub fn deidentify(
 pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, DatasetError> {
     let record = StudyRecord::open(request)?;
     let sources = &mut crate::prepare::for_run(request, job)?;
-    let (_, findings) = crate::pipeline::checked_schema(request, sources, record.as_ref(), job)?;
-    Ok(findings.questions().to_vec())
+    let (model, findings) =
+        crate::pipeline::checked_schema(request, sources, record.as_ref(), job)?;
+    Ok(findings.answerable(request, &sources.files, &model))
 }
 
 /// As [`deidentify`]. Before the release is put in place, `deliver` gets its receipt and the folder

@@ -11,6 +11,7 @@
 //!   `records.rs` all others.
 //! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary.rs` describe the results.
 //! - `check` compares the release with the input, and asks the steward about doubtful columns.
+//! - `sheet` lets a person confirm the source dictionary; `source_dictionary` fits it to an export.
 //! - `kinds.rs` recognises columns from samples, and `limits.rs` bounds their number.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
 //! - `listing.rs` collects the entries of the files for report and receipt.
@@ -66,8 +67,11 @@ mod rows;
 mod scan;
 mod schema;
 mod setup;
+#[doc(hidden)]
+pub mod sheet;
 mod skipped;
 mod source;
+mod source_dictionary;
 mod spool;
 mod stage;
 mod stream;

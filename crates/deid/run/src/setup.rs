@@ -47,6 +47,8 @@ pub struct RunOptions {
     pub schema: Option<Schema>,
     /// Whether to refuse the run while a question about its columns is open.
     pub require_reviewed: bool,
+    /// Whether to refuse a draft, in which a table or a column that leaves is unconfirmed.
+    pub require_confirmed: bool,
     /// The seed of the noise.
     pub seed: Option<[u8; 32]>,
     /// Facts about the recipient, for the risk assessment.
@@ -75,7 +77,7 @@ impl RunOptions {
             plan.head.subject.clone_from(&self.subject);
         }
         let plan = plan.with_need(&self.need).map_err(SetupError::Need)?;
-        if self.require_reviewed && !plan.infers_schema() {
+        if (self.require_reviewed || self.require_confirmed) && !plan.infers_schema() {
             return Err(SetupError::ReviewWithoutInference);
         }
         if self.schema.is_some() && !plan.infers_schema() {
@@ -132,7 +134,8 @@ impl Run {
         let now = chrono::Utc::now();
         let unix_seconds = now.timestamp().unsigned_abs();
         let id = options.study.as_deref().unwrap_or(&plan.head.name);
-        let declared = Extract::declared(options.schema.unwrap_or_default());
+        let declared = Extract::declared(options.schema.unwrap_or_default())
+            .requiring_confirmation(options.require_confirmed);
         let place =
             options.key.clone().map(|key_file| RecordPlace { key_file, trial: options.trial });
         let study = Study::new(&key, id, plan.head.suite, options.seed)

@@ -122,6 +122,7 @@ class Plan:
         subject: str | None = None,
         schema: Schema | AnyPath | None = None,
         require_reviewed: bool = False,
+        require_confirmed: bool = False,
         earlier: AnyPath | Iterable[AnyPath] = (),
         known: AnyPath | None = None,
         patients: AnyPath | None = None,
@@ -151,6 +152,7 @@ class Plan:
             subject: The column that names the patients, if it is not found by what it holds.
             schema: A corrected schema, or the path of its file. What it leaves open is inferred.
             require_reviewed: Whether the release is refused while `review` has open questions.
+            require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
             earlier: Folders of earlier releases to the same recipient. The risk is that of all
                 together.
             known: A file of names, numbers and addresses to look for in free text, one a line.
@@ -192,6 +194,7 @@ class Plan:
                 "subject": subject,
                 "schema": declared(schema),
                 "require_reviewed": require_reviewed,
+                "require_confirmed": require_confirmed,
                 "seed": seed,
                 "earlier": before,
                 "recipient": recipient_facts(recipient),

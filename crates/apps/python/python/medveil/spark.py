@@ -105,6 +105,7 @@ def deidentify(
     subject: str | None = None,
     schema: Schema | AnyPath | None = None,
     require_reviewed: bool = False,
+    require_confirmed: bool = False,
     earlier: AnyPath | Iterable[AnyPath] = (),
     known: AnyPath | None = None,
     need: Iterable[str] = (),
@@ -129,6 +130,7 @@ def deidentify(
         subject: The column that names the patients, if it is not found by what it holds.
         schema: A corrected schema, or the path of its file. What it leaves open is inferred.
         require_reviewed: Whether the release is refused while a question about a column is open.
+        require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
         earlier: Paths or URIs of earlier releases to the same recipient.
         known: A file on the driver with names, numbers and addresses to find in free text.
         need: Columns that the study needs, as in `Plan.apply`.
@@ -155,6 +157,7 @@ def deidentify(
         "subject": subject,
         "schema": declared(schema),
         "require_reviewed": require_reviewed,
+        "require_confirmed": require_confirmed,
         "seed": seed,
         "recipient": _plan.recipient_facts(recipient),
         "earlier": paths(earlier),

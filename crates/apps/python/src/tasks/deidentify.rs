@@ -34,6 +34,8 @@ pub(super) struct Deidentify {
     schema: Option<String>,
     #[serde(default)]
     require_reviewed: bool,
+    #[serde(default)]
+    require_confirmed: bool,
     seed: Option<String>,
     earlier: Vec<PathBuf>,
     #[serde(default)]
@@ -60,6 +62,7 @@ impl Deidentify {
         options.need.clone_from(&self.need);
         options.schema = self.schema.as_deref().map(|text| declared(Some(text))).transpose()?;
         options.require_reviewed = self.require_reviewed;
+        options.require_confirmed = self.require_confirmed;
         options.seed = self.seed.as_deref().map(seed).transpose()?;
         options.recipient = self.recipient.parse().map_err(Fault::coded)?;
         options.workload = tasks.map_err(Fault::coded)?;

@@ -72,7 +72,7 @@ impl Run for Questions {
 }
 
 fn choose(questions: &[Question], column: &str, name: &str) -> Result<Answer, Fault> {
-    let is_about = |question: &&Question| question.columns.iter().any(|own| own == column);
+    let is_about = |question: &&Question| question.is_about(column);
     let Some(question) = questions.iter().find(is_about) else {
         return Err(Fault::Data(message!(
             "table.no_column",

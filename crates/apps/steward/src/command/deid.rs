@@ -263,6 +263,7 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
     options.subject.clone_from(&args.subject);
     options.need.clone_from(&args.need);
     options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
+    options.require_confirmed = args.require_confirmed;
     options.require_reviewed = args.require_reviewed;
     options.seed = args.seed.as_ref().map(|seed| seed.0);
     options.recipient = args.recipient.unwrap_or_default();

@@ -1,5 +1,7 @@
 //! Puts questions together, with the answers that every column can have.
 
+use std::collections::BTreeMap;
+
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
 use medveil_schema::{Column, ValueType};
@@ -8,6 +10,7 @@ use medveil_words::{Words, words};
 use super::concern::Concern;
 use super::question::{Answer, Question};
 use super::sample::number;
+use super::treatment::Treatment;
 use super::{Inspection, Place, edited};
 
 impl Inspection<'_> {
@@ -51,6 +54,7 @@ impl Inspection<'_> {
             concern,
             file: self.tables[place.0].file.clone(),
             content: vec![self.declaration(place, self.as_content(place))],
+            relations: BTreeMap::new(),
         };
         question.show(self.sample(place));
         self.questions.push(question);
@@ -114,24 +118,27 @@ impl Inspection<'_> {
     }
 
     pub(super) fn describe_treatment(&self, place: Place) -> Words {
-        let treatment = self.treatment(place);
-        match treatment.change {
-            Change::Kept if treatment.is_modelled => {
-                words!("it counts as a quasi-identifier", "按准标识符处理")
-            }
-            Change::Kept if self.column(place).value_type == ValueType::Narrative => {
-                words!("cells without a finding are released", "发布未检出标识符的单元格")
-            }
-            Change::Kept => words!("it is released unchanged", "原样发布"),
-            Change::Removed => words!("it is emptied", "清空该列"),
-            Change::Coarser => words!("it is generalised", "予以泛化"),
-            Change::Shifted => words!("its dates are shifted", "平移其日期"),
-            change if change.is_token() => words!("it gets pseudonyms", "替换为假名"),
-            _ if treatment.action.is_some_and(|action| action.is_heuristic()) => words!(
-                "it is released without the identifiers that the text cleaner finds",
-                "删除文本清理检出的标识符后发布"
-            ),
-            _ => words!("its values are changed", "变换其取值"),
+        describe_treatment(&self.treatment(place), self.column(place))
+    }
+}
+
+pub(super) fn describe_treatment(treatment: &Treatment<'_>, column: &Column) -> Words {
+    match treatment.change {
+        Change::Kept if treatment.is_modelled => {
+            words!("it counts as a quasi-identifier", "按准标识符处理")
         }
+        Change::Kept if column.value_type == ValueType::Narrative => {
+            words!("cells without a finding are released", "发布未检出标识符的单元格")
+        }
+        Change::Kept => words!("it is released unchanged", "原样发布"),
+        Change::Removed => words!("it is emptied", "清空该列"),
+        Change::Coarser => words!("it is generalised", "予以泛化"),
+        Change::Shifted => words!("its dates are shifted", "平移其日期"),
+        change if change.is_token() => words!("it gets pseudonyms", "替换为假名"),
+        _ if treatment.action.is_some_and(|action| action.is_heuristic()) => words!(
+            "it is released without the identifiers that the text cleaner finds",
+            "删除文本清理检出的标识符后发布"
+        ),
+        _ => words!("its values are changed", "变换其取值"),
     }
 }

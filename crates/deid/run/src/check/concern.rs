@@ -138,5 +138,6 @@ fn group(parts: &[Question]) -> Question {
         concern: first.concern,
         file: first.file.clone(),
         content: parts.iter().flat_map(|part| part.content.clone()).collect(),
+        relations: BTreeMap::new(),
     }
 }

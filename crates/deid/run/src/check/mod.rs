@@ -12,6 +12,7 @@
 //! | `inclusion`, `joins` | joins that the release must preserve |
 //! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
 //! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
+//! | `view` | samples and findings for the confirmation sheet |
 //! | `outcome` | compares the released values, and words the findings |
 
 mod answers;
@@ -31,6 +32,7 @@ mod outcome;
 mod question;
 mod sample;
 mod treatment;
+mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +50,7 @@ pub use self::question::{Answer, Question};
 use self::sample::ColumnSample;
 pub(crate) use self::sample::Samples;
 use self::treatment::Treatment;
+pub(crate) use self::view::{Doubt, Handling, Subject};
 use crate::Request;
 use crate::error::DatasetError;
 use crate::source::Source;
@@ -107,6 +110,7 @@ pub(crate) fn inspect(
     refusals.extend(objections::refusals(&schema, &disputes));
     let findings = Findings {
         is_checked: !schema.tables().is_empty(),
+        doubts: view::doubts(&questions, sources),
         questions: concern::rank(questions),
         disputes,
         joins,

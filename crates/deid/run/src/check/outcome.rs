@@ -12,12 +12,14 @@ use medveil_words::{Text, Words, counted, words};
 use super::objections::Dispute;
 use super::question::{MAX_QUESTIONS, Question};
 use super::treatment::released;
+use super::view::Doubts;
 
 /// What the check has found. It holds patient data.
 #[derive(Default)]
 pub(crate) struct Findings {
     /// Whether the tables were sampled. A run with a complete schema has nothing to compare.
     pub(super) is_checked: bool,
+    pub(super) doubts: Doubts,
     /// The most urgent first.
     pub(super) questions: Vec<Question>,
     /// What the samples show against confirmed entries, whether overruled or not.

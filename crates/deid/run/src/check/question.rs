@@ -2,15 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::{Column, Schema, Table, ValueType};
+use medveil_schema::{
+    Column, Schema, Table, Topic, ValueType, header_key, match_headers, table_name,
+};
 use medveil_words::{Words, words};
 use serde::Serialize;
 
 use super::concern::Concern;
 use super::edited;
 use super::sample::ColumnSample;
+use crate::source::Source;
+use crate::source_dictionary::{headers, series};
 
 /// The most questions that are asked at once. Weaker ones follow when these are answered.
 pub(super) const MAX_QUESTIONS: usize = 20;
@@ -44,6 +47,19 @@ pub struct Question {
     /// The columns as study content, each with its input file.
     #[serde(skip)]
     pub(super) content: Vec<(String, Column)>,
+    /// By input file and header.
+    #[serde(skip)]
+    pub(super) relations: BTreeMap<(String, String), Relations>,
+}
+
+/// What an answer about a column must not lose.
+#[derive(Clone)]
+pub(super) struct Relations {
+    column: Column,
+    /// The columns that join it, each with its input file.
+    partners: Vec<(String, Column)>,
+    /// Whether its table has no patient, or only a guessed one.
+    lacks_patient: bool,
 }
 
 /// One way to settle a [`Question`].
@@ -63,7 +79,61 @@ impl Question {
     /// The answer with this name. Any kind is an answer, too.
     pub fn answer(&self, name: &str) -> Option<Answer> {
         let listed = self.answers.iter().find(|answer| answer.name == name).cloned();
-        listed.or_else(|| Some(Answer::kind(Kind::from_name(name)?, &self.content)))
+        listed.or_else(|| Some(self.related(Answer::kind(Kind::from_name(name)?, &self.content))))
+    }
+
+    /// Whether it is about `table.column`, with the table's name in the release or in the input.
+    pub fn is_about(&self, name: &str) -> bool {
+        let in_input =
+            |(file, column): &(String, Column)| format!("{}.{}", table_name(file), column.name);
+        self.columns.iter().any(|own| own == name)
+            || self.content.iter().any(|it| in_input(it) == name)
+    }
+
+    /// Lets the answers keep the joins of the checked `model`, and renames the tables.
+    pub(super) fn prepare(
+        &mut self,
+        model: &Schema,
+        sources: &[Source],
+        rename: &dyn Fn(&str) -> String,
+    ) {
+        for (file, column) in &self.content {
+            let found = Relations::new(model, sources, file, &column.name);
+            self.relations.extend(found.map(|found| ((file.clone(), column.name.clone()), found)));
+        }
+        self.answers = self.answers.iter().map(|answer| self.related(answer.clone())).collect();
+        let answers = self.answers.iter_mut().map(|answer| &mut answer.name);
+        let Words { en, zh } = &mut self.evidence;
+        answers.chain(&mut self.columns).chain([en, zh]).for_each(|text| *text = rename(text));
+        self.parts.iter_mut().for_each(|part| part.prepare(model, sources, rename));
+    }
+
+    /// An identifier keeps its key. The patient's number gets one, by which inference finds it.
+    fn related(&self, mut answer: Answer) -> Answer {
+        let mut partners = Vec::new();
+        for (file, new) in &mut answer.declarations {
+            let is_loose =
+                new.key.is_none() && new.kind.map(Kind::class) == Some(Class::DirectIdentifier);
+            let relations = self.relations.get(&(file.clone(), new.name.clone()));
+            let Some(relations) = relations.filter(|_| is_loose) else { continue };
+            let (old, is_patient) = (&relations.column, new.kind == Some(Kind::PatientId));
+            let becomes_patient = is_patient && relations.lacks_patient;
+            if relations.partners.is_empty() && !becomes_patient {
+                continue;
+            }
+            new.key = old.key.clone().or_else(|| Some(header_key(&new.name)));
+            new.space = old.space.clone().filter(|_| !is_patient);
+            (new.primary, new.integer, new.pad) = (old.primary, old.integer, old.pad);
+            for (file, mut partner) in relations.partners.iter().cloned() {
+                if partner.kind.map(Kind::namespace) != new.kind.map(Kind::namespace) {
+                    partner.kind = new.kind;
+                }
+                partner.space.clone_from(&new.space);
+                partners.push((file, partner));
+            }
+        }
+        answer.declarations.splice(..0, partners);
+        answer
     }
 
     /// Shows a few values of the column.
@@ -87,6 +157,26 @@ impl Question {
         }
         self.columns.extend(other.columns);
         self.content.extend(other.content);
+    }
+}
+
+impl Relations {
+    fn new(model: &Schema, sources: &[Source], file: &str, header: &str) -> Option<Relations> {
+        let tables =
+            || sources.iter().filter_map(|it| Some((it.input_name(), model.table(&it.name)?)));
+        let (_, table) = tables().find(|(own, _)| *own == file)?;
+        let column = &table.columns[table.position(header)?];
+        let all = tables().flat_map(|(file, table)| table.columns.iter().map(move |it| (file, it)));
+        let partners = all.filter(|(_, other)| {
+            other.key.is_some() && other.key == column.key && !std::ptr::eq(*other, column)
+        });
+        let mut assessments = model.assessments().iter().filter(|it| it.file == table.file);
+        Some(Relations {
+            column: column.clone(),
+            partners: partners.map(|(file, other)| (file.to_owned(), other.clone())).collect(),
+            lacks_patient: table.link().is_none_or(|link| link == column)
+                || assessments.any(|found| found.topic == Topic::Patient),
+        })
     }
 }
 
@@ -151,9 +241,17 @@ impl Answer {
         let by_file = |table: &Table| (table.file.clone(), table.clone());
         let mut tables: BTreeMap<_, _> = schema.tables().iter().map(by_file).collect();
         for (file, column) in &self.declarations {
-            let table = tables.entry(file.clone()).or_default();
+            // A file with a new date in its name must not lose the entries of its table.
+            let table = tables.entry(file.clone()).or_insert_with(|| {
+                let earlier = schema.tables().iter().find(|it| series(&it.file) == series(file));
+                earlier
+                    .filter(|it| it.file.rsplit('/').next() != file.rsplit('/').next())
+                    .cloned()
+                    .unwrap_or_default()
+            });
             table.file.clone_from(file);
-            match table.columns.iter_mut().find(|old| same_header(&old.name, &column.name)) {
+            let at = match_headers(&[&column.name], &headers(table))[0];
+            match at.map(|at| &mut table.columns[at]) {
                 Some(old) if old.reviewed && !column.reviewed && old.key != column.key => {
                     (old.key, old.primary) = (column.key.clone(), column.primary);
                 }

@@ -30,8 +30,9 @@ use self::inputs::Inputs;
 use self::profile::Profile;
 use self::recoding::{Recoding, Rehearse};
 use self::release::Release;
-use self::schema::Schema;
-use crate::check::Findings;
+pub(crate) use self::schema::Decision;
+use self::schema::{Schema, Unseen};
+use crate::check::{Findings, Samples};
 use crate::error::DatasetError;
 use crate::request::{Released, Request};
 use crate::source::Sources;
@@ -69,7 +70,20 @@ pub(crate) fn checked_schema(
     record: Option<&StudyRecord>,
     job: &Job<'_>,
 ) -> Result<(medveil_schema::Schema, Findings), DatasetError> {
-    let Profile { inputs, inference, samples } =
+    let Profile { mut inputs, inference, samples } =
         Profile::new(Inputs::new(request, sources, record, job)?)?;
-    schema::decide(&inputs, inference, samples)
+    let decision = schema::decide(&mut inputs, inference, &samples, Unseen::Withhold)?;
+    Ok((decision.model, decision.findings))
+}
+
+/// The same for the confirmation sheet, which shows what a release would withhold.
+pub(crate) fn propose(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    record: Option<&StudyRecord>,
+    job: &Job<'_>,
+) -> Result<(Decision, Samples), DatasetError> {
+    let Profile { mut inputs, inference, samples } =
+        Profile::new(Inputs::new(request, sources, record, job)?)?;
+    Ok((schema::decide(&mut inputs, inference, &samples, Unseen::Propose)?, samples))
 }

@@ -20,6 +20,7 @@ use crate::packing::Packing;
 use crate::request::Request;
 use crate::schema::{AgesByFile, Tables};
 use crate::source::{Source, Sources};
+use crate::source_dictionary::{self, Fitted};
 use crate::{cluster, identity, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
@@ -38,9 +39,12 @@ pub(super) struct Schema<'a> {
 
 impl<'a> Schema<'a> {
     pub(super) fn new(profile: Profile<'a>) -> Result<Self, DatasetError> {
-        let Profile { inputs, inference, samples } = profile;
-        let (model, findings) = decide(&inputs, inference, samples)?;
+        let Profile { mut inputs, inference, samples } = profile;
+        let Decision { model, findings, .. } =
+            decide(&mut inputs, inference, &samples, Unseen::Withhold)?;
+        drop(samples);
         check::require_review(inputs.request, &findings)?;
+        source_dictionary::require_confirmation(inputs.request, &model)?;
         let (extract, high_ages) = extract(&inputs, model, &findings)?;
         let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
@@ -66,34 +70,66 @@ impl<'a> Schema<'a> {
     }
 }
 
-/// The schema to release with, and what the check has found in it.
+/// The schema to release with, and how it was reached.
+#[derive(Default)]
+pub(crate) struct Decision {
+    pub(crate) model: Model,
+    pub(crate) findings: Findings,
+    pub(crate) fitted: Fitted,
+}
+
+/// What becomes of the tables and columns that a confirmed dictionary does not describe.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unseen {
+    Withhold,
+    /// They are inferred, for a person to confirm.
+    Propose,
+}
+
 pub(super) fn decide(
-    inputs: &Inputs<'_>,
+    inputs: &mut Inputs<'_>,
     inference: Option<Inference>,
-    samples: Samples,
-) -> Result<(Model, Findings), DatasetError> {
-    let (request, sources) = (inputs.request, &inputs.sources.files);
+    samples: &Samples,
+    unseen: Unseen,
+) -> Result<Decision, DatasetError> {
+    let (request, withholds) = (inputs.request, unseen == Unseen::Withhold);
     let given = request.study.extract();
-    let Some(inference) = inference else {
+    let Some(mut inference) = inference else {
         let complete = given.filter(|given| request.plan.infers_schema() && given.is_final());
-        let model = complete.map(|given| given.schema().clone());
-        return Ok((model.unwrap_or_default(), Findings::default()));
+        let model = complete.map(|given| given.schema().clone()).unwrap_or_default();
+        source_dictionary::withhold_as_recorded(request, &model, inputs.sources);
+        return Ok(Decision { model, ..Decision::default() });
     };
-    let nothing = Model::default();
-    let declared = given.map_or(&nothing, |given| given.schema());
-    check::check_answers(declared, &samples)?;
+    let dictionaries = (
+        given.map(|given| given.schema().tables()).unwrap_or_default(),
+        inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
+    );
+    let mut fitted = Fitted::new(Some(request.plan), dictionaries, &inputs.sources.files, samples);
+    let withheld = match withholds {
+        true => fitted.withhold_tables(request, inputs.sources, &mut inference)?,
+        false => Vec::new(),
+    };
+    let (sources, declared) = (&inputs.sources.files, &fitted.declarations(withholds));
+    check::check_answers(declared, samples)?;
     let tables = Tables::of_run(request, sources, inputs.job);
-    let (mut model, findings) = if let Some(record) = inputs.record {
-        record.decide_schema(request, sources, (&tables, inference), declared, &samples)?
+    let (mut model, mut findings) = if let Some(record) = inputs.record {
+        let decided =
+            record.decide_schema(request, sources, (&tables, inference), declared, samples)?;
+        record.remember(fitted.for_record(sources));
+        decided
     } else {
         let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
         let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
-        check::inspect(request, sources, (declared, &inferred), &samples, &recalled)
+        check::inspect(request, sources, (declared, &inferred), samples, &recalled)
     };
     if request.rules().follows_dictionary {
-        model = model.with_proposed_roles();
+        model =
+            source_dictionary::confirm_standards(&model.with_proposed_roles(), samples, &findings);
     }
-    Ok((model, findings))
+    if withholds {
+        fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
+    }
+    Ok(Decision { model, findings, fitted })
 }
 
 fn extract(

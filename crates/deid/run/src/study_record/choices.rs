@@ -17,6 +17,7 @@ use super::digits::Digits;
 use super::file::hex;
 use super::matching::plain;
 use crate::formats::Format;
+use crate::source_dictionary;
 
 /// The key for [`Choices::digits`], in the first file's part of a receipt's `utility`.
 pub(super) const DIGITS_KEY: &str = "key_digits";
@@ -36,6 +37,9 @@ pub(super) struct Choices {
     pub(super) tables: Vec<Table>,
     /// The steward's declarations, by the files' names in the release.
     pub(super) declared: Vec<Table>,
+    /// The source dictionary, if a person has confirmed any of it.
+    #[serde(default)]
+    pub(super) dictionary: Vec<Table>,
     /// By key.
     pub(super) digits: BTreeMap<String, Digits>,
     #[serde(default)]
@@ -98,6 +102,7 @@ impl Choices {
                 .then_some(is_linked && !precedent.record_numbers_apart),
             has_patient_list,
             declared: tables.iter().filter_map(reviewed).collect(),
+            dictionary: source_dictionary::recover(&tables),
             tables,
             digits: BTreeMap::deserialize(&entries[DIGITS_KEY]).unwrap_or_default(),
             common_days: receipt.common_days(),

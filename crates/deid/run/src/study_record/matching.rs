@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::cell::header;
-use medveil_schema::{Column, Table, table_name};
+use medveil_schema::{Column, Table, header_key, table_name};
 
 use super::choices::patient_column;
 use super::record::{Layout, Record};
@@ -153,9 +152,8 @@ fn match_keys(
     best.into_iter().map(|(own, (_, known))| (own.clone(), known.clone())).collect()
 }
 
-/// Exports change the case of headers.
-pub(super) fn plain_header(column: &Column) -> String {
-    header(&column.name).to_lowercase()
+fn plain_header(column: &Column) -> String {
+    header_key(&column.name)
 }
 
 fn stem(name: &str) -> String {

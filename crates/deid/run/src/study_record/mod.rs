@@ -32,7 +32,7 @@ use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::Warning;
-use medveil_schema::{Index, Indexer, Inference, Schema};
+use medveil_schema::{Index, Indexer, Inference, Schema, Table};
 use serde_json::{Value, json};
 
 use self::choices::{Choices, DIGITS_KEY};
@@ -150,6 +150,15 @@ impl StudyRecord {
         Ok((schema, findings))
     }
 
+    /// The source dictionary that the study's releases have followed.
+    pub(crate) fn dictionary(&self) -> &[Table] {
+        &self.record.dictionary
+    }
+
+    pub(crate) fn remember(&self, dictionary: Vec<Table>) {
+        self.followed().dictionary = dictionary;
+    }
+
     /// Completes the index, with the days that were common in earlier releases.
     pub(crate) fn finish_index(&self, indexer: Indexer, study: &Study, schema: &Schema) -> Index {
         let index = common_days::finish(indexer, study, &self.record, schema);
@@ -232,6 +241,7 @@ impl StudyRecord {
         let followed = self.followed();
         Choices {
             declared: followed.declared.clone(),
+            dictionary: followed.dictionary.clone(),
             digits: followed.digits.clone(),
             common_days: followed.common_days.clone(),
             names_patient: followed.names_patient || request.plan.head.subject.is_some(),

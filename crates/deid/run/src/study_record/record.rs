@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::cell::header;
 use medveil_deid_core::identity::{Origin, Precedent};
-use medveil_schema::{Column, Table, table_name};
+use medveil_schema::{Column, Table, match_headers, table_name};
 use serde::{Deserialize, Serialize};
 
 use super::choices::{Choices, FORMATS, UsedPlan, conflict, is_protected, origin, patient_column};
@@ -15,6 +14,7 @@ use super::digits::Digits;
 use super::matching::{Match, Matches, Naming};
 use crate::request::Request;
 use crate::source::Source;
+use crate::source_dictionary::{headers, is_blank, updated};
 
 /// `docs/guides/studies.md` describes the fields.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -30,6 +30,8 @@ pub(super) struct Record {
     pub(super) patient_keys: Vec<Vec<String>>,
     pub(super) keys: BTreeMap<String, Key>,
     pub(super) tables: Vec<Layout>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) dictionary: Vec<Table>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) common_days: BTreeSet<String>,
 }
@@ -91,6 +93,7 @@ impl Record {
     /// A receipt may be older than the record, so its answers lift no protection.
     fn without_outdated_answers(&self, choices: &Choices) -> Choices {
         let mut choices = choices.clone();
+        choices.dictionary = updated(&choices.dictionary, &self.dictionary);
         let found = choices.tables.iter().zip(Matches::new(self, &choices.tables).tables);
         let recorded: BTreeMap<String, &Table> = found
             .filter_map(|(table, found)| Some((table.file.clone(), &found?.layout.declared)))
@@ -112,6 +115,7 @@ impl Record {
         self.add_keys(choices, &names);
         self.add_patient_keys(choices, &names, leads);
         self.add_layouts(layouts, replaced);
+        self.dictionary = updated(&self.dictionary, &choices.dictionary);
         self.add_plan(&choices.plan);
         let is_new = |format: &Origin| !self.formats.contains(format);
         let new: Vec<Origin> = choices.formats.iter().copied().filter(is_new).collect();
@@ -269,8 +273,12 @@ fn new_layouts<'a>(
             add_missing(&mut declared, &layout.declared);
             replaced.push((*index, name));
         }
-        // An entry with only a name has withdrawn a declaration.
-        declared.columns.retain(|column| !is_blank(column));
+        // An entry with only a name has withdrawn a declaration. What is confirmed or withheld is
+        // left to the record's dictionary.
+        let is_confirmed = declared.confirmed_by.take().is_some();
+        declared
+            .columns
+            .retain(|it| !is_blank(it) && !it.is_confirmed() && (it.remove || !is_confirmed));
         (declared.patient, declared.through) = (None, None);
         model.file.clear();
         declared.file.clear();
@@ -281,14 +289,6 @@ fn new_layouts<'a>(
 }
 
 fn add_missing(table: &mut Table, old: &Table) {
-    let own: BTreeSet<String> =
-        table.columns.iter().map(|column| header(&column.name).into_owned()).collect();
-    let missing = old.columns.iter().filter(|column| !own.contains(&*header(&column.name)));
-    table.columns.extend(missing.cloned());
-}
-
-fn is_blank(column: &Column) -> bool {
-    let mut rest = column.clone();
-    rest.name.clear();
-    rest == Column::default()
+    let found = old.columns.iter().zip(match_headers(&headers(old), &headers(table)));
+    table.columns.extend(found.filter(|(_, at)| at.is_none()).map(|(column, _)| column.clone()));
 }

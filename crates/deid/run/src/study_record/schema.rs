@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::kind::Kind;
 use medveil_errors::{Message, phrase};
-use medveil_schema::{Column, Inference, Schema, Table, ValueType};
+use medveil_schema::{Column, Inference, Schema, Table, ValueType, match_headers};
 
 use super::choices::{is_protected, patient_column};
 use super::common_days;
 use super::differences::{list, name};
 use super::digits::{Digits, Spelling};
-use super::matching::{Match, Matches, plain, plain_header};
+use super::matching::{Match, Matches, plain};
 use super::record::{Key, Record, Space};
 use crate::check::{self, Findings, Samples};
 use crate::error::DatasetError;
@@ -22,12 +22,14 @@ use crate::file_names::rename_in_schema;
 use crate::request::Request;
 use crate::schema::Tables;
 use crate::source::Source;
+use crate::source_dictionary::headers;
 
 /// What the schema stage leaves for the receipt and the record.
 #[derive(Default)]
 pub(super) struct Followed {
     /// The declarations of the steward and of the record.
     pub(super) declared: Vec<Table>,
+    pub(super) dictionary: Vec<Table>,
     /// Whether the steward has declared the patient's column for this run.
     pub(super) names_patient: bool,
     /// By key.
@@ -117,6 +119,7 @@ impl<'a> Follower<'a> {
             digits: self.digits(&schema),
             common_days: common_days::column_tags(closing, request.study),
             declared: declared.tables().to_vec(),
+            dictionary: Vec::new(),
             names_patient,
             misspelt: restored.misspelt,
         };
@@ -125,26 +128,26 @@ impl<'a> Follower<'a> {
 
     /// The given declarations with the recorded ones, and the columns of the latter.
     fn declarations(&self) -> (Schema, Vec<String>) {
-        let headers: Vec<Table> =
+        let outlines: Vec<Table> =
             self.sources.iter().filter_map(|file| self.headers(file)).collect();
         let given_columns = self.given.tables().iter().flat_map(|table| &table.columns);
         let given_keys: BTreeSet<&String> = given_columns.flat_map(|column| &column.key).collect();
         let mut tables = by_file(&self.given);
         let mut answered = Vec::new();
-        for (table, found) in headers.iter().zip(Matches::new(self.record, &headers).tables) {
+        for (table, found) in outlines.iter().zip(Matches::new(self.record, &outlines).tables) {
             let Some(Match { layout, is_certain, .. }) = found else { continue };
-            let own: BTreeMap<String, &Column> =
-                table.columns.iter().map(|column| (plain_header(column), column)).collect();
             let mut entry = tables.remove(&table.file).unwrap_or_else(|| {
                 let mut head = if is_certain { layout.declared.clone() } else { Table::default() };
                 head.columns.clear();
                 head
             });
-            let given: BTreeSet<String> = entry.columns.iter().map(plain_header).collect();
-            for old in &layout.declared.columns {
-                let Some(column) = own.get(&plain_header(old)) else { continue };
+            let find = |known: &Table| match_headers(&headers(known), &headers(table));
+            let given: BTreeSet<usize> = find(&entry).into_iter().flatten().collect();
+            for (old, at) in layout.declared.columns.iter().zip(find(&layout.declared)) {
+                let Some(at) = at else { continue };
+                let column = &table.columns[at];
                 // In doubt about the table, only what protects is applied.
-                if !given.contains(&plain_header(old))
+                if !given.contains(&at)
                     && (is_certain || is_protected(old))
                     && old.key.as_ref().is_none_or(|key| !given_keys.contains(key))
                 {

@@ -4,6 +4,7 @@
 
 mod check;
 mod common;
+mod confirmation;
 mod differences;
 mod extracts;
 mod fhir_content;

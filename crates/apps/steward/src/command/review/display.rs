@@ -1,0 +1,147 @@
+//! The sheet as text.
+
+use medveil_run::sheet::{Aspect, Entry, Example, Line, Sheet, Status, TableLine};
+
+use crate::args::ReviewArgs;
+use crate::console::{Console, printable, wrap};
+use crate::failure::Failure;
+
+pub(super) fn sheet(sheet: &Sheet, only_open: bool, console: &Console) -> Result<(), Failure> {
+    for shown in sheet.tables.iter().filter(|table| !only_open || !table.status.is_confirmed()) {
+        console.print(table(shown, console))?;
+    }
+    for (number, shown) in (1..).zip(&sheet.lines).filter(|(_, it)| !only_open || it.is_open()) {
+        console.print(line(number, shown, console))?;
+    }
+    Ok(())
+}
+
+pub(super) fn table(table: &TableLine, console: &Console) -> String {
+    let language = console.language();
+    let mut patient = table.patient.title().into_language(language);
+    if !table.examples.is_empty() {
+        patient = format!("{patient} ({})", table.examples.join(", "));
+    }
+    let mut rows = vec![patient];
+    for join in &table.joins {
+        let (column, candidates) = (&join.column, console.list(&join.candidates, 3));
+        let matched = join.matched.map(|percent| format!(" ({percent} %)")).unwrap_or_default();
+        rows.push(match &join.parent {
+            Some(parent) => {
+                format!("{column} {} {parent}{matched}", console.text("joins", "关联到"))
+            }
+            None => console.say(
+                format!("{column} joins nothing, but its values are in {candidates}"),
+                format!("{column} 不关联任何列，但其取值见于 {candidates}"),
+            ),
+        });
+    }
+    rows.extend(table.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
+    block(&format!("{} {}", console.text("Table", "表"), table.name), &table.status, &rows, console)
+}
+
+pub(super) fn line(number: usize, line: &Line, console: &Console) -> String {
+    let Some(bulk) = line.bulk else { return columns(number, &line.entries, console) };
+    let row = |entry: &Entry| format!("{}: {}", entry.id, examples(entry, console));
+    let rows = match line.is_open() {
+        true => line.entries.iter().map(row).collect(),
+        false => vec![console.list(&Vec::from_iter(line.entries.iter().map(|it| &it.id)), 8)],
+    };
+    let title = format!("{number:>2}. {}", bulk.title().in_language(console.language()));
+    block(&title, &line.first().status, &rows, console)
+}
+
+/// Columns with the same choices. Each that may identify shows its own values.
+pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> String {
+    let (first, language) = (&entries[0], console.language());
+    let mut rows = Vec::from_iter(first.label.clone());
+    let shown = entries.iter().take(if first.needs_answer { entries.len() } else { 1 });
+    rows.extend(shown.map(|entry| examples(entry, console)));
+    let choices = first.choices.iter().filter(|choice| !choice.is_usual()).map(|choice| {
+        let title = choice.title().in_language(language);
+        match choice.aspect() {
+            Aspect::KnownAs => console
+                .say(format!("known to {}", title.to_lowercase()), format!("{title}可能知道")),
+            _ => title.to_owned(),
+        }
+    });
+    let choices: Vec<_> = choices.chain([first.treatment.in_language(language).into()]).collect();
+    rows.push(choices.join(console.text("; ", "；")));
+    rows.extend(first.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
+    let remarks = [
+        (
+            first.needs_answer,
+            console.text("? may identify: keep or remove?", "? 可能识别个人：是否发布？"),
+        ),
+        (
+            first.is_disputed,
+            console.text("? correct it, or overrule the check", "? 请更正，或不采纳核查意见"),
+        ),
+    ];
+    rows.extend(remarks.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()));
+    let ids: Vec<&String> = entries.iter().map(|entry| &entry.id).collect();
+    block(&format!("{number:>2}. {}", console.list(&ids, ids.len())), &first.status, &rows, console)
+}
+
+/// Every choice, with the word that selects it.
+pub(super) fn choices(console: &Console) -> String {
+    let aspect = |aspect: Aspect| {
+        let choices = aspect.choices().into_iter();
+        let rows = choices.map(|it| {
+            format!("\n  {:<24}{}", it.name(), it.title().in_language(console.language()))
+        });
+        [aspect.title().in_language(console.language()).to_owned(), rows.collect()].concat()
+    };
+    Aspect::ALL.map(aspect).join("\n")
+}
+
+pub(super) fn conclusion(sheet: &Sheet, args: &ReviewArgs, console: &Console) {
+    sheet.notes.iter().for_each(|note| console.warn(note.in_language(console.language())));
+    let tables = sheet.tables.iter().filter(|table| !table.status.is_confirmed()).count();
+    let open = tables + sheet.lines.iter().filter(|line| line.is_open()).count();
+    let open = console.count(open, ["line is open. ", "lines are open. ", "行待确认。"]);
+    let text = match &args.write_sheet {
+        _ if sheet.tables.is_empty() => console.text("The input has no table.", "输入中没有表。"),
+        Some(_) => console.text(
+            "The sheet is written. Correct it, put a name under `Confirmed by` in each row that is \
+             right, and pass it to --read-sheet.",
+            "确认表已写出。请更正有误之处，在核对无误的各行填写“确认人”，再交给 --read-sheet。",
+        ),
+        None if sheet.is_confirmed() => console.text(
+            "Everything is confirmed. Pass the dictionary to `deid --schema`, also with later \
+             exports.",
+            "已全部确认。请将源数据字典交给 `deid --schema`，以后导出的数据也可沿用。",
+        ),
+        None => console.text(
+            "Confirm with --schema FILE: at a terminal, in a spreadsheet (--write-sheet), or with \
+             --by, --set and --confirm. The values shown are patient data.",
+            "请加 --schema FILE 后确认：在终端中、在电子表格中（--write-sheet），或用 --by、\
+             --set 和 --confirm。所示取值为患者数据。",
+        ),
+    };
+    console.wrapped(format_args!("{}{text}", if sheet.is_confirmed() { "" } else { &open }));
+}
+
+/// Values that leave unchanged are shown once.
+fn examples(entry: &Entry, console: &Console) -> String {
+    let empty = console.text("(empty)", "（空）");
+    let show = |Example { input, output, .. }: &Example| match output {
+        _ if output == input => input.clone(),
+        _ if output.is_empty() => format!("{input} -> {empty}"),
+        _ => format!("{input} -> {output}"),
+    };
+    let mut shown: Vec<String> = entry.examples.iter().map(show).collect();
+    while !entry.needs_answer && shown.len() > 1 && shown.concat().len() > 52 {
+        shown.pop();
+    }
+    if shown.is_empty() { empty.to_owned() } else { shown.join(" | ") }
+}
+
+fn block(title: &str, status: &Status, rows: &[String], console: &Console) -> String {
+    let title = match status {
+        Status::Open => title.to_owned(),
+        _ => format!("{title} [{}]", status.title().in_language(console.language())),
+    };
+    let rows = rows.iter().map(|row| wrap(&format!("    {}", printable(row)), 6));
+    [wrap(&printable(&title), 4)].into_iter().chain(rows).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,128 @@
+//! `medveil review`: shows the confirmation sheet of an extract, and records a person's answers.
+
+mod answers;
+mod display;
+mod flags;
+mod prompt;
+
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+use medveil_errors::{Coded, message};
+use medveil_run::sheet::{Sheet, Values};
+use medveil_run::{Run, RunOptions};
+use medveil_schema::Schema;
+use serde_json::json;
+
+use super::plan_file::{load_plan, load_schema, version_of_study};
+use super::{job, write_new};
+use crate::args::ReviewArgs;
+use crate::console::{Console, interruptible};
+use crate::failure::Failure;
+
+/// Applies the answers of the command line, and shows the sheet. At a terminal it asks.
+pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
+    let dictionary = load_schema(args.schema.as_deref().filter(|file| file.exists()))?;
+    let sheet = make_sheet(args, &dictionary, console)?;
+    let mut review = Review { args, console, dictionary, sheet, is_changed: false };
+    if let Some(path) = &args.read_sheet {
+        let bytes = std::fs::read(path).map_err(|error| error.to_message());
+        let read = bytes.and_then(|bytes| review.sheet.import(&bytes));
+        review.update(read.map_err(|error| Failure::invalid(error.located(path.display())))?)?;
+    }
+    review.update(answers::apply(&args.answer, &review.sheet.questions, &review.dictionary)?)?;
+    flags::apply(&mut review)?;
+    let lists = [&args.answer, &args.patient, &args.join, &args.set, &args.confirm, &args.overrule];
+    let has_answers = args.read_sheet.is_some() || lists.iter().any(|list| !list.is_empty());
+    let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
+    if let Some(path) = &args.write_sheet {
+        review.write_sheet(path)?;
+    } else if !args.json {
+        match is_interactive && args.schema.is_some() && !has_answers {
+            true => prompt::run(&mut review)?,
+            false => display::sheet(&review.sheet, has_answers, console)?,
+        }
+    }
+    review.save()?;
+    let sheet = &review.sheet;
+    if args.json {
+        return console.json(&json!({
+            "answered": args.answer.len(),
+            "questions": sheet.questions,
+            "confirmed": sheet.is_confirmed(),
+            "sheet": sheet,
+        }));
+    }
+    display::conclusion(sheet, args, console);
+    Ok(())
+}
+
+/// A dictionary with its sheet.
+struct Review<'a> {
+    args: &'a ReviewArgs,
+    console: &'a Console,
+    dictionary: Schema,
+    sheet: Sheet,
+    is_changed: bool,
+}
+
+impl Review<'_> {
+    /// Infers again. Answers that contradict each other fail here, before the file is changed.
+    fn update(&mut self, dictionary: Schema) -> Result<(), Failure> {
+        if dictionary != self.dictionary {
+            self.sheet = make_sheet(self.args, &dictionary, self.console)?;
+            (self.dictionary, self.is_changed) = (dictionary, true);
+        }
+        Ok(())
+    }
+
+    fn save(&self) -> Result<(), Failure> {
+        let file = self.args.schema.as_ref().filter(|file| self.is_changed || !file.exists());
+        file.map_or(Ok(()), |file| {
+            write_new(file, self.dictionary.to_toml().as_bytes(), true, false)
+        })
+    }
+
+    fn write_sheet(&self, path: &Path) -> Result<(), Failure> {
+        let (language, is_secret) = (self.console.language(), self.args.with_values);
+        let values = if is_secret { Values::Real } else { Values::Masked };
+        let ends_in = |end| path.extension().is_some_and(|own| own.eq_ignore_ascii_case(end));
+        let place = medveil_run::resolved(path).map_err(Failure::invalid)?;
+        let is_input = |input: &Path| input.canonicalize().is_ok_and(|it| place.starts_with(it));
+        let bytes = if path.exists() {
+            Err(message!(
+                "output.exists",
+                "exists, and may hold answers; choose another name",
+                "已存在，其中可能已有回答；请另选名称"
+            ))
+        } else if self.args.inputs.iter().any(|input| is_input(input)) {
+            Err(message!(
+                "output.protected",
+                "it would become a table of the input; choose another folder",
+                "该文件会被当作输入中的表；请另选文件夹"
+            ))
+        } else if ends_in("xlsx") {
+            self.sheet.to_xlsx(language, values)
+        } else if ends_in("csv") {
+            Ok(self.sheet.to_csv(language, values))
+        } else {
+            Err(message!("sheet.invalid", "must end in .xlsx or .csv", "须以 .xlsx 或 .csv 结尾"))
+        };
+        let bytes = bytes.map_err(|error| Failure::invalid(error.located(path.display())))?;
+        write_new(path, &bytes, false, is_secret)
+    }
+}
+
+fn make_sheet(args: &ReviewArgs, dictionary: &Schema, console: &Console) -> Result<Sheet, Failure> {
+    let mut options = RunOptions::default();
+    (options.schema, options.require_reviewed) = (Some(dictionary.clone()), true);
+    options.subject.clone_from(&args.subject);
+    options.key.clone_from(&args.key);
+    options.study.clone_from(&args.study);
+    options.earlier.clone_from(&args.earlier);
+    let plan = version_of_study(load_plan(&args.plan)?, &args.plan, &options, console);
+    let run = Run::new(plan, options).map_err(Failure::invalid)?;
+    let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
+    let cancelled = interruptible();
+    Ok(Sheet::new(&request, &job(&args.run, &cancelled, &|_| ()))?)
+}

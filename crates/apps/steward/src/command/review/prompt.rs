@@ -1,0 +1,211 @@
+//! Asks for the open lines at a terminal.
+
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+
+use medveil_run::sheet::{Edit, Entry, Patient, SheetError, TableLine};
+use medveil_words::Text;
+
+use super::{Review, display, flags};
+use crate::console::Console;
+use crate::failure::Failure;
+
+pub(super) fn run(review: &mut Review<'_>) -> Result<(), Failure> {
+    let console = review.console;
+    if review.sheet.is_confirmed() {
+        return display::sheet(&review.sheet, false, console);
+    }
+    let mut prompt = Prompt { console, has_quit: false };
+    let mut by = review.args.by.clone().unwrap_or_default();
+    while review.sheet.edit(&by).is_err() {
+        let Some(name) = prompt.read(NAME)? else { return Ok(()) };
+        by = name;
+    }
+    prompt.tables(review, &by)?;
+    if prompt.has_quit {
+        return Ok(());
+    }
+    console.paragraph(COLUMNS.in_language(console.language()), 0)?;
+    let mut edit = review.sheet.edit(&by).map_err(Failure::invalid)?;
+    for (number, line) in (1..).zip(&review.sheet.lines).filter(|(_, line)| line.is_open()) {
+        prompt.columns(&mut edit, number, &line.entries, &display::line(number, line, console))?;
+    }
+    let dictionary = edit.finish().map_err(Failure::invalid)?;
+    review.update(dictionary)?;
+    let mut disputed = (1..).zip(&review.sheet.lines).filter(|(_, it)| it.first().is_disputed);
+    disputed.try_for_each(|(number, line)| console.print(display::line(number, line, console)))
+}
+
+struct Prompt<'a> {
+    console: &'a Console,
+    has_quit: bool,
+}
+
+impl Prompt<'_> {
+    /// Asks for each open table. After a correction, it is inferred and shown again.
+    fn tables(&mut self, review: &mut Review<'_>, by: &str) -> Result<(), Failure> {
+        let mut skipped = BTreeSet::new();
+        loop {
+            let is_open =
+                |it: &&TableLine| !it.status.is_confirmed() && !skipped.contains(&it.file);
+            let open: Vec<_> = review.sheet.tables.iter().filter(is_open).collect();
+            if open.is_empty() || self.has_quit {
+                return Ok(());
+            }
+            let mut edit = review.sheet.edit(by).map_err(Failure::invalid)?;
+            for table in open {
+                match self.table(&mut edit, table)? {
+                    Some(answer) if answer.is_empty() => {}
+                    Some(_) => break,
+                    None => _ = skipped.insert(table.file.clone()),
+                }
+            }
+            let dictionary = edit.finish().map_err(Failure::invalid)?;
+            review.update(dictionary)?;
+            review.save()?;
+        }
+    }
+
+    /// Returns the answer that was accepted.
+    fn table(&mut self, edit: &mut Edit<'_>, table: &TableLine) -> Result<Option<String>, Failure> {
+        self.show(&display::table(table, self.console))?;
+        while let Some(answer) = self.read(ACCEPT)? {
+            let apply = |edit: &mut Edit<'_>| match answer.split_once('=') {
+                Some((column, parent)) if !table.columns.contains(&answer) => {
+                    let header = column.strip_prefix(&table.id("")).unwrap_or(column);
+                    flags::join(edit, &table.id(header.trim()), parent.trim())
+                }
+                _ if answer.is_empty() => edit.confirm_table(&table.name),
+                _ => {
+                    edit.set_patient(&table.name, &Patient::from_name(&answer))?;
+                    if table.needs_answer { edit.confirm_table(&table.name) } else { Ok(()) }
+                }
+            };
+            if is_help(&answer) {
+                self.show(TABLE_HELP.in_language(self.console.language()))?;
+                self.console.paragraph(self.console.list(&table.columns, 200), 0)?;
+            } else if self.attempt(edit, apply) {
+                return Ok(Some(answer));
+            }
+        }
+        Ok(None)
+    }
+
+    fn columns(
+        &mut self,
+        edit: &mut Edit<'_>,
+        number: usize,
+        entries: &[Entry],
+        text: &str,
+    ) -> Result<(), Failure> {
+        self.show(text)?;
+        let request = if entries[0].needs_answer { DECIDE } else { ACCEPT };
+        let mut rest: Vec<&Entry> = entries.iter().collect();
+        while !rest.is_empty()
+            && let Some(answer) = self.read(request)?
+        {
+            if is_help(&answer) {
+                self.show(&display::choices(self.console))?;
+                self.show(COLUMN_HELP.in_language(self.console.language()))?;
+                continue;
+            }
+            if answer == "each" {
+                return rest.into_iter().map(std::slice::from_ref).try_for_each(|one| {
+                    self.columns(edit, number, one, &display::columns(number, one, self.console))
+                });
+            }
+            let reason = answer.strip_prefix("overrule ");
+            let single = answer.rsplit_once('=').filter(|_| reason.is_none());
+            let (ids, choices): (Vec<&str>, _) = match single {
+                Some((ids, choices)) => (ids.split(" & ").map(str::trim).collect(), choices),
+                None => (rest.iter().map(|entry| entry.id.as_str()).collect(), answer.as_str()),
+            };
+            let apply = |edit: &mut Edit<'_>| {
+                ids.iter().try_for_each(|id| match reason {
+                    Some(reason) => edit.overrule(id, reason),
+                    None => flags::set(edit, id, choices),
+                })
+            };
+            if self.attempt(edit, apply) {
+                rest.retain(|entry| !ids.contains(&entry.id.as_str()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps an answer only if the dictionary stays valid, so that no other answer is lost with it.
+    fn attempt(
+        &self,
+        edit: &mut Edit<'_>,
+        apply: impl Fn(&mut Edit<'_>) -> Result<(), SheetError>,
+    ) -> bool {
+        let mut changed = edit.clone();
+        let result = apply(&mut changed).and_then(|()| changed.clone().finish());
+        match &result {
+            Ok(_) => *edit = changed,
+            Err(error) => self.console.wrapped(error.in_language(self.console.language())),
+        }
+        result.is_ok()
+    }
+
+    fn show(&self, text: &str) -> Result<(), Failure> {
+        if self.has_quit { Ok(()) } else { self.console.print(format_args!("\n{text}")) }
+    }
+
+    /// `None` if the person skips the line, or has quit.
+    fn read(&mut self, request: Text) -> Result<Option<String>, Failure> {
+        if self.has_quit {
+            return Ok(None);
+        }
+        let (mut out, request) = (io::stdout(), request.in_language(self.console.language()));
+        write!(out, "{request}> ").and_then(|()| out.flush()).map_err(Failure::invalid)?;
+        let line = io::stdin().lines().next().transpose().map_err(Failure::invalid)?;
+        let answer = line.as_deref().map_or("quit", str::trim);
+        self.has_quit = answer == "quit";
+        Ok((!self.has_quit && answer != "skip").then(|| answer.to_owned()))
+    }
+}
+
+fn is_help(answer: &str) -> bool {
+    matches!(answer, "?" | "？" | "help")
+}
+
+const NAME: Text = Text::new("Your name, for the receipt", "您的姓名（将写入回执）");
+const ACCEPT: Text = Text::new(
+    "Enter: right; ?: how to correct; skip; quit",
+    "回车：无误；?：如何更正；skip：跳过；quit：保存并退出",
+);
+const DECIDE: Text = Text::new(
+    "keep; remove; ?: other choices; skip; quit",
+    "keep：发布；remove：不发布；?：其他选项；skip：跳过；quit：保存并退出",
+);
+const COLUMNS: Text = Text::new(
+    "Now the columns. A value without an arrow leaves as it is.",
+    "下面确认各列。不带箭头的取值将原样发布。",
+);
+const TABLE_HELP: Text = Text::new(
+    "  COLUMN               this column identifies the patient
+  through:COLUMN       this column joins a table that knows the patient
+  each-row             each row is a different patient
+  nobody               the table lists codes, staff or places
+  COLUMN=TABLE.COLUMN  this column joins that one
+  COLUMN=nothing       this column joins nothing",
+    "  列名          该列标识患者
+  through:列名  通过该列关联到含有患者的表
+  each-row      每行是一名不同的患者
+  nobody        该表是编码、人员或地点的字典表
+  列名=表.列    该列关联到另一列
+  列名=nothing  该列不关联任何列",
+);
+const COLUMN_HELP: Text = Text::new(
+    "  category,visit          these choices for the whole line
+  TABLE.COLUMN=age        for one column; join several with ` & `
+  1970-01-01              this date means \"none\"
+  each                    ask for each column of the line
+  overrule REASON         release it although the check objects",
+    "  category,visit          对整行采用这些选项
+  表.列=age               只更正一列；多列之间用 ` & ` 连接
+  1970-01-01              该日期是占位日期
+  each                    逐列询问
+  overrule 理由           不采纳核查意见，仍予发布",
+);

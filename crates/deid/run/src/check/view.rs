@@ -1,0 +1,194 @@
+//! What the confirmation sheet and later exports need of the check's samples and findings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::plan::Plan;
+use medveil_report::Warning;
+use medveil_schema::{Column, FormCounts, Schema, Table, table_name};
+use medveil_words::{Words, words};
+
+use super::answers::describe_treatment;
+use super::concern::Concern;
+use super::inclusion::lookups;
+use super::sample::ColumnSample;
+use super::treatment::Treatment;
+use super::{Findings, Question, Samples};
+use crate::request::Request;
+use crate::source::Source;
+
+/// By the file in the release, and the header.
+pub(crate) type Doubts = BTreeMap<(String, String), Doubt>;
+
+/// The check's doubt about one column.
+#[derive(Clone)]
+pub(crate) struct Doubt {
+    pub(crate) subject: Subject,
+    /// The input files and the headers of the columns that it may reference.
+    pub(crate) parents: Vec<(String, String)>,
+    evidence: Words,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Subject {
+    /// The values contradict a confirmed entry.
+    Objection,
+    /// The column may need more protection.
+    Leak,
+    Join,
+    Other,
+}
+
+/// What the plan does to a column.
+pub(crate) struct Handling {
+    pub(crate) change: Change,
+    /// Whether a recipient can read its values, and no privacy model counts them.
+    pub(crate) is_readable: bool,
+    pub(crate) description: Words,
+}
+
+impl Handling {
+    pub(crate) fn new(plan: &Plan, table: &Table, column: &Column) -> Handling {
+        let treatment = Treatment::new(plan, table, column);
+        let (change, plain) = (treatment.change, describe_treatment(&treatment, column));
+        let description = match (change, &plain) {
+            _ if !treatment.is_modelled => plain,
+            (Change::Removed, _) => plain,
+            (Change::Kept, _) => {
+                words!("it is kept, and made coarser where it is rare", "保留，罕见的取值会被泛化")
+            }
+            (_, Words { en, zh }) => {
+                words!("{en}, and made coarser where it is rare", "{zh}，罕见的取值会进一步泛化")
+            }
+        };
+        let is_cleaned = treatment.action.is_some_and(|action| action.is_heuristic());
+        Handling { change, is_readable: treatment.is_kept() || is_cleaned, description }
+    }
+}
+
+impl Doubt {
+    /// The evidence, with the tables' names in the input.
+    pub(crate) fn in_input(&self, sources: &[Source]) -> Words {
+        let Words { en, zh } = &self.evidence;
+        Words { en: with_input_names(en, sources), zh: with_input_names(zh, sources) }
+    }
+}
+
+/// The doubts of questions that are not yet grouped.
+pub(super) fn doubts(questions: &[Question], sources: &[Source]) -> Doubts {
+    let files: BTreeMap<_, _> = sources.iter().map(|it| (it.input_name(), &it.name)).collect();
+    let mut doubts = Doubts::new();
+    for question in questions {
+        let subject = match question.concern {
+            Concern::BrokenJoin | Concern::LooseKey => Subject::Join,
+            Concern::Loss | Concern::LostText | Concern::Pseudonymised => Subject::Other,
+            Concern::Uncompared | Concern::Attribute => Subject::Other,
+            _ => Subject::Leak,
+        };
+        // An answer that joins a column declares the parent too, without closing its questions.
+        let declared = question.answers.iter().flat_map(|answer| &answer.declarations);
+        let parents = declared.filter(|(_, column)| !column.reviewed);
+        let parents = parents.map(|(file, column)| (file.clone(), column.name.clone())).collect();
+        let doubt = Doubt { subject, parents, evidence: question.evidence.clone() };
+        for (file, column) in &question.content {
+            let file = files.get(file.as_str()).copied().unwrap_or(file);
+            doubts.insert((file.clone(), column.name.clone()), doubt.clone());
+        }
+    }
+    doubts
+}
+
+impl Findings {
+    /// The doubts and the objections, by the file in the release and the header.
+    pub(crate) fn doubts(&self) -> BTreeMap<(&str, &str), Doubt> {
+        let doubts = self.doubts.iter().map(|((file, header), it)| (file, header, it.clone()));
+        let objections = self.disputes.iter().map(|(file, header, evidence)| {
+            let (subject, evidence) = (Subject::Objection, evidence.clone());
+            (file, header, Doubt { subject, parents: Vec::new(), evidence })
+        });
+        doubts.chain(objections).map(|(file, header, it)| ((&**file, &**header), it)).collect()
+    }
+
+    /// The questions as the steward gets them. Without a key file, a replaced file name is new in
+    /// each run, so they then have the names of the input.
+    pub(crate) fn answerable(
+        &self,
+        request: &Request<'_>,
+        sources: &[Source],
+        model: &Schema,
+    ) -> Vec<Question> {
+        let renamed = if request.study.record_place().is_some() { &[] } else { sources };
+        let mut questions = self.questions().to_vec();
+        for question in &mut questions {
+            question.prepare(model, sources, &|text| with_input_names(text, renamed));
+        }
+        questions
+    }
+
+    pub(crate) fn warn(&mut self, file: &str, warning: Warning) {
+        self.warnings.push((file.to_owned(), warning));
+    }
+}
+
+impl Samples {
+    pub(crate) fn forms(&self, file: &str, column: usize) -> FormCounts {
+        let sample = &self.table(file)[column];
+        match filled(sample).next() {
+            Some(_) => FormCounts::new(filled(sample).map(|(_, text)| text)),
+            None => FormCounts::new(sample.examples()),
+        }
+    }
+
+    /// The estimated number of a column's distinct values.
+    pub(crate) fn distinct(&self, file: &str, column: usize) -> u64 {
+        self.table(file)[column].distinct
+    }
+
+    pub(crate) fn is_unique(&self, file: &str, column: usize) -> bool {
+        self.table(file)[column].values.is_unique
+    }
+
+    /// Whether a column has many values, each in fewer than two rows on average.
+    pub(crate) fn is_rare(&self, file: &str, column: usize) -> bool {
+        let sample = &self.table(file)[column];
+        sample.labels.len() >= 10 && sample.labels.len() * 2 > filled(sample).count()
+    }
+
+    /// The percentage of a column's sampled values that its parent has.
+    pub(crate) fn matched(&self, child: (&str, usize), parent: (&str, usize)) -> Option<u8> {
+        let [own, other] = [child, parent].map(|(file, at)| &self.table(file)[at].values);
+        let found = lookups(own, other).filter(|(_, found)| found.is_some()).count();
+        (found * 100).checked_div(lookups(own, other).count()).map(|percent| percent as u8)
+    }
+
+    /// Sampled rows that show `values` distinct values of each column. A column that is empty in
+    /// all sampled rows lends its values from other rows.
+    pub(crate) fn varied_rows(&self, file: &str, values: usize) -> Vec<Vec<&str>> {
+        let (columns, mut chosen) = (self.table(file), BTreeSet::new());
+        for column in columns {
+            let mut seen = BTreeSet::new();
+            let firsts = filled(column).filter(|(_, text)| seen.insert(*text));
+            chosen.extend(firsts.take(values).map(|(row, _)| row));
+        }
+        let cells = |(nth, row): (usize, usize)| {
+            let cells = columns.iter().map(|column| match column.labels.len() {
+                0 => column.examples().nth(nth).unwrap_or_default(),
+                _ => column.text(row),
+            });
+            cells.collect()
+        };
+        chosen.into_iter().enumerate().map(cells).collect()
+    }
+}
+
+fn filled(sample: &ColumnSample) -> impl Iterator<Item = (usize, &str)> {
+    (0..sample.rows.len()).map(|row| (row, sample.text(row))).filter(|(_, text)| !text.is_empty())
+}
+
+fn with_input_names(text: &str, sources: &[Source]) -> String {
+    let renamed = sources.iter().filter(|it| it.origin.is_some() && it.format.table().is_some());
+    renamed.fold(text.to_owned(), |text, source| {
+        let input = table_name(source.input_name()).escape_debug();
+        text.replace(&format!("{}.", table_name(&source.name)), &format!("{input}."))
+    })
+}

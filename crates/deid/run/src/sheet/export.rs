@@ -1,0 +1,231 @@
+//! Writes the sheet as a spreadsheet, for a colleague who knows the source system.
+//!
+//! Each table and each column has a row, so that any can be corrected. A name in the row confirms
+//! it. Such a file travels by e-mail, so its examples are masked unless the steward asks otherwise.
+
+use medveil_errors::message;
+use medveil_words::{Language, Text, Words};
+use rust_xlsxwriter::{DataValidation, Format, Formula, Workbook, XlsxError, utility};
+
+use super::preview::to_csv;
+use super::{Aspect, Entry, Line, Sheet, SheetError, Status, TableLine};
+
+/// How a spreadsheet shows the examples.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Values {
+    /// Only their patterns, such as `Aaaa 99`.
+    Masked,
+    /// As they are. The file is then patient data.
+    Real,
+}
+
+/// A column of the spreadsheet.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Field {
+    Line,
+    Name,
+    Input,
+    Output,
+    Notes,
+    Choice(Aspect),
+    ConfirmedBy,
+    Joins,
+    Placeholders,
+    Reason,
+}
+
+pub(super) const FIELDS: [Field; 14] = [
+    Field::Line,
+    Field::Name,
+    Field::Input,
+    Field::Output,
+    Field::Notes,
+    Field::Choice(Aspect::Meaning),
+    Field::Choice(Aspect::Leaves),
+    Field::Choice(Aspect::KnownAs),
+    Field::ConfirmedBy,
+    Field::Joins,
+    Field::Choice(Aspect::Precision),
+    Field::Placeholders,
+    Field::Choice(Aspect::Role),
+    Field::Reason,
+];
+
+type Row = [String; FIELDS.len()];
+
+impl Field {
+    pub(super) fn title(self) -> Text {
+        match self {
+            Field::Line => Text::new("Group", "分组"),
+            Field::Name => Text::new("Table or column", "表或列"),
+            Field::Input => Text::new("Input", "原始值"),
+            Field::Output => Text::new("Output", "发布值"),
+            Field::Notes => Text::new("Notes", "说明"),
+            Field::Choice(aspect) => aspect.title(),
+            Field::ConfirmedBy => Text::new("Confirmed by", "确认人"),
+            Field::Joins => Text::new("Joins", "关联到"),
+            Field::Placeholders => Text::new("Dates that mean none", "占位日期"),
+            Field::Reason => Text::new("Reason to overrule the check", "不采纳核查意见的理由"),
+        }
+    }
+}
+
+impl Sheet {
+    /// UTF-8 with a byte-order mark, without which Excel misreads Chinese.
+    pub fn to_csv(&self, language: Language, values: Values) -> Vec<u8> {
+        let inert = |cell: String| match cell.starts_with(FORMULA) {
+            true => format!("'{cell}"),
+            false => cell,
+        };
+        let rows = self.rows(language, values).into_iter().map(|row| row.map(inert));
+        ["\u{feff}".as_bytes(), &to_csv(rows)].concat()
+    }
+
+    /// A workbook whose cells are all text, with a list for each choice.
+    pub fn to_xlsx(&self, language: Language, values: Values) -> Result<Vec<u8>, SheetError> {
+        self.workbook(language, values).map_err(|error| {
+            let cause = error.to_string();
+            message!(
+                "sheet.invalid",
+                "the sheet does not fit a workbook ({cause}); write it as CSV",
+                "确认表无法写成工作簿（{cause}）；请改用 CSV"
+            )
+        })
+    }
+
+    fn workbook(&self, language: Language, values: Values) -> Result<Vec<u8>, XlsxError> {
+        let (rows, mut book) = (self.rows(language, values), Workbook::new());
+        let text = Format::new().set_num_format("@").set_text_wrap();
+        let (bold, wanted) =
+            (text.clone().set_bold(), text.clone().set_background_color(0xFF_F2CC));
+        let (first, last) = (self.tables.len() as u32 + 1, rows.len() as u32 - 1);
+        let sheet = book.add_worksheet().set_name(language.say("Confirm", "确认表"))?;
+        for (row, cells) in (0..).zip(&rows) {
+            for ((column, field), cell) in (0..).zip(FIELDS).zip(cells) {
+                let format = match field {
+                    _ if row == 0 => &bold,
+                    Field::ConfirmedBy if cell.is_empty() => &wanted,
+                    Field::Choice(Aspect::Leaves) if cell.is_empty() && row >= first => &wanted,
+                    _ => &text,
+                };
+                sheet.write_string_with_format(row, column, cell, format)?;
+            }
+        }
+        sheet.set_column_range_width(1, FIELDS.len() as u16 - 1, 26)?.set_column_width(4, 48)?;
+        sheet.set_freeze_panes(1, 2)?;
+        // Lists within a rule are limited to 255 characters, so they get a hidden sheet.
+        let mut listed: Vec<String> = Vec::new();
+        let mut offer = |titles: Vec<String>| {
+            let start = listed.len() as u32;
+            listed.extend(titles);
+            let range = utility::cell_range_absolute(start, 0, listed.len() as u32 - 1, 0);
+            DataValidation::new().allow_list_formula(Formula::new(format!("=Choices!{range}")))
+        };
+        for (column, field) in (0..).zip(FIELDS).filter(|_| first <= last) {
+            let Field::Choice(aspect) = field else { continue };
+            let titles = aspect.choices().into_iter().map(|it| it.title().in_language(language));
+            let rule = offer(titles.map(str::to_owned).collect());
+            sheet.add_data_validation(first, column, last, column, &rule)?;
+            for (row, table) in (1..).zip(&self.tables).filter(|_| aspect == Aspect::Meaning) {
+                let titles = table.patient_choices().into_iter().map(|it| it.title());
+                let rule = offer(titles.map(|it| it.into_language(language)).collect());
+                sheet.add_data_validation(row, column, row, column, &rule)?;
+            }
+        }
+        book.add_worksheet().set_name("Choices")?.set_hidden(true).write_column(0, 0, listed)?;
+        book.save_to_buffer()
+    }
+
+    fn rows(&self, language: Language, values: Values) -> Vec<Row> {
+        let writer = Writer { sheet: self, language, values };
+        let mut rows = vec![FIELDS.map(|field| field.title().in_language(language).to_owned())];
+        rows.extend(self.tables.iter().map(|table| writer.table(table)));
+        for (number, line) in (1..).zip(&self.lines) {
+            rows.extend(line.entries.iter().map(|entry| writer.column(number, line, entry)));
+        }
+        rows
+    }
+}
+
+struct Writer<'a> {
+    sheet: &'a Sheet,
+    language: Language,
+    values: Values,
+}
+
+impl Writer<'_> {
+    fn table(&self, table: &TableLine) -> Row {
+        FIELDS.map(|field| match field {
+            Field::Line => self.language.say("Table", "表").to_owned(),
+            Field::Name => table.file.clone(),
+            Field::Input => self.examples(table.examples.iter()),
+            Field::Notes => self.notes(&table.status, table.doubts.iter().cloned()),
+            Field::Choice(Aspect::Meaning) if !table.needs_answer => {
+                table.patient.title().into_language(self.language)
+            }
+            Field::ConfirmedBy => table.status.confirmed_by().unwrap_or_default().to_owned(),
+            _ => String::new(),
+        })
+    }
+
+    fn column(&self, number: usize, line: &Line, entry: &Entry) -> Row {
+        let joins = &self.sheet.tables[entry.place.0].joins;
+        FIELDS.map(|field| match field {
+            Field::Line => number.to_string(),
+            Field::Name => entry.id.clone(),
+            Field::Input => self.examples(entry.examples.iter().map(|example| &example.input)),
+            Field::Output => self.examples(entry.examples.iter().map(|example| &example.output)),
+            Field::Notes => {
+                let label =
+                    entry.label.iter().map(|label| Words::new(label.clone(), label.clone()));
+                let notes = label.chain(line.bulk.map(|bulk| bulk.title().into()));
+                let notes = notes.chain(entry.doubts.iter().chain([&entry.treatment]).cloned());
+                self.notes(&entry.status, notes)
+            }
+            Field::Choice(aspect) => {
+                entry.choice(aspect).map_or("", |it| it.title().in_language(self.language)).into()
+            }
+            Field::ConfirmedBy => entry.status.confirmed_by().unwrap_or_default().to_owned(),
+            Field::Joins => {
+                let join = joins.iter().find(|join| join.column == entry.id);
+                join.and_then(|join| join.parent.clone()).unwrap_or_default()
+            }
+            // The brackets keep a spreadsheet from rewriting a date in the order of its locale.
+            Field::Placeholders => {
+                entry.placeholders.iter().map(|day| format!("[{day}]")).collect()
+            }
+            Field::Reason => entry.overruled.clone().unwrap_or_default(),
+        })
+    }
+
+    fn examples<'a>(&self, values: impl Iterator<Item = &'a String>) -> String {
+        let show = |value: &String| match self.values {
+            _ if value.is_empty() => self.language.say("(empty)", "（空）").to_owned(),
+            Values::Masked => value.chars().map(mask).collect(),
+            Values::Real => value.clone(),
+        };
+        let mut shown: Vec<String> = values.map(show).collect();
+        shown.dedup();
+        shown.join(" · ")
+    }
+
+    fn notes(&self, status: &Status, notes: impl Iterator<Item = Words>) -> String {
+        let notes = (*status < Status::Open).then(|| status.title()).into_iter().chain(notes);
+        let notes: Vec<String> = notes.map(|note| note.into_language(self.language)).collect();
+        notes.join(self.language.say("; ", "；"))
+    }
+}
+
+fn mask(c: char) -> char {
+    match c {
+        _ if c.is_numeric() => '9',
+        _ if c.is_uppercase() => 'A',
+        _ if c.is_lowercase() => 'a',
+        _ if c.is_ascii() || c == '…' => c,
+        _ => '□',
+    }
+}
+
+/// A cell of CSV that begins with one of these runs as a formula.
+pub(super) const FORMULA: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];

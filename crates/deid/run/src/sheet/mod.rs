@@ -1,0 +1,257 @@
+//! The confirmation sheet, on which a person confirms a source dictionary.
+//!
+//! ```text
+//! export + dictionary -> Sheet -> Edit -> dictionary
+//!                          ^------------------'
+//! ```
+//!
+//! Patients and joins come first. The next sheet infers the columns with those answers as facts.
+//! The desk, `medveil review` and the spreadsheet all show this one model.
+//!
+//! | module | job |
+//! |---|---|
+//! | `choice` | what a person can say, in both languages |
+//! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
+//! | `edit`, `relations` | answers about columns, and about patients and joins |
+//! | `export`, `import` | the sheet as a spreadsheet |
+//!
+//! Examples are patient data, so the types that hold them have no `Debug`.
+
+mod choice;
+mod edit;
+mod export;
+mod import;
+mod lines;
+mod preview;
+mod proposal;
+mod relations;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_errors::message;
+use medveil_schema::{Form, Schema, Table};
+use medveil_words::{Words, words};
+use serde::Serialize;
+
+pub use self::choice::{Aspect, Choice, Patient};
+pub use self::edit::Edit;
+pub use self::export::Values;
+pub use self::lines::Bulk;
+use crate::check::Question;
+
+/// Why an answer or a spreadsheet is refused. It names the column, and never a value.
+pub type SheetError = medveil_errors::Message;
+
+/// All tables and columns of an export, with what a release would make of them.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Sheet {
+    pub tables: Vec<TableLine>,
+    /// The urgent ones first, and the bulk ones last.
+    pub lines: Vec<Line>,
+    pub notes: Vec<Words>,
+    /// The check's doubts, in the form that `--answer` settles.
+    #[serde(skip)]
+    pub questions: Vec<Question>,
+    /// The proposed model of each of `tables`.
+    #[serde(skip)]
+    models: Vec<Table>,
+    /// The entries that hold for the export, by file.
+    #[serde(skip)]
+    fitted: BTreeMap<String, Table>,
+    /// The dictionary as it was given.
+    #[serde(skip)]
+    given: Schema,
+    /// The index of each entry's line, and its index there.
+    #[serde(skip)]
+    by_id: BTreeMap<String, (usize, usize)>,
+}
+
+/// A table with its patient and its joins.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct TableLine {
+    pub name: String,
+    /// Its file in the input.
+    pub file: String,
+    pub patient: Patient,
+    /// The headers.
+    pub columns: Vec<String>,
+    /// Values of the column that leads to the patient.
+    pub examples: Vec<String>,
+    pub joins: Vec<JoinLine>,
+    pub doubts: Vec<Words>,
+    /// Whether one number may stand for several people, so that the patient must be named.
+    pub needs_answer: bool,
+    pub status: Status,
+}
+
+/// A column that references another, or may.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct JoinLine {
+    pub column: String,
+    pub parent: Option<String>,
+    /// The likely parents.
+    pub candidates: Vec<String>,
+    /// The percentage of its sampled values that the parent has.
+    pub matched: Option<u8>,
+}
+
+/// Columns that are read and confirmed together. There is at least one.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Line {
+    /// `None` for namesakes and numbered siblings, which have the same choices.
+    pub bulk: Option<Bulk>,
+    pub entries: Vec<Entry>,
+}
+
+/// One column.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Entry {
+    /// `table.column`, as the input names them.
+    pub id: String,
+    pub header: String,
+    pub label: Option<String>,
+    pub examples: Vec<Example>,
+    /// What the plan does to it.
+    pub treatment: Words,
+    /// The confirmed or proposed choices.
+    pub choices: Vec<Choice>,
+    pub doubts: Vec<Words>,
+    /// Whether it may identify, so that nothing is proposed for [`Aspect::Leaves`].
+    pub needs_answer: bool,
+    /// Whether the check stops a release until the entry is corrected or the check is overruled.
+    pub is_disputed: bool,
+    pub overruled: Option<String>,
+    pub placeholders: Vec<String>,
+    pub status: Status,
+    #[serde(skip)]
+    place: Place,
+    #[serde(skip)]
+    forms: BTreeSet<Form>,
+    #[serde(skip)]
+    is_unique: bool,
+}
+
+/// A value, and what the plan makes of it.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Example {
+    pub input: String,
+    pub output: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Status {
+    /// It no longer fits its confirmed entry, and is withheld.
+    Changed,
+    /// The confirmed dictionary lacks it, so it is withheld.
+    New,
+    Open,
+    /// By this person or standard.
+    Confirmed(String),
+}
+
+/// The index of a table, and of a column in it.
+type Place = (usize, usize);
+
+impl Sheet {
+    /// Whether nothing is left to decide.
+    pub fn is_confirmed(&self) -> bool {
+        self.tables.iter().all(|table| table.status.is_confirmed())
+            && !self.lines.iter().any(Line::is_open)
+    }
+
+    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.lines.iter().flat_map(|line| &line.entries)
+    }
+
+    pub fn entry(&self, id: &str) -> Option<&Entry> {
+        self.by_id.get(id).map(|(line, at)| &self.lines[*line].entries[*at])
+    }
+
+    /// Like [`entry`](Sheet::entry), with an error that names the column.
+    pub fn find_entry(&self, id: &str) -> Result<&Entry, SheetError> {
+        self.entry(id).ok_or_else(|| {
+            message!(
+                "schema.no_column",
+                "the input has no column `{}`; write it as TABLE.COLUMN",
+                "输入中没有列 `{}`；请写作 表.列",
+                id.escape_debug().to_string()
+            )
+        })
+    }
+
+    fn find_table(&self, name: &str) -> Result<usize, SheetError> {
+        let is_named = |table: &TableLine| table.name == name || table.file == name;
+        self.tables.iter().position(is_named).ok_or_else(|| {
+            let name = name.escape_debug().to_string();
+            message!("schema.no_table", "the input has no table `{name}`", "输入中没有表 `{name}`")
+        })
+    }
+
+    fn id(&self, (table, column): Place) -> String {
+        self.tables[table].id(&self.tables[table].columns[column])
+    }
+}
+
+impl TableLine {
+    /// The [id](Entry::id) of one of its columns.
+    pub fn id(&self, header: &str) -> String {
+        format!("{}.{header}", self.name)
+    }
+
+    /// The present choice first.
+    pub fn patient_choices(&self) -> Vec<Patient> {
+        let joins = |header: &&String| self.joins.iter().any(|it| it.column == self.id(header));
+        let through = self.columns.iter().filter(joins).cloned().map(Patient::Through);
+        let own = self.columns.iter().cloned().map(Patient::Column);
+        let all = [Patient::EachRow, Patient::Nobody].into_iter().chain(through).chain(own);
+        [self.patient.clone()].into_iter().chain(all.filter(|it| *it != self.patient)).collect()
+    }
+}
+
+impl Line {
+    pub fn first(&self) -> &Entry {
+        &self.entries[0]
+    }
+
+    /// Whether it awaits a person. Its entries agree in that.
+    pub fn is_open(&self) -> bool {
+        !self.first().status.is_confirmed() || self.first().is_disputed
+    }
+}
+
+impl Entry {
+    /// `None` if the aspect does not apply, or needs an answer.
+    pub fn choice(&self, aspect: Aspect) -> Option<Choice> {
+        self.choices.iter().copied().find(|choice| choice.aspect() == aspect)
+    }
+}
+
+impl Status {
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmed_by().is_some()
+    }
+
+    pub fn title(&self) -> Words {
+        match self {
+            Status::Changed => words!("changed, and withheld", "已变化，暂不发布"),
+            Status::New => words!("new, and withheld", "新增，暂不发布"),
+            Status::Open => words!("not confirmed", "尚未确认"),
+            Status::Confirmed(by) => match by.strip_prefix(crate::source_dictionary::STANDARD) {
+                Some(standard) => words!("defined by {standard}", "由 {standard} 标准定义"),
+                None => words!("confirmed by {by}", "已由 {by} 确认"),
+            },
+        }
+    }
+
+    fn confirmed_by(&self) -> Option<&str> {
+        if let Status::Confirmed(by) = self { Some(by) } else { None }
+    }
+}

@@ -1,0 +1,138 @@
+//! Releases a few rows of each table, with the code that makes the real release.
+//!
+//! Local recoding is left out: it needs all rows, and may refuse the very dictionary that a person
+//! wants to correct. It only makes values coarser, so no more leaves than the examples show.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{Seek, Write};
+
+use medveil_deid_core::csv::write::write_field;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::{Plan, RecordOrder};
+use medveil_deid_core::study::Study;
+use medveil_errors::io_error;
+use medveil_schema::{Cells, Schema, Table};
+use medveil_table::{Beside, Csv, Dialect, Hints, Protection, TableFormat, Terms};
+
+use super::Example;
+use crate::check::Samples;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::schema::Tables;
+use crate::source::Source;
+use crate::source_dictionary::headers;
+use crate::terms::file_keys;
+
+pub(super) struct Preview {
+    /// The request's plan, without shuffling.
+    plan: Plan,
+    study: Study,
+}
+
+type Rows = Vec<Vec<String>>;
+
+impl Preview {
+    /// Reads all rows for the patients and their identifiers.
+    pub(super) fn new(
+        request: &Request<'_>,
+        sources: &[Source],
+        model: &Schema,
+        job: &Job<'_>,
+    ) -> Result<Preview, DatasetError> {
+        let tables = Tables::of_run(request, sources, job);
+        let (mut indexer, _) = tables.index(model, Some(request.plan))?;
+        indexer.identifiers().pack();
+        let extract = Extract::fixed(model.clone()).with_index(indexer.finish());
+        let study = request.study.clone().sharing_shifts(request.rules().shares_shifts);
+        let file = request.plan.head.name.clone();
+        let mut plan = Plan::from_json(&request.plan.to_json().to_string())
+            .map_err(|error| DatasetError::File { file, error: io_error(error) })?;
+        plan.head.order = Some(RecordOrder::Source);
+        Ok(Preview { plan, study: study.with_extract(extract) })
+    }
+
+    /// The examples of each column. If the plan refuses the table, they have no output.
+    pub(super) fn examples(
+        &self,
+        table: &Table,
+        samples: &Samples,
+        job: &Job<'_>,
+    ) -> (Vec<Vec<Example>>, Option<TableError>) {
+        let input = samples.varied_rows(&table.file, EXAMPLES);
+        let (output, error) = match self.release(table, &input, job) {
+            Ok(output) => (output, None),
+            Err(error) => (Vec::new(), Some(error)),
+        };
+        let examples = |at: usize| {
+            let mut seen = BTreeSet::from([""]);
+            let rows = input.iter().enumerate().filter(|(_, cells)| seen.insert(cells[at]));
+            let example = |(row, cells): (usize, &Vec<&str>)| Example {
+                input: excerpt(cells[at]),
+                output: output.get(row).map_or_else(|| "?".into(), |cells| excerpt(&cells[at])),
+            };
+            rows.take(EXAMPLES).map(example).collect()
+        };
+        ((0..table.columns.len()).map(examples).collect(), error)
+    }
+
+    /// The released rows, with empty cells for dropped rows and columns.
+    fn release(
+        &self,
+        table: &Table,
+        rows: &[Vec<&str>],
+        job: &Job<'_>,
+    ) -> Result<Rows, TableError> {
+        let hints =
+            Hints { dates: job.hints.dates, clean: true, ..Dialect::plain(b',', true).hints() };
+        let job = &Job { hints, progress: &|_| (), ..*job };
+        let text = to_csv([&headers(table)].into_iter().chain(rows));
+        let (mut input, mut output) = (tempfile::tempfile()?, tempfile::tempfile()?);
+        input.write_all(&text)?;
+        input.rewind()?;
+        let mut keys = file_keys(&self.study, &table.file, &[0; 32]);
+        let kinds = table.columns.iter().map(|column| (column.name.clone(), column.kind));
+        keys.kinds = Some(kinds.collect::<BTreeMap<_, _>>().into());
+        let beside = Beside { file: &table.file, ..Beside::default() };
+        let terms = Terms { plan: &self.plan, study: &self.study, keys: &keys, beside };
+        let size = text.len() as u64;
+        let done = Csv.deidentify(input, size, &mut output, &terms, Protection::default(), job)?;
+        output.rewind()?;
+        let columns: Vec<usize> =
+            (0..done.columns.len()).filter(|at| done.columns[*at].0.released()).collect();
+        let mut released = vec![vec![String::new(); table.columns.len()]; rows.len()];
+        let dropped = &done.dropped_records;
+        let mut kept = (0..).zip(&mut released).filter(|(row, _)| !dropped.contains(row));
+        let mut copy = |block: &dyn Cells| {
+            for (row, (_, cells)) in (0..block.rows()).zip(&mut kept) {
+                for (from, to) in columns.iter().enumerate() {
+                    block.text(row, from).clone_into(&mut cells[*to]);
+                }
+            }
+        };
+        Csv.cells(output, &mut copy, job)?;
+        Ok(released)
+    }
+}
+
+pub(super) fn to_csv<S: AsRef<str>>(rows: impl Iterator<Item = impl AsRef<[S]>>) -> Vec<u8> {
+    let (dialect, mut text) = (Dialect::plain(b',', true), Vec::new());
+    for row in rows {
+        let cells = row.as_ref();
+        for (at, cell) in cells.iter().enumerate() {
+            text.extend((at > 0).then_some(b','));
+            write_field(cell.as_ref(), &dialect, cells.len() == 1, &mut text);
+        }
+        text.push(b'\n');
+    }
+    text
+}
+
+fn excerpt(text: &str) -> String {
+    let shown = text.chars().take(LENGTH).map(|c| if c.is_control() { ' ' } else { c });
+    shown.chain(text.chars().nth(LENGTH).map(|_| '…')).collect()
+}
+
+const EXAMPLES: usize = 3;
+const LENGTH: usize = 40;

@@ -1,0 +1,260 @@
+//! Makes the sheet from what a run would decide.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_errors::Coded;
+use medveil_schema::{Assessment, Clue, Column, Form, Table, ValueType, table_name};
+use medveil_words::{Text, Words, words};
+
+use super::choice::is_identifier;
+use super::lines::{self, Bulk, Traits};
+use super::preview::Preview;
+use super::relations::parents;
+use super::{Aspect, Entry, Example, JoinLine, Patient, Place, Sheet, Status, TableLine};
+use crate::check::{Doubt, Handling, Samples, Subject};
+use crate::error::DatasetError;
+use crate::pipeline::{self, Decision};
+use crate::request::Request;
+use crate::source::Source;
+use crate::source_dictionary::{Fitted, Novelty, list};
+use crate::study_record::StudyRecord;
+
+impl Sheet {
+    /// The sheet of the request's tables under its dictionary. It changes no file.
+    ///
+    /// # Errors
+    /// An input cannot be read, or the dictionary contradicts itself.
+    pub fn new(request: &Request<'_>, job: &Job<'_>) -> Result<Sheet, DatasetError> {
+        let record = StudyRecord::open(request)?;
+        let mut sources = crate::prepare::for_run(request, job)?;
+        let (Decision { model, findings, fitted }, samples) =
+            pipeline::propose(request, &mut sources, record.as_ref(), job)?;
+        let (sources, preview) =
+            (&sources.files, Preview::new(request, &sources.files, &model, job)?);
+        let model = model.with_proposed_roles();
+        let assessments = model.assessments().iter();
+        let proposer = Proposer {
+            request,
+            sources,
+            models: model.tables(),
+            names: names(model.tables(), sources),
+            samples: &samples,
+            fitted: &fitted,
+            doubts: findings.doubts(),
+            assessments: assessments.map(|it| ((&*it.file, &*it.column.name), it)).collect(),
+            parents: parents(model.tables()),
+        };
+        let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
+        for (at, table) in model.tables().iter().enumerate() {
+            let (examples, error) = preview.examples(table, &samples, job);
+            notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
+            tables.push(proposer.table(at, &examples));
+            let columns = examples.into_iter().enumerate();
+            entries.extend(columns.map(|(column, it)| proposer.entry((at, column), it)));
+        }
+        let (lines, mut by_id) = (lines::group(entries, tables.len()), BTreeMap::new());
+        for (line, entries) in lines.iter().map(|line| &line.entries).enumerate() {
+            by_id.extend(entries.iter().enumerate().map(|(at, it)| (it.id.clone(), (line, at))));
+        }
+        Ok(Sheet {
+            tables,
+            lines,
+            notes,
+            questions: findings.answerable(request, sources, &model),
+            models: model.tables().to_vec(),
+            given: request.study.extract().map(|given| given.schema().clone()).unwrap_or_default(),
+            fitted: fitted.tables.clone(),
+            by_id,
+        })
+    }
+}
+
+/// All that is known of an export. Its maps have the files of the release, apart from `fitted`.
+struct Proposer<'a> {
+    request: &'a Request<'a>,
+    sources: &'a [Source],
+    models: &'a [Table],
+    /// The file in the input, and the name on the sheet, of each of `models`.
+    names: Vec<(String, String)>,
+    samples: &'a Samples,
+    fitted: &'a Fitted,
+    doubts: BTreeMap<(&'a str, &'a str), Doubt>,
+    assessments: BTreeMap<(&'a str, &'a str), &'a Assessment>,
+    parents: BTreeMap<Place, Place>,
+}
+
+impl<'a> Proposer<'a> {
+    fn notes(&self) -> Vec<Words> {
+        let mut notes = Vec::from_iter(self.fitted.describes_nothing().then(|| FOREIGN.into()));
+        if !self.fitted.missing.is_empty() {
+            let Words { en, zh } = list(&self.fitted.missing, 12);
+            notes.push(words!(
+                "confirmed, but not in this export: {en}",
+                "已确认但本次未导出：{zh}"
+            ));
+        }
+        let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
+        let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
+        let others: Vec<String> = others.map(str::to_owned).collect();
+        if !others.is_empty() {
+            let Words { en, zh } = list(&others, 12);
+            notes.push(words!(
+                "not read as tables, and so not on this sheet (`medveil scan` says more): {en}",
+                "以下文件未按表格读取，不在确认表中（详见 `medveil scan`）：{zh}"
+            ));
+        }
+        notes
+    }
+
+    fn table(&self, at: usize, examples: &[Vec<Example>]) -> TableLine {
+        let (model, (file, name)) = (&self.models[at], self.names[at].clone());
+        let places = || (0..model.columns.len()).map(|column| (at, column));
+        let link = model.link().and_then(|link| model.position(&link.name));
+        let doubt = |place: Place| {
+            let doubt =
+                self.doubts.get(&self.key(place)).filter(|it| it.subject == Subject::Join)?;
+            let (Words { en, zh }, header) = (doubt.in_input(self.sources), self.key(place).1);
+            Some(words!("{header} {en}", "{header}：{zh}"))
+        };
+        let merges_people = link
+            .and_then(|link| self.assessments.get(&self.key((at, link))))
+            .is_some_and(|found| found.evidence.contains(&Clue::SeveralSites));
+        let inputs = link.iter().flat_map(|link| &examples[*link]);
+        let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
+        TableLine {
+            patient: Patient::new(model),
+            columns: model.columns.iter().map(|column| column.name.clone()).collect(),
+            examples: inputs.map(|example| example.input.clone()).collect(),
+            joins: places().filter_map(|place| self.join(place)).collect(),
+            doubts: places().filter_map(doubt).filter(|_| !status.is_confirmed()).collect(),
+            needs_answer: merges_people && !status.is_confirmed(),
+            status,
+            name,
+            file,
+        }
+    }
+
+    fn join(&self, place: Place) -> Option<JoinLine> {
+        let (table, parent) = (&self.models[place.0], self.parents.get(&place).copied());
+        let locate = |file: &String, header: &String| {
+            let is_named =
+                |at: &usize| self.models[*at].file == *file || self.names[*at].0 == *file;
+            let at = (0..self.models.len()).find(is_named)?;
+            Some((at, self.models[at].position(header)?))
+        };
+        let guessed = self.assessments.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
+        let checked = self.doubts.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
+        let others = guessed.chain(checked).filter_map(|(file, header)| locate(file, header));
+        let candidates: BTreeSet<Place> = others.chain(parent).filter(|it| *it != place).collect();
+        let matched = parent.and_then(|(other, at)| {
+            self.samples.matched((&table.file, place.1), (&self.models[other].file, at))
+        });
+        (!candidates.is_empty()).then(|| JoinLine {
+            column: self.id(place),
+            parent: parent.map(|parent| self.id(parent)),
+            candidates: candidates.into_iter().map(|place| self.id(place)).collect(),
+            matched,
+        })
+    }
+
+    fn entry(&self, place: Place, examples: Vec<Example>) -> (Entry, Option<Bulk>) {
+        let (table, file) = (&self.models[place.0], &self.names[place.0].0);
+        let model = &table.columns[place.1];
+        let handling = Handling::new(self.request.plan, table, model);
+        let novelty = self.fitted.unseen_columns.get(&(file.clone(), model.name.clone()));
+        let of_table = self.fitted.unseen_tables.get(file).filter(|it| **it == Novelty::New);
+        let status = status(novelty.or(of_table), &model.confirmed_by);
+        let forms = self.samples.forms(&table.file, place.1).usual();
+        let distinct = self.samples.distinct(&table.file, place.1);
+        // The table's line has the doubts about a key.
+        let doubt = self.doubts.get(&self.key(place));
+        let doubt = doubt.filter(|doubt| doubt.subject != Subject::Join || model.key.is_none());
+        let is_exposed = handling.is_readable && distinct > 0 && !status.is_confirmed();
+        let is_rare = !table.reference && self.samples.is_rare(&table.file, place.1);
+        let suspicion = suspicion(model, &forms, is_rare).filter(|_| is_exposed);
+        let may_leak = doubt.is_some_and(|it| matches!(it.subject, Subject::Leak | Subject::Join));
+        let needs_answer = suspicion.is_some() || is_exposed && may_leak;
+        let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
+        let evidence = doubt.map(|doubt| doubt.in_input(self.sources));
+        let entry = Entry {
+            id: self.id(place),
+            header: model.name.clone(),
+            label: model.label.clone(),
+            examples,
+            treatment: handling.description,
+            choices: aspects.filter_map(|aspect| aspect.read(model)).collect(),
+            doubts: Vec::from_iter(evidence.or(suspicion.map(Words::from))),
+            needs_answer,
+            is_disputed: model.overruled.is_none()
+                && doubt.is_some_and(|doubt| doubt.subject == Subject::Objection),
+            overruled: model.overruled.clone(),
+            placeholders: model.placeholders.iter().cloned().collect(),
+            status,
+            place,
+            forms,
+            is_unique: self.samples.is_unique(&table.file, place.1),
+        };
+        let change = handling.change;
+        let bulk =
+            Bulk::new(&entry, &Traits { model, change, distinct, is_reference: table.reference });
+        (entry, bulk)
+    }
+
+    fn key(&self, (table, column): Place) -> (&'a str, &'a str) {
+        (&self.models[table].file, &self.models[table].columns[column].name)
+    }
+
+    fn id(&self, place: Place) -> String {
+        format!("{}.{}", self.names[place.0].1, self.key(place).1)
+    }
+}
+
+/// Why a column that leaves readable may identify, however sure the classifier is.
+fn suspicion(model: &Column, forms: &BTreeSet<Form>, is_rare: bool) -> Option<Text> {
+    let is_unknown = matches!(model.kind, None | Some(Kind::Measure));
+    let has = |form| forms.contains(&form);
+    Some(match model.value_type {
+        ValueType::Public => return None,
+        _ if is_identifier(model) => Text::new("is an identifier", "属于标识符"),
+        form if form == ValueType::Narrative || model.kind == Some(Kind::FreeText) => Text::new(
+            "is typed text, in which the text cleaner can miss a name",
+            "为录入的文字，文本清理可能漏检人名",
+        ),
+        _ if has(Form::Identifier) || is_unknown && has(Form::Name) => {
+            Text::new("has values that look like names or identifiers", "部分取值像是姓名或标识符")
+        }
+        _ if is_unknown && has(Form::Date) => {
+            Text::new("has values that look like dates", "部分取值像是日期")
+        }
+        _ if is_unknown && is_rare && forms.iter().any(|form| *form != Form::Number) => {
+            Text::new("has values that few rows share", "取值很少重复")
+        }
+        _ => return None,
+    })
+}
+
+fn status(novelty: Option<&Novelty>, confirmed_by: &Option<String>) -> Status {
+    match (novelty, confirmed_by) {
+        (Some(Novelty::New), _) => Status::New,
+        (Some(Novelty::Changed), _) => Status::Changed,
+        (None, Some(by)) if !by.trim().is_empty() => Status::Confirmed(by.clone()),
+        (None, _) => Status::Open,
+    }
+}
+
+/// The input file and the name of each table. Namesakes in several folders go by their files.
+fn names(tables: &[Table], sources: &[Source]) -> Vec<(String, String)> {
+    let inputs: BTreeMap<_, _> = sources.iter().map(|it| (&it.name, it.input_name())).collect();
+    let files = || tables.iter().map(|it| inputs.get(&it.file).copied().unwrap_or(&it.file));
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    files().for_each(|file| *counts.entry(table_name(file)).or_default() += 1);
+    let name = |file| if counts[table_name(file)] > 1 { file } else { table_name(file) };
+    files().map(|file| (file.to_owned(), name(file).to_owned())).collect()
+}
+
+const FOREIGN: Text = Text::new(
+    "the source dictionary describes none of these tables; it may be that of another source",
+    "源数据字典与这些表均不对应，可能属于其他数据源",
+);

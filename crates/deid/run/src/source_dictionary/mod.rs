@@ -1,0 +1,278 @@
+//! Fits a source dictionary to an export.
+//!
+//! Exports change: files get the date in their names, headers are respelt, and columns come and go.
+//! An entry follows its table and its column. What a confirmed dictionary does not describe is
+//! withheld, because nobody has seen it.
+//!
+//! The confirmation sheet lists every column that it has shown, the unconfirmed ones by name alone.
+//! So a column that a confirmed table does not list is new.
+
+mod matching;
+mod standards;
+mod withholding;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
+use medveil_schema::{Column, Schema, SchemaError, Table};
+
+use self::matching::{Exported, match_tables, respell};
+pub(crate) use self::matching::{headers, series, updated};
+pub(crate) use self::standards::{STANDARD, confirm_standards};
+pub(crate) use self::withholding::{list, require_confirmation, withhold_as_recorded};
+use crate::check::Samples;
+use crate::file_names::rename_in_schema;
+use crate::source::Source;
+
+/// A dictionary as it applies to one export. Tables are known by their files in the input.
+#[derive(Default)]
+pub(crate) struct Fitted {
+    /// The entries that still hold, as the export spells them.
+    pub(crate) tables: BTreeMap<String, Table>,
+    pub(crate) unseen_tables: BTreeMap<String, Novelty>,
+    /// By file and header.
+    pub(crate) unseen_columns: BTreeMap<(String, String), Novelty>,
+    /// The confirmed tables and columns that the export lacks.
+    pub(crate) missing: Vec<String>,
+}
+
+/// Why a confirmed dictionary does not describe a table or a column.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Novelty {
+    New,
+    /// A column has other values, or a table has lost its path to the patients.
+    Changed,
+}
+
+impl Fitted {
+    /// Fits the `given` dictionary. The one that the study has `remembered` stands in if nothing in
+    /// that is confirmed. Otherwise only its removals hold, for the columns that are left open.
+    pub(crate) fn new(
+        plan: Option<&Plan>,
+        (given, remembered): (&[Table], &[Table]),
+        sources: &[Source],
+        samples: &Samples,
+    ) -> Fitted {
+        let is_confirmed = given.iter().any(has_confirmations);
+        if !is_confirmed
+            && remembered.is_empty()
+            && plan.is_some_and(|plan| !Rules::of_plan(plan).follows_dictionary)
+        {
+            let tables = given.iter().map(|table| (table.file.clone(), table.clone())).collect();
+            return Fitted { tables, ..Fitted::default() };
+        }
+        let export = sources.iter().map(|source| Exported {
+            files: [source.input_name(), &source.name],
+            headers: samples.headers(&source.name),
+        });
+        let export: Vec<_> = export.filter(|table| !table.headers.is_empty()).collect();
+        let [mut own, mut earlier] =
+            [given, remembered].map(|known| Fitted::from_entries(plan, known, &export, samples));
+        if is_confirmed {
+            own.keep_removals(&earlier);
+        } else {
+            earlier.override_with(own);
+            own = earlier;
+        }
+        own.unlink_stranded();
+        own
+    }
+
+    /// The declarations for inference. `withholds` closes the questions about unseen columns.
+    pub(crate) fn declarations(&self, withholds: bool) -> Schema {
+        let mut tables = self.tables.clone();
+        if tables.values().any(has_confirmations) {
+            // Elsewhere, an entry with only a name withdraws an answer of the study's record.
+            tables.values_mut().for_each(|table| table.columns.retain(|it| !is_blank(it)));
+        }
+        for (file, header) in self.unseen_columns.keys() {
+            if let Some(table) = tables.get_mut(file) {
+                let mut column = blank(header);
+                column.reviewed = withholds;
+                table.columns.push(column);
+            }
+        }
+        Schema::new(tables.into_values().collect())
+    }
+
+    /// What the study remembers, if anything is confirmed. The names of input files may identify.
+    pub(crate) fn for_record(&self, sources: &[Source]) -> Vec<Table> {
+        let present = sources.iter().filter_map(|source| self.tables.get(source.input_name()));
+        let is_confirmed = self.tables.values().any(has_confirmations);
+        let present = Schema::new(present.filter(|_| is_confirmed).cloned().collect());
+        rename_in_schema(&present, sources.iter()).tables().to_vec()
+    }
+
+    fn from_entries(
+        plan: Option<&Plan>,
+        known: &[Table],
+        export: &[Exported<'_>],
+        samples: &Samples,
+    ) -> Fitted {
+        let (mut fitted, matches) = (Fitted::default(), match_tables(known, export));
+        let lists_all = known.iter().any(is_closed);
+        for (exported, at) in export.iter().zip(&matches) {
+            if let Some(at) = at {
+                fitted.add(plan, &known[*at], exported, samples);
+            } else if lists_all {
+                fitted.unseen_tables.insert(exported.files[0].to_owned(), Novelty::New);
+            }
+        }
+        let found: BTreeSet<usize> = matches.into_iter().flatten().collect();
+        for (_, table) in known.iter().enumerate().filter(|(at, _)| !found.contains(at)) {
+            if lists_all {
+                fitted.missing.push(table.file.clone());
+            } else {
+                // Inference decides whether its name is a typing error.
+                fitted.tables.insert(table.file.clone(), table.clone());
+            }
+        }
+        fitted
+    }
+
+    fn add(
+        &mut self,
+        plan: Option<&Plan>,
+        entry: &Table,
+        exported: &Exported<'_>,
+        samples: &Samples,
+    ) {
+        let ([file, released], mut table) = (exported.files, respell(entry, exported));
+        let present: BTreeMap<&str, usize> = exported.headers.iter().copied().zip(0..).collect();
+        let is_gone = |name: &mut String| !present.contains_key(name.as_str());
+        if !is_closed(entry) {
+            table.columns.retain_mut(|column| !is_blank(column) || !is_gone(&mut column.name));
+            self.tables.insert(file.to_owned(), table);
+            return;
+        }
+        let mut unseen: BTreeMap<&str, _> = present.keys().map(|it| (*it, Novelty::New)).collect();
+        for (mut column, old) in std::mem::take(&mut table.columns).into_iter().zip(&entry.columns)
+        {
+            let Some((header, at)) = present.get_key_value(column.name.as_str()) else {
+                self.missing.extend(old.is_confirmed().then(|| table.qualify(&old.name)));
+                continue;
+            };
+            // A rule that names the old spelling would no longer protect the column.
+            let rule = |file, name| plan?.rule_in_table(file, name, column.kind);
+            let loses_rule = (entry.file != released || old.name != *header)
+                && rule(&entry.file, &old.name).unwrap_or(usize::MAX)
+                    < rule(released, header).unwrap_or(usize::MAX);
+            let has_other_values = !column.forms.is_empty()
+                && column.kind.map(Kind::class) != Some(Class::DirectIdentifier)
+                && samples.forms(released, *at).departs_from(&column.forms);
+            // Without the column that names their items, results cannot be screened.
+            let loses_items = column.of.take_if(is_gone).is_some() && !column.is_date();
+            if !column.remove && (loses_rule || has_other_values || loses_items) {
+                unseen.insert(header, Novelty::Changed);
+                continue;
+            }
+            column.at.take_if(is_gone);
+            column.since.take_if(is_gone);
+            unseen.remove(header);
+            table.columns.push(column);
+        }
+        let unseen = unseen.into_iter().map(|(header, why)| ((file.into(), header.into()), why));
+        self.unseen_columns.extend(unseen);
+        let loses_patient = table.through.as_mut().or(table.patient.as_mut()).is_some_and(is_gone);
+        let is_another = table.columns.is_empty();
+        self.tables.insert(file.to_owned(), table);
+        if loses_patient || is_another {
+            self.unlink(file);
+        }
+    }
+
+    fn keep_removals(&mut self, earlier: &Fitted) {
+        for (file, table) in &mut self.tables {
+            let old = earlier.tables.get(file).into_iter().flat_map(|table| &table.columns);
+            let removed: BTreeSet<_> = old.filter(|it| it.remove).map(|it| &it.name).collect();
+            for column in table.columns.iter_mut().filter(|column| is_blank(column)) {
+                column.remove = removed.contains(&column.name);
+            }
+        }
+    }
+
+    fn override_with(&mut self, given: Fitted) {
+        for (file, new) in given.tables {
+            let Some(table) = self.tables.get_mut(&file) else {
+                self.tables.insert(file, new);
+                continue;
+            };
+            let (link, old) = ([&new.patient, &new.through], [&table.patient, &table.through]);
+            if link != [&None; 2] && link != old {
+                (table.patient, table.through) = (new.patient, new.through);
+                table.confirmed_by = None;
+            }
+            // A draft of the dictionary does not outweigh what a person has confirmed.
+            for column in new.columns {
+                match table.columns.iter_mut().find(|old| old.name == column.name) {
+                    Some(old) if old.is_confirmed() && !column.reviewed => {
+                        old.remove |= column.remove;
+                    }
+                    Some(old) => *old = column,
+                    None if column.reviewed => {
+                        self.unseen_columns.remove(&(file.clone(), column.name.clone()));
+                        table.columns.push(column);
+                    }
+                    None => {}
+                }
+            }
+        }
+    }
+
+    /// Unlinks the tables that found their patients through one that is gone.
+    fn unlink_stranded(&mut self) {
+        let has_losses = !self.missing.is_empty() || !self.unseen_tables.is_empty();
+        while has_losses
+            && let Err(SchemaError::NoPath(file, _)) = self.declarations(false).parents_first()
+        {
+            self.unlink(&file);
+        }
+    }
+
+    fn unlink(&mut self, file: &str) {
+        if let Some(table) = self.tables.get_mut(file) {
+            (table.patient, table.through, table.confirmed_by) = (None, None, None);
+            self.unseen_tables.insert(file.to_owned(), Novelty::Changed);
+        }
+    }
+}
+
+/// Whether a person has confirmed the table or any of its columns.
+pub(crate) fn has_confirmations(table: &Table) -> bool {
+    is_person(&table.confirmed_by) || table.columns.iter().any(|it| is_person(&it.confirmed_by))
+}
+
+/// Whether the entry lists all columns that its table had when a person confirmed it.
+fn is_closed(table: &Table) -> bool {
+    table.confirmed_by.is_some() && table.columns.iter().any(Column::is_confirmed)
+}
+
+fn is_person(confirmed_by: &Option<String>) -> bool {
+    confirmed_by.as_ref().is_some_and(|name| !name.starts_with(STANDARD))
+}
+
+/// An entry that leaves everything to inference.
+pub(crate) fn blank(header: &str) -> Column {
+    let mut column = Column::default();
+    header.clone_into(&mut column.name);
+    column
+}
+
+pub(crate) fn is_blank(column: &Column) -> bool {
+    *column == blank(&column.name)
+}
+
+/// The dictionary with which a release was made, from the schema in its receipt.
+pub(crate) fn recover(schema: &[Table]) -> Vec<Table> {
+    let mut tables = if schema.iter().any(has_confirmations) { schema.to_vec() } else { vec![] };
+    for table in &mut tables {
+        // These were withheld, and stay so.
+        let is_closed = is_closed(table);
+        table.columns.retain(|column| column.is_confirmed() || !column.remove || !is_closed);
+        let is_guess = |it: &&mut Column| !it.is_confirmed() && !it.reviewed && it.key.is_none();
+        table.columns.iter_mut().filter(is_guess).for_each(|it| *it = blank(&it.name));
+    }
+    tables
+}

@@ -1,0 +1,169 @@
+//! Keeps what nobody has confirmed out of a release.
+
+use medveil_errors::{Message, io_error, message, phrase};
+use medveil_report::{Report, Warning};
+use medveil_schema::{Inference, Schema};
+use medveil_words::{Text, Words, words};
+
+use super::{Fitted, Novelty, is_closed};
+use crate::check::Findings;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::source::{Source, Sources};
+
+impl Fitted {
+    /// Takes the unseen tables out of a run, and returns their names for the report. A registered
+    /// table stays and is emptied, because an auditor expects each file.
+    pub(crate) fn withhold_tables(
+        &mut self,
+        request: &Request<'_>,
+        sources: &mut Sources,
+        inference: &mut Inference,
+    ) -> Result<Vec<String>, DatasetError> {
+        let Some(first) = self.unseen_tables.keys().next() else { return Ok(Vec::new()) };
+        if self.describes_nothing() {
+            return Err(invalid(message!(
+                "schema.no_table",
+                "it describes no table of the input, such as {first}: either it is that of another \
+                 source, or the patient's column is gone; confirm this input with `medveil review`",
+                "与输入中的任何表（如 {first}）都不对应：该字典属于其他数据源，或患者列已不存在；\
+                 请用 `medveil review` 确认本次输入"
+            )));
+        }
+        if request.plan.rules.iter().any(|rule| rule.action.drops_records()) {
+            return Err(may_drop_records(first));
+        }
+        let is_withheld = |source: &mut Source| {
+            self.unseen_tables.contains_key(source.input_name())
+                && request.settled.is_empty()
+                && !source.as_stored
+        };
+        let mut names = Vec::new();
+        for source in sources.files.extract_if(.., is_withheld) {
+            let file = source.input_name();
+            inference.forget(&source.name);
+            self.tables.remove(file);
+            let reason = match self.unseen_tables[file] {
+                Novelty::New => NEW_TABLE,
+                Novelty::Changed => UNLINKED_TABLE,
+            };
+            sources.skipped.push(file.to_owned());
+            sources.explanations.push((file.to_owned(), reason.into()));
+            names.push(source.name);
+        }
+        Ok(names)
+    }
+
+    /// Whether the dictionary is confirmed, but for none of the export's tables.
+    pub(crate) fn describes_nothing(&self) -> bool {
+        !self.unseen_tables.is_empty() && !self.tables.values().any(is_closed)
+    }
+
+    /// Empties the unseen columns, and names them in one warning with the `withheld` tables.
+    pub(crate) fn withhold_columns(
+        &self,
+        request: &Request<'_>,
+        sources: &[Source],
+        (model, findings): (&mut Schema, &mut Findings),
+        mut withheld: Vec<String>,
+    ) -> Result<(), DatasetError> {
+        let mut tables = model.tables().to_vec();
+        for source in sources {
+            let file = source.input_name();
+            let Ok(at) = tables.binary_search_by_key(&&source.name, |table| &table.file) else {
+                continue;
+            };
+            for column in &mut tables[at].columns {
+                if self.unseen_tables.contains_key(file)
+                    || self.unseen_columns.contains_key(&(file.to_owned(), column.name.clone()))
+                {
+                    let name = model.tables()[at].qualify(&column.name);
+                    let rule = request.plan.rule_in_table(&source.name, &column.name, column.kind);
+                    if rule.is_some_and(|rule| request.plan.rules[rule].action.drops_records()) {
+                        return Err(may_drop_records(&name));
+                    }
+                    (column.remove, column.confirmed_by) = (true, None);
+                    withheld.push(name);
+                }
+            }
+        }
+        if let Some(first) = tables.first().filter(|_| !withheld.is_empty()) {
+            let Words { en, zh } = list(&withheld, usize::MAX);
+            let words = words!(
+                "new or changed, and withheld until confirmed with `medveil review`: {en}",
+                "以下内容为新增或已变化，用 `medveil review` 确认之前不予发布：{zh}"
+            );
+            findings.warn(&first.file, Warning { code: Warning::UNCONFIRMED_WITHHELD, words });
+            *model = Schema::new(tables).with_assessments(model);
+        }
+        Ok(())
+    }
+}
+
+/// Leaves out the tables that a repeated run had withheld: its schema lacks them.
+pub(crate) fn withhold_as_recorded(request: &Request<'_>, schema: &Schema, sources: &mut Sources) {
+    let is_confirmed = schema.tables().iter().any(is_closed);
+    if is_confirmed && request.settled.is_empty() {
+        sources.files.retain(|it| it.format.table().is_none() || schema.table(&it.name).is_some());
+    }
+}
+
+/// Refuses a draft, if the user or the plan demands a confirmed dictionary.
+pub(crate) fn require_confirmation(
+    request: &Request<'_>,
+    model: &Schema,
+) -> Result<(), DatasetError> {
+    let is_required = request.plan.requires_confirmed()
+        || request.study.extract().is_some_and(|given| given.requires_confirmation());
+    if !is_required || model.is_confirmed() {
+        return Ok(());
+    }
+    let tables = model.tables().iter().filter(|table| table.confirmed_by.is_none());
+    let columns = model.unconfirmed().map(|(table, column)| table.qualify(&column.name));
+    let names: Vec<String> = tables.map(|table| table.file.clone()).chain(columns).collect();
+    let Words { en, zh } = list(&names, 12);
+    let reason = words!(
+        "the release would be a draft, because nobody has confirmed {en}; confirm the source \
+         dictionary with `medveil review`, and pass it with --schema",
+        "{zh} 尚未确认，本次发布只能是草稿；请用 `medveil review` 确认源数据字典，再通过 --schema \
+         指定"
+    );
+    Err(DatasetError::Refused {
+        reasons: vec![Message::from(reason).into_string(request.language)],
+        report: Box::new(Report::new(request.plan, request.study.id(), Vec::new())),
+    })
+}
+
+/// Without the column that marks them, the records of patients who objected would be released.
+fn may_drop_records(name: &str) -> DatasetError {
+    invalid(message!(
+        "schema.unconfirmed",
+        "`{name}` is new or changed, and cannot be withheld because the plan may drop records by \
+         it; confirm it with `medveil review`",
+        "`{name}` 为新增或已变化，而方案可能据此剔除记录，因此不能略过；请用 `medveil review` 确认"
+    ))
+}
+
+fn invalid(message: Message) -> DatasetError {
+    DatasetError::File {
+        file: phrase!("source dictionary", "源数据字典").into(),
+        error: io_error(message),
+    }
+}
+
+/// The first `shown` names, safe for a terminal, and the number of the others.
+pub(crate) fn list(names: &[String], shown: usize) -> Words {
+    let first: Vec<_> = names.iter().take(shown).map(|it| it.escape_debug().to_string()).collect();
+    let (en, zh) = (first.join(", "), first.join("、"));
+    match names.len() - first.len() {
+        0 => Words { en, zh },
+        more => words!("{en} and {more} more", "{zh} 及另外 {more} 项"),
+    }
+}
+
+const NEW_TABLE: Text =
+    Text::new("withheld: the source dictionary lacks this table", "未发布：源数据字典中没有此表");
+const UNLINKED_TABLE: Text = Text::new(
+    "withheld: the column or table that led to its patients is gone",
+    "未发布：用于关联患者的列或表已不存在",
+);
