@@ -114,6 +114,7 @@ mod sandboxes;
 mod sources;
 mod staff;
 mod state;
+mod statements;
 mod status;
 mod studies;
 mod submit;

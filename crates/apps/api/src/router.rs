@@ -54,7 +54,7 @@ use crate::{
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
-    sandboxes, sources, staff, state, status, studies, submit, transactions,
+    sandboxes, sources, staff, state, statements, status, studies, submit, transactions,
 };
 
 macro_rules! handlers {

@@ -178,6 +178,9 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
     request_previews(id): Member GET "/api/v1/requests/{id}/previews" => previews::of_request,
         "previews of its releases; committee and owners only" "发布预览，仅限委员会和数据方",
         Op::json::<Previews>();
+    release_statement(id): Member GET "/api/v1/releases/{id}/statement" => statements::get,
+        "its verdict and all that left; parties and regulators only"
+        "发布包的结论与全部内容清单，仅限当事机构和监管方", Op::json::<ReleaseStatement>();
     previews(): Supervisor POST "/api/v1/previews" => previews::of_terms,
         "tries a contract's terms; for the node's own staff" "试运行合同条款，仅限本院员工",
         Op::json::<Previews>().takes::<DraftContract>();
@@ -422,6 +425,10 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         => previews::for_member,
         "this owner's previews, for members' nodes" "成员节点读取本院的发布预览",
         Op::json::<Previews>();
+    peer_release_statement(id): Signed GET "/internal/v1/releases/{id}/statement"
+        => statements::for_member,
+        "this owner's statement, for members' nodes" "成员节点读取本院发布包的结论",
+        Op::json::<ReleaseStatement>();
     peer_care(): Signed POST "/internal/v1/care" => care::for_member,
         "an encrypted care view, for members' nodes" "成员节点读取加密的转诊病历",
         Op::bytes(SEALED).takes_bytes("A query of a referral, in JSON");

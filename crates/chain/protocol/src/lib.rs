@@ -106,7 +106,9 @@ pub use overview::{
 };
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
 #[doc(hidden)]
-pub use preview::{DraftContract, PreviewVerdict, Previews, ReleasePreview};
+pub use preview::{
+    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, ReleasePreview, ReleaseStatement,
+};
 pub use problem::Problem;
 pub use profile::{CommonRange, CommonValue, DatasetProfile, VariableProfile};
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};

@@ -41,8 +41,28 @@ messages! {
         pub lost_columns: BTreeMap<String, Vec<String>>,
         /// Why the release would wait or fail.
         pub obstacle: Option<Notice>,
+        /// A committee gets rounded risks, and under criteria only upper bounds.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub statement: Option<ReleaseStatement>,
+    }
+
+    /// The two parts of a release's `report.json` by which people decide on it.
+    pub struct ReleaseStatement {
+        /// The verdict, with the risk for each knowledge of a recipient.
+        pub conclusion: serde_json::Value,
+        /// The number of patients, and every column that leaves.
+        pub manifest: serde_json::Value,
     }
 }
+
+/// What the steward of a dataset without a confirmed source dictionary must do.
+#[doc(hidden)]
+pub const CONFIRM_DICTIONARY: Text = Text {
+    en: "The data steward confirms the columns in the node's folder, with `medveil review SOURCE \
+         --plan PLAN --schema plans/schemas/LABEL.toml`. Waiting releases then continue.",
+    zh: "请数据管理员在节点目录中运行 `medveil review SOURCE --plan PLAN --schema \
+         plans/schemas/LABEL.toml` 确认各列，等待中的发布随后会自动继续。",
+};
 
 /// Whether a custodian would make a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,6 +108,12 @@ impl ReleasePreview {
         // Another member may have written the text.
         let [en, zh] = [en, zh].map(|text| text.replace(char::is_control, " "));
         Text { en, zh }
+    }
+
+    /// Whether the release waits for a confirmed source dictionary.
+    #[doc(hidden)]
+    pub fn lacks_dictionary(&self) -> bool {
+        self.obstacle.as_ref().is_some_and(|obstacle| obstacle.reason == "custodian.unconfirmed")
     }
 
     /// The way out, if no release of records can meet the contract's requirements.

@@ -206,11 +206,16 @@ impl Conclusion {
     }
 
     /// The least further knowledge with which clearly more patients are found.
-    pub fn further_risk(&self) -> Option<Words> {
+    pub fn further_grade(&self) -> Option<&Grade> {
         let assumed = self.grade(self.knows).map_or(0.0, lower_end);
         let is_worse =
             |grade: &&Grade| grade.knows != self.knows && lower_end(grade) > assumed + 0.1;
-        let grade = self.grades.iter().find(is_worse)?;
+        self.grades.iter().find(is_worse)
+    }
+
+    /// That grade in words.
+    pub fn further_risk(&self) -> Option<Words> {
+        let grade = self.further_grade()?;
         let (Text { en, zh }, found) = (knowledge(grade.knows), found(grade));
         Some(Words {
             en: format!("Someone who knows {en} can find {} of 100.", found.en),

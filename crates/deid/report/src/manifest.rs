@@ -35,6 +35,7 @@ pub struct Manifest {
 #[non_exhaustive]
 pub struct ManifestEntry {
     pub files: Vec<String>,
+    pub is_table: bool,
     /// `None` for a reader who must not learn exact sizes.
     pub records: Option<u64>,
     /// The columns that leave with values. For other formats, what the rules have matched.
@@ -70,9 +71,10 @@ impl Manifest {
 }
 
 impl ManifestEntry {
-    /// A file of unstated size.
-    pub fn new(file: &str, columns: Vec<ManifestColumn>) -> ManifestEntry {
-        ManifestEntry { files: vec![file.to_owned()], records: None, columns }
+    /// A file of unstated size, with its columns if it is a table.
+    pub fn new(file: &str, columns: Option<Vec<ManifestColumn>>) -> ManifestEntry {
+        let (is_table, columns) = (columns.is_some(), columns.unwrap_or_default());
+        ManifestEntry { files: vec![file.to_owned()], is_table, records: None, columns }
     }
 
     /// The columns by treatment, the unchanged ones first.
@@ -85,6 +87,7 @@ impl ManifestEntry {
     }
 
     fn add(&mut self, file: &FileReport, mut columns: Vec<ManifestColumn>) {
+        self.is_table = table_name(file).is_some();
         self.files.push(file.path.clone());
         *self.records.get_or_insert(0) += file.records_out;
         let mut listed: BTreeSet<_> = self.columns.iter().cloned().collect();

@@ -45,14 +45,15 @@ fn unconfirmed(dictionary: &Schema) -> Unconfirmed {
 
 /// Adds the patients of a format other than tables. Only their demographics are measured.
 pub(super) fn add_format(measurement: &mut Measurement, patients: &FileReport, plan: &Plan) {
-    let own = patients.assessment.as_ref().map_or(0, |all| all.released);
-    measurement.patients = Some(match measurement.patients {
-        Some(others) => PatientCount { count: others.count.max(own), accuracy: Accuracy::AtLeast },
-        None => PatientCount { count: own, accuracy: Accuracy::Exact },
-    });
+    if let Some(counted) = &mut measurement.patients {
+        counted.accuracy = Accuracy::AtLeast;
+    }
     let Some(risk) = patients.assessment.as_ref().and_then(|all| all.after.as_ref()) else {
         return;
     };
+    // A patient whose records disagree on demographics is among the persons twice.
+    let estimate = PatientCount { count: risk.persons, accuracy: Accuracy::Estimate };
+    measurement.patients.get_or_insert(estimate);
     let average = risk.prosecutor.average;
     measurement.add(Grade {
         knows: Knowledge::Demographics,

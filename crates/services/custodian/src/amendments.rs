@@ -153,7 +153,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut tables = dataset.schema.iter().filter_map(|file| file.model(plan)).peekable();
         let has_tables = tables.peek().is_some();
         let has_patient = tables.any(|table| table.position(patient).is_some());
-        let mut agreed = plans::agreed(plan);
+        let mut agreed = plans::agreed(plan).requiring_confirmed(false);
         agreed.head.subject = agreed.head.subject.or(has_patient.then(|| patient.clone()));
         let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
         let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
@@ -276,6 +276,10 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
 
 /// Whether a plan protects a column under its `new` model at least as well as under its `old` one.
 fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool {
+    // Only a registration says who could know a confirmed column.
+    if old.is_confirmed() && old.known_as.is_some() && new.known_as != old.known_as {
+        return new.remove;
+    }
     let (before, after) = (change(plan, file, old), change(plan, file, new));
     // A privacy model may still generalise a quasi-identifier that the rules keep.
     let was_unprotected = before == Change::Kept
@@ -291,12 +295,17 @@ fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool
 
 /// What the plan's rules do to a column.
 fn change(plan: &Plan, file: &str, column: &Column) -> Change {
+    Change::of(action(plan, file, column))
+}
+
+/// The name of the action that the plan's rules apply to a column.
+pub(crate) fn action(plan: &Plan, file: &str, column: &Column) -> &'static str {
     let is_content = column.kind.is_none() && plan.content_rule(&column.name).is_some();
     match plan.rule_in_table(file, &column.name, column.kind) {
-        _ if column.remove => Change::Removed,
-        Some(rule) => plan.rules[rule].action.method().change,
-        None if is_content || plan.head.unmatched == Unmatched::Keep => Change::Kept,
-        None => Change::Removed,
+        _ if column.remove => "redact",
+        Some(rule) => plan.rules[rule].action.method().name,
+        None if is_content || plan.head.unmatched == Unmatched::Keep => "keep",
+        None => "drop",
     }
 }
 

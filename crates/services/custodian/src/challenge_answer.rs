@@ -289,6 +289,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let known = openings.known.as_deref().map(KnownList::of_text);
         let selection = selection.as_ref();
         let purpose = Purpose {
+            handover: None,
             release: openings.release,
             version: posted.version,
             plan,

@@ -10,6 +10,7 @@ use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 
+use crate::confirmed_schema::require_confirmed;
 use crate::custodian::Custodian;
 use crate::eligibility::{Eligibility, Forms, prefetch};
 use crate::error::JobError;
@@ -129,6 +130,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A restore may have lost the copy.
             _ => self.current(dataset)?,
         };
+        // The cohort binds the version, and a confirmed dictionary will come with a new one.
+        require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
         self.amend_for_selection(
             request,
             (dataset, dataset_version),

@@ -1,4 +1,4 @@
-//! The schema that the steward has confirmed, `schemas/LABEL.toml` in the folder of plans.
+//! A dataset's source dictionary, `schemas/LABEL.toml` in the folder of plans.
 //!
 //! Each registration binds it. So it may also release a column that inference would protect, and an
 //! auditor still knows that it was not made up after a challenge.
@@ -7,12 +7,16 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::Slug;
-use medveil_schema::{Schema, SchemaError, Table};
+use medveil_schema::{Column, Schema, SchemaError, Table};
 use serde_json::{Map, Value, json};
 
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;
+
+/// The code under which a release waits for a confirmed dictionary.
+pub(crate) const UNCONFIRMED: &str = "custodian.unconfirmed";
 
 #[derive(Default)]
 pub(crate) struct ConfirmedSchema(Schema);
@@ -70,13 +74,22 @@ impl ConfirmedSchema {
 /// Replaces the inferred parts of a table's model by the confirmed ones. What follows from them for
 /// other columns is left to the [check](crate::amendments).
 pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
+    // A column that an export has gained since is withheld until somebody has seen it.
+    if Schema::new(vec![confirmed.clone()]).is_confirmed() && !confirmed.columns.is_empty() {
+        let is_new = |column: &&mut Column| confirmed.position(&column.name).is_none();
+        model.columns.iter_mut().filter(is_new).for_each(|column| column.remove = true);
+    }
     for entry in &confirmed.columns {
-        let found = model.position(&entry.name).zip(confirmed.declaration(entry));
+        let as_written = || entry.is_confirmed().then(|| entry.clone());
+        let found =
+            model.position(&entry.name).zip(confirmed.declaration(entry).or_else(as_written));
         let Some((at, mut column)) = found else { continue };
         let inferred = &model.columns[at];
         column.name.clone_from(&inferred.name);
         let is_link = [&confirmed.patient, &confirmed.through].contains(&&Some(entry.name.clone()));
-        if column.key.is_none() && (is_link || column.kind == inferred.kind) {
+        if column.key.is_none()
+            && (is_link || column.kind == inferred.kind && !column.is_confirmed())
+        {
             (column.key, column.space) = (inferred.key.clone(), inferred.space.clone());
             (column.primary, column.integer) = (inferred.primary, inferred.integer);
         }
@@ -87,9 +100,25 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
         model.through.clone_from(&confirmed.through);
         model.reference = confirmed.reference;
     }
+    model.confirmed_by.clone_from(&confirmed.confirmed_by);
     model.keep_types |= confirmed.keep_types;
     model.date_order = confirmed.date_order.or(model.date_order);
     model
+}
+
+/// Whether releases of a registered version are no drafts.
+pub(crate) fn is_confirmed(files: &[SchemaFile]) -> bool {
+    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
+    let models: Option<Vec<Table>> = tables.map(|file| file.latest_model().cloned()).collect();
+    models.is_some_and(|models| Schema::new(models).is_confirmed())
+}
+
+/// Lets a release wait while its plan demands a confirmed dictionary, and the version has none.
+pub(crate) fn require_confirmed(plan: &Plan, files: &[SchemaFile]) -> Result<(), Reason> {
+    if plan.requires_confirmed() && !is_confirmed(files) {
+        return Err(Reason::Held { name: UNCONFIRMED.to_owned() });
+    }
+    Ok(())
 }
 
 /// Whether a confirmed table says how its rows reach their patients, or that they have none.

@@ -184,7 +184,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// The folder of all versions of a release.
     pub(crate) fn releases(&self, release: ReleaseId) -> PathBuf {
-        self.settings.folder.join("releases").join(release.to_string())
+        releases_folder(&self.settings.folder, release)
     }
 
     /// Notes the duration of a step.
@@ -208,4 +208,9 @@ pub fn reason_digest(name: &str, of: Digest, version: u64) -> Digest {
 /// nobody else learns anything from the file.
 pub fn openings_file(folder: &Path, challenge: ChallengeId) -> PathBuf {
     folder.join("openings").join(format!("{challenge}.sealed"))
+}
+
+/// The folder of all versions of a release, within a custodian's folder.
+pub(crate) fn releases_folder(folder: &Path, release: ReleaseId) -> PathBuf {
+    folder.join("releases").join(release.to_string())
 }

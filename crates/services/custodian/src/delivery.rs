@@ -51,6 +51,13 @@ pub struct Backlog {
 const WAITING: &[(&str, Text)] = &[
     refusal::UNAVAILABLE,
     (
+        crate::confirmed_schema::UNCONFIRMED,
+        Text::new(
+            "the hospital must confirm the dataset's source dictionary",
+            "医院须先确认该数据集的源数据字典",
+        ),
+    ),
+    (
         "custodian.plan_unknown",
         Text::new(
             "the hospital has not installed the contract's plan",

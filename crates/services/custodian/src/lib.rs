@@ -153,6 +153,8 @@ mod settings;
 mod source;
 pub mod source_check;
 mod source_fault;
+#[doc(hidden)]
+pub mod statement;
 pub mod store;
 mod temporary_refusals;
 #[doc(hidden)]

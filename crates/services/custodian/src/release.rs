@@ -22,6 +22,7 @@ use medveil_deid_core::study::day_of_run;
 use medveil_ledger::action::ReleasePost;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
+use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
@@ -30,6 +31,7 @@ use medveil_ledger::{AccountId, CustodyId, Digest, ObjectRef, Outcome, ReleaseId
 use crate::amendments::Checked;
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
+use crate::confirmed_schema::require_confirmed;
 use crate::custodian::Custodian;
 use crate::eligibility::includes_everyone;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -102,6 +104,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     progress.refusal = Some(LedgerRefusal { name: name.clone(), at });
                     job.data = progress.to_text();
                     self.store.save(job)?;
+                }
+                // The steward corrects a disputed dictionary in a new version of the dataset.
+                if matches!(made, Err(JobError::Reason(Reason::Source { .. })))
+                    && latest::<Registered>(&self.ledger, &progress.dataset)?
+                        .is_some_and(|newest| newest.version > cohort.dataset_version)
+                {
+                    self.restart(job, &mut progress)?;
                 }
                 let mut made = made?;
                 self.check_with_earlier((id, job.version), &progress, &grant, &mut made)?;
@@ -267,6 +276,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
+        require_confirmed(&plan, &dataset.schema)?;
         let Checked { amendments, open_questions, identifiers, emptied_durations } =
             self.amend(progress.request, source, &mut dataset, &plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
@@ -277,6 +287,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
         let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
+        let handover = crate::statement::handover(&grant.request);
         let purpose = Purpose {
             release: id,
             version,
@@ -291,6 +302,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             keys: &keys,
             codes: None,
             time_ms,
+            handover: Some(&handover),
         };
         let everyone = includes_everyone(&grant.request, &grant.terms);
         let patients = Patients { of: &patients, members: &members, everyone };

@@ -12,7 +12,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::rules::Rules;
-use medveil_deid_core::study::Prf;
+use medveil_deid_core::study::{Handover, Prf};
 use medveil_errors::recall;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
@@ -123,6 +123,8 @@ pub(crate) struct Purpose<'a> {
     pub(crate) codes: Option<&'a Codes>,
     /// The time of the selection, according to the ledger. Ages refer to its year.
     pub(crate) time_ms: u64,
+    /// For the report; `None` if the result does not leave.
+    pub(crate) handover: Option<&'a Handover>,
 }
 
 /// The software's name and version, as releases contain them.
@@ -348,7 +350,8 @@ pub(crate) fn deidentify(
     out: &Path,
     settings: &Settings,
 ) -> Result<(Released, Option<Measurement>), Reason> {
-    let Purpose { release, version, plan, models, scope, keys, codes, time_ms } = *purpose;
+    let Purpose { release, version, plan, models, scope, keys, codes, time_ms, handover } =
+        *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
     let extract = models.extract(|file| settled.contains_key(file), facts);
@@ -369,6 +372,7 @@ pub(crate) fn deidentify(
         language: Language::Zh,
         settled,
     };
+    request.study.set_handover(handover.cloned().unwrap_or_default());
     let has_images = settled.values().any(|file| file.format.is_some_and(Format::is_folder));
     let job = Job {
         threads: settings.threads,

@@ -37,6 +37,8 @@ pub struct Contents {
     pub patient: String,
     /// The number of distinct patients.
     pub patients: usize,
+    /// Whether its source dictionary is confirmed. Otherwise its releases are drafts.
+    pub confirmed: bool,
     /// Its files, ordered by path.
     pub files: Vec<FileContents>,
     /// A draft of the variables for its description.
@@ -207,6 +209,7 @@ fn read(
         .transpose()?;
     let unclassified = unclassified(&source.schema, &patient);
     Ok(Contents {
+        confirmed: crate::confirmed_schema::is_confirmed(&source.schema),
         files: files.collect(),
         patients,
         patient,

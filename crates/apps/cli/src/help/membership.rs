@@ -101,7 +101,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("label", "数据集的公开名称：小写字母、数字和连字符"),
             ("dir", "运行中节点的文件夹"),
             ("patient", "知情同意所用患者编号所在的列 [默认：自动推断]"),
-            ("schema", "已确认的结构文件（同 `deid --schema`）；将替换 plans/schemas/LABEL.toml"),
+            ("schema", "源数据字典（同 `deid --schema`）；将替换 plans/schemas/LABEL.toml"),
             ("plan", "此数据集的新合同默认采用的方案：文件，或内置方案的名称"),
             ("classes", "各列的数据类别；该文件将替换 plans/classes/LABEL.toml"),
             ("queries", "用于数据库：SQL 文件或其所在文件夹"),

@@ -65,12 +65,21 @@ pub(super) async fn plan(
     contract: impl Display,
     terms: &Terms,
 ) -> Result<Option<Arc<Plan>>, Fault> {
+    plan_by_digest(visit, contract, terms.plan).await
+}
+
+/// The built-in plan with this digest, or else the contract's current plan.
+pub(super) async fn plan_by_digest(
+    visit: &Visit,
+    contract: impl Display,
+    digest: Digest,
+) -> Result<Option<Arc<Plan>>, Fault> {
     // Finding a built-in plan by its digest parses all of them.
     static BUILT_IN: Mutex<BTreeMap<Digest, Option<Arc<Plan>>>> = Mutex::new(BTreeMap::new());
     let built_in = {
         let mut known = BUILT_IN.lock().unwrap_or_else(PoisonError::into_inner);
-        let find = || builtin::of_digest(&terms.plan.0).map(Arc::new);
-        known.entry(terms.plan).or_insert_with(find).clone()
+        let find = || builtin::of_digest(&digest.0).map(Arc::new);
+        known.entry(digest).or_insert_with(find).clone()
     };
     if built_in.is_some() {
         return Ok(built_in);

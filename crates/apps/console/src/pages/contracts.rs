@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_deid_core::plan::builtin;
+use medveil_deid_core::{
+    assess,
+    plan::{Plan, builtin},
+};
 use medveil_ledger::{
     ContractId, Digest, ObjectRef,
     answer_rules::{AnswerPlan, Preset},
@@ -129,7 +132,7 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let steps = standing::section(&visit, id, value, actor.as_ref()).await?;
     let oversight = super::freezes::actions(&visit, ObjectRef::contract(id)).await?;
     let tariff = super::settlements::of_contract(&visit, &found.id).await?;
-    let assumptions = assumptions(&visit, &found.id).await?;
+    let assumptions = assumptions(&visit, &found).await?;
     let title = titles::of(&visit, &format!("contract/{id}")).await;
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (names.link(value.organisation)) }
@@ -171,39 +174,60 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
         Some(_) => {
             look.say("Add noise to each figure (cell key)", "对每个数值加入扰动（单元格密钥法）")
         }
-        None => match builtin::all().find(|builtin| builtin.digest() == plan.0) {
+        None => match builtin::all().find(|builtin| builtin.has_digest(&plan.0)) {
             Some(found) => found.title.in_language(look.language),
             None => look.say("Custom plan", "自定义方案"),
         },
     }
 }
 
-/// What a contract assumes about its recipients, if it says so.
-pub(super) async fn assumptions(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
-    let path = format!("contracts/{contract}/assumptions");
+/// What a contract assumes about its recipients, and demands of its sources.
+pub(super) async fn assumptions(
+    visit: &Visit,
+    contract: &Record<Contract>,
+) -> Result<Markup, Fault> {
+    let (id, terms) = (&contract.id, &contract.value.terms);
+    let path = format!("contracts/{id}/assumptions");
     let found = visit.find::<Record<Assumptions>>(path).await?;
-    Ok(found.map(|found| assumed(visit, found.value)).unwrap_or_default())
+    let plan = match AnswerPlan::parse(terms.plan) {
+        None => super::catalogue::plan(visit, id, terms).await.ok().flatten(),
+        Some(_) => None,
+    };
+    Ok(premises(visit, found.map(|found| found.value), plan.as_deref()))
 }
 
-/// Assumptions in words.
-pub(super) fn assumed(look: &Look, assumptions: Assumptions) -> Markup {
-    let Assumptions { knows, controls, .. } = assumptions;
-    let known = match knows {
+/// The same in words. Unless the contract states assumptions, those of its plan apply.
+pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Markup {
+    let of_plan = plan.map(|plan| medveil_report::knowledge(assess::Knowledge::assumed_by(plan)));
+    let known = stated.map(|stated| known(look, stated.knows));
+    let dictionary =
+        plan.filter(|plan| plan.infers_schema()).map(|plan| match plan.requires_confirmed() {
+            true => look.say("Must be confirmed", "须经确认"),
+            false => look.say("Need not be confirmed", "无须确认"),
+        });
+    let facts = [
+        (
+            look.say("The risk limit assumes that recipients know", "风险上限假定接收方已知"),
+            known.or(of_plan.map(|known| known.in_language(look.language))),
+        ),
+        (
+            look.say("Controls that recipients must have", "接收方须具备的安全控制"),
+            stated.map(|stated| look.say(stated.controls.name(), stated.controls.chinese())),
+        ),
+        (look.say("Source dictionary", "源数据字典"), dictionary),
+    ];
+    let facts =
+        facts.map(|(label, value)| value.map(|value| (label.to_owned(), html! { (value) })));
+    html! { @if stated.is_some() || plan.is_some() { (parts::facts(facts.into_iter().flatten())) } }
+}
+
+fn known(look: &Look, knows: Knowledge) -> &'static str {
+    let english = match knows {
         Knowledge::Demographics => "A patient's demographics",
         Knowledge::OneVisit => "A patient's demographics and one visit",
         _ => "A patient's demographics and every visit",
     };
-    let facts = [
-        (
-            look.say("The risk limit assumes that recipients know", "风险上限假定接收方已知"),
-            look.say(known, knows.chinese()),
-        ),
-        (
-            look.say("Controls that recipients must have", "接收方须具备的安全控制"),
-            look.say(controls.name(), controls.chinese()),
-        ),
-    ];
-    parts::facts(facts.map(|(label, value)| (label.to_owned(), html! { (value) })))
+    look.say(english, knows.chinese())
 }
 
 /// A contract's Cedar policy, unless it is empty.

@@ -91,6 +91,7 @@ fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
         "source" | "source_changed" | "store_denied" | "store_unreachable" | "dataset_unknown" => {
             look.say("Repair or add the data source.", "请修复或添加数据源。")
         }
+        "unconfirmed" => medveil_protocol::CONFIRM_DICTIONARY.in_language(look.language),
         "plan_unknown" => {
             look.say("Ask the contract's publisher for its plan.", "请向合同订立方索取方案。")
         }

@@ -51,6 +51,7 @@ mod sign_in;
 mod sources;
 mod staff;
 mod standing;
+mod statement;
 mod status;
 mod trail;
 mod variables;

@@ -2,15 +2,19 @@
 //! committee before it votes.
 
 use maud::{Markup, html};
+use medveil_deid_core::assess::Knowledge;
 use medveil_ledger::{
     ContractId,
     state::request::{Request, RequestStatus},
     terms::Terms,
 };
-use medveil_protocol::{DraftContract, PreviewVerdict, Previews, ReleasePreview, build};
+use medveil_protocol::{
+    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, ReleasePreview, build,
+};
+use medveil_report::{Statement, knowledge};
 
-use super::releases::percent;
-
+use super::releases::{assuming, percent};
+use super::statement::{self, Handover};
 use crate::{
     names::Names,
     parts,
@@ -26,7 +30,11 @@ pub(super) async fn before_signing(
 ) -> Markup {
     let draft = build!(DraftContract { contract, terms: terms.clone() });
     let previews = visit.post::<Previews>("previews", draft).await;
-    section(visit, names, &previews.unwrap_or_default(), terms, true)
+    let handover = Handover {
+        recipient: visit.say("Each approved applicant", "每个获批的申请方").to_owned(),
+        purpose: super::contracts::list(visit, &terms.purposes, crate::words::purpose),
+    };
+    section(visit, names, &previews.unwrap_or_default(), terms, &handover, true)
 }
 
 /// The previews of a pending application. Only its committee and the data owners get them.
@@ -41,7 +49,8 @@ pub(super) async fn before_voting(
         return html! {};
     }
     let previews = visit.get::<Previews>(format!("requests/{}/previews", part(id))).await;
-    section(visit, names, &previews.unwrap_or_default(), terms, false)
+    let handover = Handover::for_request(visit, names, request);
+    section(visit, names, &previews.unwrap_or_default(), terms, &handover, false)
 }
 
 fn section(
@@ -49,6 +58,7 @@ fn section(
     names: &Names,
     previews: &Previews,
     terms: &Terms,
+    handover: &Handover,
     is_exact: bool,
 ) -> Markup {
     let Previews { datasets, pending, unavailable, .. } = previews;
@@ -60,12 +70,23 @@ fn section(
             h2 { (look.say("Trial run", "试运行结果")) }
             @for preview in datasets {
                 @let summary = preview.summary(is_exact);
-                p .notice[preview.verdict == PreviewVerdict::Fails] {
+                p .notice[preview.verdict == PreviewVerdict::Fails || preview.lacks_dictionary()] {
                     (parts::link("dataset", &preview.dataset)) (look.say(": ", "："))
                     bdi { (look.say(&summary.en, &summary.zh)) }
                     @if let Some(advice) = preview.advice() { br; (look.text(&advice)) }
+                    @if preview.lacks_dictionary() { br; (look.text(&CONFIRM_DICTIONARY)) }
                 }
-                (figures(look, preview, terms, is_exact))
+                @let stated = preview.statement.as_ref().and_then(statement::decode);
+                @if let Some(stated) = &stated {
+                    (statement::section(look, stated, Some(handover)))
+                    @if !is_exact { p .note { (look.say(
+                        "Risks are rounded up. If the application has criteria, risks and columns \
+                         are the most that any cohort could have, so that they reveal no patient.",
+                        "风险已向上取整。若申请设有入组条件，所示风险和列是任何队列可能达到的上限，\
+                         以免泄露个别患者的信息。"
+                    )) } }
+                }
+                (figures(look, preview, stated.as_ref(), terms, is_exact))
                 @if !preview.lost_columns.is_empty() {
                     details open[!is_exact] {
                         summary {
@@ -95,7 +116,13 @@ fn section(
 }
 
 /// The size of the cohort and its risk, each beside what the contract demands.
-fn figures(look: &Look, preview: &ReleasePreview, terms: &Terms, is_exact: bool) -> Markup {
+fn figures(
+    look: &Look,
+    preview: &ReleasePreview,
+    stated: Option<&Statement>,
+    terms: &Terms,
+    is_exact: bool,
+) -> Markup {
     let qualifier = |en, zh| if is_exact { "" } else { look.say(en, zh) };
     let size = match (preview.patients, preview.below) {
         (Some(count), _) => format!("{}{}", qualifier("about ", "约 "), parts::number(count)),
@@ -110,8 +137,11 @@ fn figures(look: &Look, preview: &ReleasePreview, terms: &Terms, is_exact: bool)
     };
     let least =
         html! { (look.say("the contract needs at least ", "合同要求至少 ")) (terms.min_cohort) };
-    let limit =
-        html! { (look.say("the contract allows ", "合同上限 ")) (percent(terms.max_risk_ppm)) };
+    let knows = stated.map_or(Knowledge::NamedColumns, |stated| stated.conclusion.knows);
+    let limit = html! {
+        (assuming(look, knowledge(knows)))
+        (look.say("; the contract allows ", "；合同上限 ")) (percent(terms.max_risk_ppm))
+    };
     parts::figures([
         (look.say("Cohort size", "队列人数"), size, least),
         (look.say("Re-identification risk", "重标识风险"), risk, limit),

@@ -102,7 +102,12 @@ pub(super) async fn section(
 }
 
 /// What the latest delivery of a release has changed, and the deletion that is still open.
-pub(super) async fn changes(visit: &Visit, release: &str, is_user: bool) -> Result<Markup, Fault> {
+pub(super) async fn changes(
+    visit: &Visit,
+    release: &str,
+    is_user: bool,
+    knows: medveil_words::Text,
+) -> Result<Markup, Fault> {
     let found =
         visit.allowed::<Record<Deliveries>>(format!("releases/{release}/deliveries")).await?;
     let Some(Deliveries { number, patients, risk_ppm, deletions, .. }) = found.map(|one| one.value)
@@ -118,7 +123,11 @@ pub(super) async fn changes(visit: &Visit, release: &str, is_user: bool) -> Resu
         (visit.say("Patients withdrawn", "撤回的患者"), parts::number(patients.withdrawn)),
         (
             visit.say("Risk of all deliveries together", "历次交付的综合风险"),
-            super::releases::percent(risk_ppm),
+            format!(
+                "{} · {}",
+                super::releases::percent(risk_ppm),
+                super::releases::assuming(visit, knows)
+            ),
         ),
     ];
     let facts = facts.map(|(label, value)| (label.to_owned(), html! { (value) }));

@@ -1,7 +1,9 @@
 //! Releases, and the accesses to them.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
+use futures::{StreamExt as _, stream};
 use maud::{Markup, html};
+use medveil_deid_core::assess::Knowledge;
 use medveil_ledger::{
     ObjectRef,
     state::{
@@ -12,9 +14,18 @@ use medveil_ledger::{
     },
 };
 use medveil_protocol::{Event, List, Record};
+use medveil_report::knowledge;
+use medveil_words::Text;
+use tokio::time::Instant;
 
 use super::{
-    citation::Citation, downloads, freezes, ledger::evidence, projects, requests::purposes,
+    catalogue,
+    citation::Citation,
+    downloads, freezes,
+    ledger::evidence,
+    projects,
+    requests::purposes,
+    statement::{self, Handover},
     trail::entries,
 };
 use crate::{
@@ -89,28 +100,35 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
     let contexts = list.items.iter().map(|item| Context::of(&visit, item, now_ms));
     let contexts = futures::future::try_join_all(contexts);
     let (contexts, names) = futures::try_join!(contexts, Names::ask(&visit))?;
+    let deadline = Instant::now() + statement::TIMEOUT;
+    let statements = list.items.iter().map(|item| statement::fetch(&visit, &item.id, deadline));
+    let statements: Vec<_> = stream::iter(Vec::from_iter(statements)).buffered(8).collect().await;
     let look = &*visit;
     let columns = [
         (look.say("Release", "发布包"), false),
         (look.say("Recipient", "接收方"), false),
         (look.say("Patients", "患者数"), true),
         (look.say("Records", "记录数"), true),
-        (look.say("Highest risk", "最高风险"), true),
+        (look.say("Found by knowing", "凭所知信息可找出"), false),
         (look.say("Date", "交付日期"), false),
         (look.say("Status", "状态"), false),
     ];
-    let rows = list.items.iter().zip(&contexts).map(|(item, context)| {
-        let figures = &item.value.figures;
-        vec![
-            parts::link("release", &item.id),
-            context.recipient(look, &names),
-            html! { (parts::number(figures.patients)) },
-            html! { (parts::number(figures.records)) },
-            html! { (percent(figures.risk_ppm)) },
-            parts::day(item.time_ms),
-            context.state(look),
-        ]
-    });
+    let rows =
+        list.items.iter().zip(&contexts).zip(&statements).map(|((item, context), stated)| {
+            let figures = &item.value.figures;
+            vec![
+                parts::link("release", &item.id),
+                context.recipient(look, &names),
+                html! { (parts::number(figures.patients)) },
+                html! { (parts::number(figures.records)) },
+                match stated {
+                    Some(stated) => statement::risks(look, &stated.conclusion),
+                    None => html! { (look.say("see the release", "见发布包详情")) },
+                },
+                parts::day(item.time_ms),
+                context.state(look),
+            ]
+        });
     let title = look.say("Releases", "发布包");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
@@ -141,7 +159,14 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         Some(request) => projects::may_use(&visit, &value.request.to_string(), request).await?,
         None => visit.session().await?.is_none(),
     };
-    let changes = projects::changes(&visit, id, is_applicant).await?;
+    let stated = statement::fetch(&visit, id, Instant::now() + statement::TIMEOUT).await;
+    let knows = match &stated {
+        Some(stated) => knowledge(stated.conclusion.knows),
+        None => assumed_knowledge(&visit, &context, &value.figures).await,
+    };
+    let handover =
+        context.request.as_ref().map(|request| Handover::for_request(look, &names, request));
+    let changes = projects::changes(&visit, id, is_applicant, knows).await?;
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     let title = look.say("Release", "发布包");
     Ok(visit.page(title).script("research.js").body(html! {
@@ -152,7 +177,15 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             p { (downloads::button(look, id, context.request.as_ref())) }
         }
         (oversight)
-        (figures(look, &value.figures))
+        @match &stated {
+            Some(stated) => (statement::section(look, stated, handover.as_ref())),
+            None => p .notice { (look.say(
+                "The release's report is not available here. Someone who knows more than the \
+                 figure below assumes may find every patient.",
+                "此处无法读取该发布包的报告。掌握的信息多于下列数字所假定的人，可能找出全部患者。"
+            )) },
+        }
+        (figures(look, &value.figures, knows))
         (parts::facts([
             fact("Owner", "提供方", names.link(value.organisation)),
             fact("Recipient", "接收方", context.recipient(look, &names)),
@@ -204,14 +237,34 @@ async fn citation(visit: &Visit, names: &Names, found: &Record<Release>) -> Resu
     citation.section(visit).await
 }
 
-fn figures(look: &Look, figures: &Figures) -> Markup {
+/// The knowledge that the ledger's figure assumes, if this node has the release's plan.
+async fn assumed_knowledge(visit: &Visit, context: &Context, figures: &Figures) -> Text {
+    let plan = match &context.request {
+        Some(request) => catalogue::plan_by_digest(visit, request.ask.contract, figures.plan)
+            .await
+            .ok()
+            .flatten(),
+        None => None,
+    };
+    match plan.filter(|plan| plan.digest() == figures.plan.0) {
+        Some(plan) => knowledge(Knowledge::assumed_by(&plan)),
+        None => knowledge(Knowledge::NamedColumns),
+    }
+}
+
+/// What a figure of the ledger assumes. Of a draft's range, it is the lower end.
+pub(super) fn assuming(look: &Look, knows: Text) -> String {
+    format!("{}{}", look.say("if the recipient knows only ", "假定接收方仅掌握"), look.text(&knows))
+}
+
+fn figures(look: &Look, figures: &Figures, knows: Text) -> Markup {
     let noun = parts::noun(look, figures.records, "record", "records", "条记录");
     let records = html! { (parts::number(figures.records)) " " (noun) };
-    let risk = html! { (look.say("of re-identifying a patient", "患者被重标识的概率")) };
+    let risk = html! { (assuming(look, knows)) };
     let utility = html! { (look.say("of the information is retained", "信息保留比例")) };
     parts::figures([
         (look.say("Patients", "患者数"), parts::number(figures.patients), records),
-        (look.say("Highest risk", "最高风险"), percent(figures.risk_ppm), risk),
+        (look.say("Risk on the ledger", "账本登记的风险"), percent(figures.risk_ppm), risk),
         (look.say("Utility", "数据效用"), percent(figures.utility_ppm), utility),
     ])
 }

@@ -118,7 +118,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let datasets = super::datasets::links(&visit, &names, &value.ask.datasets).await?;
     let contract =
         visit.get::<Record<Contract>>(format!("contracts/{}", value.ask.contract)).await?;
-    let assumptions = contracts::assumptions(&visit, &contract.id).await?;
+    let assumptions = contracts::assumptions(&visit, &contract).await?;
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let job = visit.find::<Record<Job>>(format!("jobs/{id}")).await?.map(|job| job.value);
 

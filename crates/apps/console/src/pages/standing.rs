@@ -160,7 +160,7 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     if step.standing.is_none() {
         let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
         let plan = plan(&visit, &id, value).await;
-        let assumptions = super::contracts::assumptions(&visit, &found.id).await?;
+        let assumptions = super::contracts::assumptions(&visit, &found).await?;
         let preview = super::previews::before_signing(&visit, &names, contract, terms).await;
         details = html! {
             (super::contracts::terms(look, &names, terms))

@@ -120,7 +120,7 @@ impl MadeUp {
     }
 
     fn run_anew(&self, plan: &str, cancelled: &AtomicBool) -> Outcome {
-        let rules = Rules::read(plan.as_bytes()).map_err(Failed::coded)?;
+        let rules = Rules::read(plan.as_bytes()).map_err(Failed::coded)?.requiring_confirmed(false);
         let room = tempfile::Builder::new().prefix(PRIVATE).tempdir()?;
         let (input, out) = (room.path().join(TABLE), room.path().join("release"));
         fs::write(&input, numbered(&self.rows))?;

@@ -155,6 +155,7 @@ impl Case {
         models: &'a Models,
     ) -> Result<Purpose<'a>, LedgerError> {
         Ok(Purpose {
+            handover: None,
             release: self.challenge.release,
             version: self.challenge.version,
             plan: &context.plan,

@@ -1,5 +1,5 @@
 //! Previews a pending request for its committee: the size of the cohort, the verdict, a bound on
-//! the risk, and the lost columns.
+//! the risk, what would leave, and the lost columns.
 //!
 //! Criteria could be chosen so that one patient decides the answer. So the size has the noise of a
 //! feasibility count, each request is previewed once, previews are rationed like counts, and
@@ -16,6 +16,8 @@ use medveil_protocol::{PreviewVerdict, ReleasePreview};
 use super::{
     NO_REQUEST, PreviewError, ReadOnly, assumed_grant, judged, outcome, read_only, releases_cohorts,
 };
+use crate::classes::scope::Scope;
+use crate::confirmed_schema::require_confirmed;
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::make_private;
@@ -28,11 +30,11 @@ use crate::selection::count::{MAX_COUNTS, WINDOW_MS, blurred};
 use crate::selection::members::Draft;
 use crate::selection::refusal::QUOTA;
 use crate::settings::Settings;
+use crate::statement;
 
 /// Four times the scale of a count's noise.
 const MARGIN: u64 = 20;
-/// The risk is rounded up to five percentage points.
-const RISK_STEP_PPM: u32 = 50_000;
+const RISK_STEP_PPM: u32 = statement::RISK_STEP * 10_000;
 
 /// Previews each of the `owner`'s datasets in a request. `criteria` is the document that the
 /// request binds, if any. There are no previews unless the request is for a cohort and pending.
@@ -110,8 +112,9 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         selection: Option<&Selection>,
         tip: Tip,
     ) -> Result<ReleasePreview, JobError> {
-        self.agreed_plan(grant)?;
+        let plan = self.agreed_plan(grant)?;
         let (dataset_version, mut source) = self.current(dataset)?;
+        require_confirmed(&plan, &source.schema)?;
         self.amend_for_selection(
             NO_REQUEST,
             (dataset, dataset_version),
@@ -151,6 +154,17 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             let mut preview = judged(dataset, tried.as_ref());
             // Under criteria, the bound says no more than the verdict does.
             let limit = grant.obligations.max_risk_ppm;
+            if let Some(found) = tried.as_ref().ok().and_then(|estimate| estimate.statement.clone())
+            {
+                let mut found = statement::blur(found, size.ok());
+                if has_criteria {
+                    let (granted, patient) =
+                        (&grant.request.ask.classes, &self.dataset(dataset)?.0.patient);
+                    let scope = Scope { granted, schema: &source.schema, patient, selection };
+                    statement::bound(&mut found, f64::from(limit) / 1e6, &plan, scope);
+                }
+                preview.statement = Some(statement::to_message(found));
+            }
             preview.risk_ppm = tried.ok().map(|estimate| match has_criteria {
                 true => limit,
                 false => estimate.risk_ppm.max(1).next_multiple_of(RISK_STEP_PPM).min(limit),

@@ -22,6 +22,7 @@ use medveil_ledger::{
     ReleaseId, RequestId, Slug,
 };
 use medveil_protocol::{Notice, PreviewVerdict, ReleasePreview, build};
+use medveil_report::Statement;
 
 #[doc(hidden)]
 pub use self::{committee::preview_for_committee, terms::preview_terms};
@@ -70,6 +71,10 @@ pub struct Estimate {
     pub lost_columns: BTreeMap<String, Vec<String>>,
     /// The number of questions about columns that the steward has not answered.
     pub open_questions: usize,
+    /// The verdict of its report, and everything that would leave.
+    #[doc(hidden)]
+    #[serde(flatten)]
+    pub statement: Option<Statement>,
 }
 
 /// The reason why there is nothing to preview.
@@ -240,6 +245,7 @@ fn judged(dataset: DatasetId, outcome: Result<&Estimate, &Reason>) -> ReleasePre
         patients: None,
         below: None,
         risk_ppm: None,
+        statement: None,
         lost_columns: outcome.map(|estimate| estimate.lost_columns.clone()).unwrap_or_default(),
         obstacle: outcome.err().map(notice)
     })
@@ -310,6 +316,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let receipt = Receipt::parse(&receipt.map_err(file_fault(&folder))?)
             .map_err(|error| CustodianError::Job(error.to_string()))?;
         Ok(Estimate {
+            statement: crate::statement::read(&folder),
             open_questions: receipt.open_questions().unwrap_or(0),
             patients: cohort.patients,
             records: figures.records,

@@ -11,6 +11,7 @@ use medveil_protocol::ReleasePreview;
 use super::{
     Estimate, PreviewError, ReadOnly, grant_under, judged, outcome, read_only, releases_cohorts,
 };
+use crate::confirmed_schema::{UNCONFIRMED, require_confirmed};
 use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::grant::Grant;
@@ -42,7 +43,14 @@ pub fn preview_terms(
         let mut preview = judged(id, tried.as_ref());
         preview.patients = patients;
         preview.risk_ppm = tried.as_ref().ok().map(|estimate| estimate.risk_ppm);
-        if let Some((notice, reason)) = preview.obstacle.as_mut().zip(tried.err()) {
+        let statement = tried.as_ref().ok().and_then(|estimate| estimate.statement.clone());
+        preview.statement = statement.map(crate::statement::to_message);
+        if let Some((notice, reason)) = preview
+            .obstacle
+            .as_mut()
+            .zip(tried.err())
+            .filter(|(_, reason)| reason.code() != UNCONFIRMED)
+        {
             notice.detail += &format!(": {reason}");
             notice.detail_zh += &format!("：{reason}");
         }
@@ -97,6 +105,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         consenting: &mut Option<u64>,
     ) -> Result<Estimate, JobError> {
         let (dataset_version, source) = self.current(id)?;
+        require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
         let all = RecordPatients::read(&source, &self.dataset(id)?.0.patient)?.distinct();
         let mut members = self.consenting(&all, grant, tip)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));

@@ -135,6 +135,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         scope.check_filters(&plan)?;
         let keys = self.release_keys(draft.request, draft.dataset)?;
         let purpose = Purpose {
+            handover: None,
             release,
             version,
             plan: &plan,

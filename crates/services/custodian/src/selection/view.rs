@@ -93,7 +93,8 @@ fn apply_rules(
     let (numbers, records): (Vec<u64>, Vec<&[u8]>) =
         input.rows.iter().map(|(number, (_, record))| (*number, record.as_slice())).unzip();
     write_opened(layout, input.header, &records, &path).map_err(failed)?;
-    let mut plan = by_record(purpose.plan);
+    // These rows are only counted, and never leave.
+    let mut plan = by_record(purpose.plan).requiring_confirmed(false);
     plan.head.order = None;
     let settled = Settled {
         format: Some(layout.format()),

@@ -4,15 +4,17 @@ use std::fs;
 
 use medveil_custodian::Ledger as _;
 use medveil_custodian::preview::{preview_for_committee, preview_terms};
+use medveil_custodian::statement::release_statement;
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::state::parameters::NEWEST_RULES;
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::template::Template;
 use medveil_ledger::terms::{Approvals, ConsentMode, Terms};
 use medveil_ledger::vocabulary::StudyId;
-use medveil_ledger::{ContractId, Digest};
+use medveil_ledger::{ContractId, Digest, RequestId};
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_protocol::{PreviewVerdict, ReleasePreview};
+use medveil_report::Statement;
 
 use crate::common::organisation;
 use crate::images::passes;
@@ -114,6 +116,11 @@ fn the_committee_sees_a_rounded_size_and_risk_the_verdict_and_the_lost_columns_o
     assert_eq!(first.verdict, PreviewVerdict::Passes);
     assert_eq!(first.risk_ppm, Some(90_910), "rounded up, as far as the contract's limit");
     assert!(first.patients.is_some_and(|size| size % 10 == 0 && size.abs_diff(120) <= 60));
+    let stated = statement(&first);
+    let size = stated.manifest.patients.map(|patients| patients.count);
+    assert!(size == first.patients && stated.manifest.contents[0].records.is_none());
+    assert!(stated.conclusion.grades.iter().all(|grade| grade.sought == 0));
+    assert!(stated.conclusion.further_risk().is_some() && columns(&stated).contains(&"hba1c"));
     fs::write(world.home.path().join("data/more.csv"), "patient_id,sex\nP0200,male\n").unwrap();
     world.keeper().turn().unwrap();
     assert_eq!(serde_json::json!(preview()), serde_json::json!(first));
@@ -131,4 +138,81 @@ fn criteria_that_select_few_patients_are_not_tried() {
     assert_eq!(preview.verdict, PreviewVerdict::Untried, "{preview:?}");
     assert_eq!(preview.risk_ppm, None);
     assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
+}
+
+fn statement(preview: &ReleasePreview) -> Statement {
+    serde_json::from_value(serde_json::json!(preview.statement)).unwrap()
+}
+
+fn columns(statement: &Statement) -> Vec<&str> {
+    statement.manifest.contents[0].columns.iter().map(|column| column.name.as_str()).collect()
+}
+
+#[test]
+fn under_criteria_the_committee_s_statement_does_not_depend_on_the_cohort() {
+    let [first, second] = ["'E11.0', 'E11.1'", "'E11.1', 'E11.2'"].map(|codes| {
+        let criteria =
+            format!("[release.visits]\nwhere = {{ diagnosis_code = [{codes}] }}\nrequired = true");
+        let mut stated = statement(&for_committee(&clinic(), "research-cohort", Some(&criteria))());
+        (stated.manifest.patients, stated.conclusion.lost_columns) = (None, 0);
+        stated
+    });
+    assert_eq!(first, second);
+    assert!(first.conclusion.lower_guess == Some(0.09091) && columns(&first).contains(&"glucose"));
+}
+
+/// The dictionary of [`clinic`], from before it exported `hba1c`.
+const DICTIONARY: &str = r#"version = 2
+[[table]]
+file = "visits.csv"
+patient = "patient_id"
+confirmed-by = "Li"
+columns = [
+    { name = "patient_id", type = "code", kind = "patient-id", confirmed-by = "Li" },
+    { name = "sex", type = "category", kind = "sex", confirmed-by = "Li" },
+    { name = "age", type = "number", kind = "age", confirmed-by = "Li" },
+    { name = "visit_date", type = "date", kind = "event-date", confirmed-by = "Li" },
+    { name = "diagnosis_code", type = "code", kind = "diagnosis-code", confirmed-by = "Li" },
+    { name = "glucose", type = "number", known-as = "chart", confirmed-by = "Li" },
+]"#;
+
+/// Grants a request under `research-cohort`, and lets the custodian work.
+fn granted(world: &World, requires_confirmed: bool) -> RequestId {
+    let plan = builtin::find("research-cohort").unwrap().plan();
+    let plan = Digest(plan.requiring_confirmed(requires_confirmed).digest());
+    let request = world
+        .request("research", |terms| (terms.plan, terms.consent) = (plan, ConsentMode::OptOut));
+    world.keeper().turn().unwrap();
+    request
+}
+
+fn posted_statement(world: &World, request: RequestId) -> Statement {
+    let found = release_statement(&world.settings().folder, world.release_id(request), 1);
+    serde_json::from_value(serde_json::json!(found)).unwrap()
+}
+
+#[test]
+fn a_contract_s_limit_applies_to_the_lower_end_of_a_draft() {
+    let world = clinic();
+    let request = granted(&world, false);
+    assert!(world.posted(request).unwrap().value.figures.risk_ppm <= 90_910);
+    let Statement { conclusion, manifest, .. } = posted_statement(&world, request);
+    assert!(conclusion.is_draft() && conclusion.guess > Some(0.9));
+    assert!(manifest.recipient.is_some() && manifest.patients.unwrap().count == 120);
+}
+
+#[test]
+fn a_release_waits_for_the_dictionary_that_its_contract_demands_and_withholds_new_columns() {
+    let world = clinic();
+    let request = granted(&world, true);
+    assert!(world.posted(request).is_none());
+    let folder = world.settings().plans.join("schemas");
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join(format!("{LABEL}.toml")), DICTIONARY).unwrap();
+    let turn = world.keeper().turn().unwrap();
+    assert!(world.posted(request).is_some(), "{turn:?}");
+    let stated = posted_statement(&world, request);
+    assert!(!stated.conclusion.is_draft() && stated.conclusion.guess <= Some(0.1));
+    assert!(columns(&stated).contains(&"glucose") && !columns(&stated).contains(&"hba1c"));
+    passes(&world, request, 20);
 }

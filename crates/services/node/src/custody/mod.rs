@@ -60,6 +60,7 @@ mod secrets;
 pub mod session;
 mod shard_exchange;
 mod shards;
+mod statements;
 mod studies;
 mod sums;
 mod upkeep;

@@ -44,7 +44,7 @@ pub struct AddArgs {
     /// Data classes of columns; the file replaces plans/classes/LABEL.toml
     #[arg(long, value_name = "FILE")]
     classes: Option<PathBuf>,
-    /// The confirmed schema, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
+    /// The source dictionary, as for `deid --schema`; the file replaces plans/schemas/LABEL.toml
     #[arg(long, value_name = "FILE")]
     schema: Option<PathBuf>,
     /// Register the source in the common model: a mapping file, or a built-in mapping
@@ -158,6 +158,11 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             published.inspect_err(|_| console.note(advice))?;
         }
     }
+    if !contents.confirmed {
+        // An address may have a password, and a mapping makes other tables.
+        let export = dataset.path.local().filter(|_| args.mapping.is_none());
+        note_unconfirmed(export, &settings.plans.join(format!("schemas/{label}.toml")), console);
+    }
     if args.json {
         let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
         let classes: Vec<_> = DataClass::ALL.iter().map(|it| [it.name(), it.chinese()]).collect();
@@ -171,6 +176,18 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     let patients = console.count(contents.patients, ["patient", "patients", "名患者"]);
     let outcome = if args.dry_run { ("checked", "已检查") } else { ("registered", "已登记") };
     console.print(format!("{owner}/{label} {}: {patients}", console.text(outcome.0, outcome.1)))
+}
+
+/// Says how the dataset gets a confirmed source dictionary.
+fn note_unconfirmed(export: Option<&Path>, dictionary: &Path, console: &Console) {
+    console.wrapped(console.text(
+        "Its source dictionary is not confirmed. Its releases are drafts, and wait if the contract \
+         allows none. To confirm it, run:",
+        "其源数据字典尚未确认，发布包将是草稿；合同不允许草稿时，发布将等待。请运行以下命令确认：",
+    ));
+    let (export, dictionary) =
+        (export.unwrap_or(Path::new("EXPORT")).display(), dictionary.display());
+    console.note(format!("  medveil review {export} --plan research-cohort --schema {dictionary}"));
 }
 
 /// Checks the only dataset in `settings`. Corrections are tried in a temporary folder.
@@ -191,11 +208,12 @@ fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure
 /// Puts `--classes`, `--schema` and `--mapping` where the custodian reads them for every version.
 fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
     for (path, folder) in [(&args.classes, "classes"), (&args.schema, "schemas")] {
+        // `medveil review` may write there later.
+        let folder = plans.join(folder);
+        std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
         let Some(path) = path else { continue };
         let text = read_text(path, MAX_TEXT_BYTES)
             .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
-        let folder = plans.join(folder);
-        std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
         write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)?;
     }
     let Some(name) = &args.mapping else { return Ok(()) };

@@ -6,7 +6,10 @@ use medveil_client::{Client, ClientError};
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, RequestId};
-use medveil_protocol::{DraftContract, PreviewVerdict, Previews, Record, build, paths};
+use medveil_protocol::{
+    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, Record, build, paths,
+};
+use medveil_report::Statement;
 
 use super::release::percent;
 use crate::command::extract_summary::lost_columns_line;
@@ -76,11 +79,18 @@ pub(super) fn lines(
                 true => console.text("; risk ", "；风险 "),
                 false => console.text("; risk at most ", "；风险不超过 "),
             };
-            format!("{label}{}", percent(u64::from(risk)))
+            let basis = console
+                .text(" with the knowledge that the plan assumes", "（按方案假定的背景知识）");
+            format!("{label}{}{basis}", percent(u64::from(risk)))
         });
         let summary = preview.summary(is_exact);
         let summary = console.text(&summary.en, &summary.zh);
         lines.push(format!("{name}: {summary}{}", risk.unwrap_or_default()));
+        if let Ok(statement) = serde_json::from_value(serde_json::json!(preview.statement)) {
+            lines.extend(statement_lines(&statement, console));
+        }
+        let remedy = CONFIRM_DICTIONARY.in_language(console.language());
+        lines.extend(preview.lacks_dictionary().then(|| remedy.to_owned()));
         // Another member may have named the columns.
         let lost = lost_columns_line(&preview.lost_columns, console);
         lines.extend(lost.map(|line| line.replace(char::is_control, " ")));
@@ -91,6 +101,22 @@ pub(super) fn lines(
     let silent = console.text("its node gave no preview", "其节点未提供预览");
     lines.extend(previews.unavailable.iter().map(|owner| format!("{owner}: {silent}")));
     lines
+}
+
+/// The verdict, the risks, and one line for each table that leaves.
+pub(super) fn statement_lines(statement: &Statement, console: &Console) -> Vec<String> {
+    let (conclusion, language) = (&statement.conclusion, console.language());
+    let sentences = [conclusion.headline()].into_iter().chain(conclusion.risks());
+    let tables = statement.manifest.contents.iter().map(|entry| {
+        let groups = entry.by_treatment().map(|(treatment, columns)| {
+            let names = Vec::from_iter(columns.iter().map(|column| column.name.as_str()));
+            format!("{}: {}", treatment.title().in_language(language), names.join(", "))
+        });
+        format!("{}  {}", console.list(&entry.files, 3), Vec::from_iter(groups).join("; "))
+    });
+    let lines = sentences.map(|sentence| sentence.into_language(language)).chain(tables);
+    // Another member may have named the files and columns.
+    lines.map(|line| line.replace(char::is_control, " ")).collect()
 }
 
 fn wait(

@@ -290,5 +290,6 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
         ],
         ["数据方", "交付", "患者数", "新增", "变更", "撤回", "风险", "删除期限", "标识"],
     );
+    super::release::note_assumed_knowledge(console);
     output::table(&columns, console, rows.into_iter())
 }

@@ -101,6 +101,15 @@ pub enum ReleaseCommand {
     Serve(ServeArgs),
 }
 
+/// Says what the risks of the ledger mean, beside a table of them.
+pub(super) fn note_assumed_knowledge(console: &Console) {
+    console.wrapped(console.text(
+        "A risk holds for a recipient who knows only what the plan assumes. For one who knows \
+         more, see the release's report or its page in the console.",
+        "所列风险假定接收方仅掌握方案假定的信息。掌握更多信息时的风险见发布包的报告或控制台页面。",
+    ));
+}
+
 /// Runs the command.
 pub fn run(args: &ReleaseArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
@@ -109,6 +118,9 @@ pub fn run(args: &ReleaseArgs, console: &Console) -> Result<(), Failure> {
                 ["owner", "version", "patients", "records", "risk", "failed", "request", "id"],
                 ["数据方", "版本", "患者数", "记录数", "风险", "未通过的质询", "申请", "标识"],
             );
+            if !args.json {
+                note_assumed_knowledge(console);
+            }
             output::list(&paths::releases(), args, &columns, console, |item: &Record<Release>| {
                 let value = &item.value;
                 let figures = &value.figures;

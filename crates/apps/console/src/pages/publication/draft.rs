@@ -1,10 +1,12 @@
 //! The first step of a contract: its title, template and datasets.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use axum::response::Response;
 use futures::{StreamExt as _, stream};
 use maud::{Markup, html};
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::{
     Action, ChainId, ContractId, DatasetId, Digest, OrganisationId, Slug,
     action::{ContractPublish, ContractPublishWithPolicy},
@@ -19,6 +21,7 @@ use crate::{
     actor::{self, Actor},
     fields::{Checked, Field},
     names::Names,
+    pages::catalogue,
     titles,
     visit::{Fault, Look, Visit},
 };
@@ -37,9 +40,10 @@ pub(super) struct Draft {
     pub(super) now_ms: u64,
     /// The edition of the ledger's rules.
     pub(super) rules: u64,
-    /// The contract that is being amended, and its title.
+    /// The contract that is being amended, its title, and its plan if a node has it.
     pub(super) before: Option<Contract>,
     pub(super) title_before: String,
+    pub(super) plan_before: Option<Arc<Plan>>,
 }
 
 #[derive(Clone, Copy)]
@@ -92,6 +96,13 @@ impl Draft {
             checked.refuse("delivers", wrong);
         }
         let title = visit.get::<ContractTitle>(format!("{path}/title")).await.unwrap_or_default();
+        let plan_before = match before.as_ref().filter(|_| !is_for_queries) {
+            Some(before) => {
+                let id = ContractId::derive(chain, publisher, label);
+                catalogue::plan(visit, id, &before.terms).await.ok().flatten()
+            }
+            None => None,
+        };
         let rules = visit.allowed::<Record<Parameters>>("parameters/current").await?;
         Ok((!checked.is_wrong()).then(|| Self {
             chain,
@@ -104,6 +115,7 @@ impl Draft {
             rules: rules.map_or(1, |found| found.value.rules),
             before,
             title_before: title.title,
+            plan_before,
         }))
     }
 

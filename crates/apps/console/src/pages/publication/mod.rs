@@ -190,7 +190,8 @@ impl TermsPage<'_> {
     ) -> Result<Response, Fault> {
         let Self { visit, names, actor, draft } = *self;
         let (look, policy) = (&**visit, policy_text(form));
-        let plan_notice = plan::store(visit, form, terms.plan).await?;
+        let agreed = plan::agreed(draft, form);
+        let plan_notice = plan::store(visit, draft, agreed.as_ref()).await?;
         let preview = super::previews::before_signing(visit, names, draft.id(), &terms).await;
         let assumptions = plan::needed_assumptions(visit, draft, form).await?;
         let title = documents::store_content(visit, title).await?;
@@ -204,7 +205,7 @@ impl TermsPage<'_> {
                 h2 { bdi { (self.title(form)) } }
                 (datasets)
                 (contracts::terms(look, names, &terms))
-                @if let Some(assumptions) = assumptions { (contracts::assumed(look, assumptions)) }
+                (contracts::premises(look, assumptions, agreed.as_ref()))
                 (contracts::policy(look, &policy))
                 (plan_notice)
                 (preview)

@@ -37,6 +37,8 @@ pub(super) const PATH: &str = "/contracts/new/plan";
 
 /// The field with a plan that is not built in.
 pub(super) const OWN: &str = "own-plan";
+/// The field that says whether the source dictionary must be confirmed.
+pub(super) const CONFIRMED: &str = "confirmed";
 /// The field for k.
 const GROUP: &str = "group";
 
@@ -46,7 +48,7 @@ fn chosen(form: &Form) -> Option<Result<Plan, Failed>> {
     let plan = match form.get(OWN) {
         "" => {
             let digest: Digest = form.get("plan").parse().ok()?;
-            match builtin::all().find(|builtin| builtin.digest() == digest.0) {
+            match builtin::all().find(|builtin| builtin.has_digest(&digest.0)) {
                 Some(found) => Ok(Plan::built_in(found)),
                 // One of an earlier version.
                 None => Plan::read(&builtin::of_digest(&digest.0)?.to_json().to_string()),
@@ -55,6 +57,26 @@ fn chosen(form: &Form) -> Option<Result<Plan, Failed>> {
         text => Plan::read(text),
     };
     Some(plan.map(Plan::general).and_then(|plan| changed(plan, form)))
+}
+
+/// The plan that the contract will name: the chosen one, with or without the demand for a confirmed
+/// source dictionary. `None` if its text is invalid or not here.
+pub(super) fn agreed(draft: &Draft, form: &Form) -> Option<Rules> {
+    let plan = match form.get(OWN) {
+        "" => {
+            let digest: Digest = form.get("plan").parse().ok()?;
+            match draft.plan_before.as_ref().filter(|plan| plan.digest() == digest.0) {
+                Some(before) => Rules::from_json(&before.to_json().to_string()).ok()?,
+                None if draft.is_for_queries => return None,
+                None => builtin::of_digest(&digest.0)?,
+            }
+        }
+        text => Rules::read(text.as_bytes()).ok()?,
+    };
+    Some(match form.get(CONFIRMED) {
+        "" => plan,
+        answer => plan.requiring_confirmed(answer != "no"),
+    })
 }
 
 /// The plan with what the form says about each kind.
@@ -303,11 +325,18 @@ pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
 
 /// Stores a custom plan at this node, from which other owners fetch it. Returns a warning if the
 /// visitor may not store one here.
-pub(super) async fn store(visit: &Visit, form: &Form, digest: Digest) -> Result<Markup, Fault> {
-    if form.get(OWN).is_empty() || builtin::of_digest(&digest.0).is_some() {
+pub(super) async fn store(
+    visit: &Visit,
+    draft: &Draft,
+    plan: Option<&Rules>,
+) -> Result<Markup, Fault> {
+    let Some(plan) = plan else { return Ok(html! {}) };
+    let digest = Digest(plan.digest());
+    let is_stored = draft.plan_before.as_ref().is_some_and(|before| before.digest() == digest.0);
+    if is_stored || builtin::of_digest(&digest.0).is_some() {
         return Ok(html! {});
     }
-    let plan = build!(ContractPlan { text: form.get(OWN).to_owned() });
+    let plan = build!(ContractPlan { text: plan.to_json().to_string() });
     match visit.post::<Empty>(format!("plans/{digest}"), plan).await {
         Err(fault) if matches!(fault.problem.status, 401 | 403) => Ok(html! {
             p .notice role="alert" { (visit.say(

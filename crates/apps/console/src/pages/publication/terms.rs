@@ -59,7 +59,8 @@ pub(super) fn read(look: &Look, draft: &Draft, checked: &mut Checked<'_>) -> Opt
     let members = form.all("member").filter_map(|id| id.parse().ok());
     let recipients = checked.need("role", Recipients::new(roles, members).ok(), some);
     let study = study(look, draft, checked);
-    let plan = digest_of_plan(look, checked);
+    let agreed = plan::agreed(draft, form).map(|plan| Digest(plan.digest()));
+    let plan = digest_of_plan(look, checked).map(|chosen| agreed.unwrap_or(chosen));
     let ethics = checked.digest(look, "ethics");
     let consent = match form.get("consent") {
         "opt-out" => Some(ConsentMode::OptOut),

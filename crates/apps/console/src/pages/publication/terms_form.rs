@@ -1,6 +1,7 @@
 //! The form for a contract's terms: four main choices, and the rest in folds.
 
 use maud::{Markup, html};
+use medveil_deid_core::plan::builtin;
 use medveil_ledger::{
     Digest, OrganisationId,
     bounded::BoundedSet,
@@ -117,11 +118,14 @@ impl TermsForm<'_> {
 
     fn plan(&self) -> Markup {
         let (look, mut plans) = (self.look, plans(self.draft));
-        if !plans.contains(&self.terms.plan) {
-            plans.push(self.terms.plan);
+        // The demand for a confirmed dictionary has its own field.
+        let built_in = builtin::all().find(|builtin| builtin.has_digest(&self.terms.plan.0));
+        let initial = built_in.map_or(self.terms.plan, |builtin| Digest(builtin.digest()));
+        if !plans.contains(&initial) {
+            plans.push(initial);
         }
         let plans = plans.into_iter().map(|plan| (plan.to_string(), plan_name(look, plan).into()));
-        let initial = self.terms.plan.to_string();
+        let initial = initial.to_string();
         if self.draft.is_for_queries {
             let field = self.field("plan", Text::new("Disclosure rules", "披露控制规则"), &initial);
             return self.checked.select(&field, plans);
@@ -148,6 +152,20 @@ impl TermsForm<'_> {
                 (look.say("Preview or edit the plan", "预览或修改方案"))
             }
         }
+    }
+
+    /// A new contract for cohorts demands a confirmed dictionary. An amendment keeps what it had.
+    fn dictionary(&self) -> Markup {
+        if self.draft.is_for_queries || self.terms.is_about_one_patient() {
+            return html! {};
+        }
+        let is_required = self.draft.plan_before.as_ref().is_none_or(|it| it.requires_confirmed());
+        let choices = [
+            ("yes", Text::new("Must be confirmed", "须经确认")),
+            ("no", Text::new("Drafts may be delivered", "允许交付草稿")),
+        ];
+        let label = Text::new("Source dictionary", "源数据字典");
+        self.choice(plan::CONFIRMED, label, if is_required { "yes" } else { "no" }, choices)
     }
 
     fn approval(&self) -> Markup {
@@ -282,6 +300,7 @@ impl TermsForm<'_> {
                 Text::new("Minimum number of patients", "最少患者数"),
                 terms.min_cohort,
             ))
+            (self.dictionary())
             @for (name, label, millionths) in numbers {
                 (self.text(name, label, decimal(millionths)))
             }

@@ -97,13 +97,21 @@ fn entry(preview: &Preview) -> Entry<'_> {
 }
 
 fn print(Preview { dataset, outcome, .. }: &Preview, console: &Console) -> Result<(), Failure> {
-    let Estimate { patients, records, risk_ppm, epsilon, lost_columns, open_questions, .. } =
-        match outcome {
-            Ok(estimate) => estimate,
-            Err(reason) => {
-                return console.print(format!("{dataset}: {reason} ({})", reason.name()));
-            }
-        };
+    let Estimate {
+        patients,
+        records,
+        risk_ppm,
+        epsilon,
+        lost_columns,
+        open_questions,
+        statement,
+        ..
+    } = match outcome {
+        Ok(estimate) => estimate,
+        Err(reason) => {
+            return console.print(format!("{dataset}: {reason} ({})", reason.name()));
+        }
+    };
     let (risk, epsilon) = (percent(u64::from(*risk_ppm)), format_epsilon(*epsilon));
     console.print(console.say(
         format!(
@@ -111,6 +119,10 @@ fn print(Preview { dataset, outcome, .. }: &Preview, console: &Console) -> Resul
         ),
         format!("{dataset}：{patients} 名患者，{records} 条记录，风险 {risk}，epsilon {epsilon}"),
     ))?;
+    for line in statement.iter().flat_map(|found| super::previews::statement_lines(found, console))
+    {
+        console.print(format!("  {line}"))?;
+    }
     if *open_questions > 0 {
         console.print(console.say(
             format!(

@@ -50,6 +50,9 @@ pub struct TermsArgs {
     /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
+    /// Deliver no drafts: each dataset needs a confirmed source dictionary
+    #[arg(long, conflicts_with_all = ["answers", "terms"])]
+    pub require_confirmed: bool,
     /// Give each patient one pseudonym and one date shift in all hospitals of the study
     #[arg(long, requires = "study", conflicts_with_all = ["answers", "terms"])]
     pub link: bool,
@@ -300,6 +303,13 @@ impl TermsArgs {
             }
             (None, None) => return Ok(None),
         };
+        let plan = if self.require_confirmed { plan.requiring_confirmed(true) } else { plan };
+        if self.require_confirmed && !plan.requires_confirmed() {
+            return Err(Failure::unusable(console.text(
+                "--require-confirmed needs a current built-in plan for tables, or a copy of one",
+                "--require-confirmed 须使用适用于表格的当前内置方案或其副本",
+            )));
+        }
         self.with_need(self.for_pooling(plan)?).map(Some)
     }
 

@@ -1,0 +1,145 @@
+//! The verdict on a release and the table of what leaves, for those who decide on it without
+//! receiving it: committees and regulators.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use medveil_deid_core::assess::{Accuracy, Grade, PatientCount};
+use medveil_deid_core::plan::{Plan, ReleaseModel};
+use medveil_deid_core::rules::Rules;
+use medveil_deid_core::study::Handover;
+use medveil_ledger::ReleaseId;
+use medveil_ledger::state::request::Request;
+use medveil_protocol::{ReleaseStatement, build};
+use medveil_report::{ManifestColumn, ManifestEntry, NextStep, Statement, Treatment};
+use serde_json::json;
+
+use crate::amendments::action;
+use crate::classes::scope::Scope;
+use crate::custodian::releases_folder;
+use crate::layout::{Layout, SchemaFile};
+
+/// A committee's figures are rounded up to so many percentage points.
+pub(crate) const RISK_STEP: u32 = 5;
+
+/// The statement on a version of a release in a custodian's `folder`. `None` if its files are
+/// destroyed, or its report has no conclusion.
+pub fn release_statement(
+    folder: &Path,
+    release: ReleaseId,
+    version: u64,
+) -> Option<ReleaseStatement> {
+    read(&releases_folder(folder, release).join(version.to_string())).map(to_message)
+}
+
+/// The recipient and the purposes of a request, by their names on the ledger.
+pub(crate) fn handover(request: &Request) -> Handover {
+    let purposes = Vec::from_iter(request.ask.purposes.iter().map(|purpose| purpose.name()));
+    Handover::new(Some(request.organisation.to_string()), Some(purposes.join(", ")))
+}
+
+pub(crate) fn read(release: &Path) -> Option<Statement> {
+    serde_json::from_slice(&std::fs::read(release.join("report.json")).ok()?).ok()
+}
+
+/// Only tables keep their names, because other files may be named after patients.
+pub(crate) fn to_message(mut statement: Statement) -> ReleaseStatement {
+    let contents = &mut statement.manifest.contents;
+    let others = contents.iter_mut().filter(|entry| !entry.is_table).map(|entry| &mut entry.files);
+    for files in others.chain([&mut statement.conclusion.not_measured]) {
+        *files = BTreeSet::from_iter(files.iter().map(|file| pattern(file))).into_iter().collect();
+    }
+    let mut seen = BTreeSet::new();
+    contents.retain(|entry| {
+        entry.records.is_some() || seen.insert((entry.files.clone(), entry.columns.clone()))
+    });
+    let (conclusion, manifest) = (json!(statement.conclusion), json!(statement.manifest));
+    build!(ReleaseStatement { conclusion, manifest })
+}
+
+/// `*.json` for a JSON file. The last part of a UID is no extension.
+fn pattern(file: &str) -> String {
+    let extension = file.rsplit_once('.').map(|(_, extension)| extension);
+    let is_usual =
+        |text: &&str| text.len() <= 7 && text.starts_with(|c: char| c.is_ascii_alphabetic());
+    extension.filter(is_usual).map_or_else(|| "*".to_owned(), |extension| format!("*.{extension}"))
+}
+
+/// Rounds the risks, and replaces all sizes by the noisy number of `patients`.
+pub(crate) fn blur(mut statement: Statement, patients: Option<u64>) -> Statement {
+    let limit = statement.conclusion.limit;
+    let exact = statement.conclusion.grade(statement.conclusion.knows).copied();
+    statement.conclusion = statement.conclusion.rounded_up(RISK_STEP);
+    for grade in &mut statement.conclusion.grades {
+        (grade.sought, grade.complete, grade.guess) = (0, true, grade.interval[1]);
+    }
+    // Rounding must not make it seem that the plan's limit is exceeded.
+    if let Some((limit, exact)) = limit.zip(exact)
+        && exact.lower_guess.unwrap_or(exact.guess) < limit + 0.01
+    {
+        cap_assumed(&mut statement, limit);
+    }
+    let manifest = &mut statement.manifest;
+    manifest.patients = patients.map(|count| PatientCount { count, accuracy: Accuracy::Estimate });
+    manifest.contents.iter_mut().for_each(|entry| entry.records = None);
+    statement
+}
+
+/// Replaces what was measured by what holds for any cohort within the contract's `limit`. Criteria
+/// could be chosen so that one patient decides a figure, or whether a column has values.
+pub(crate) fn bound(statement: &mut Statement, limit: f64, plan: &Plan, scope: Scope<'_>) {
+    let conclusion = &mut statement.conclusion;
+    for grade in &mut conclusion.grades {
+        let [guess, certain, highest, exposed] = [1.0; 4];
+        let lower_guess = grade.lower_guess.and(Some(1.0));
+        *grade =
+            Grade { guess, lower_guess, certain, highest, exposed, interval: [0.0, 1.0], ..*grade };
+    }
+    conclusion.usefulness.clear();
+    let is_public = plan.head.release_model == ReleaseModel::Public;
+    conclusion.next_steps =
+        vec![if is_public { NextStep::JudgePublication } else { NextStep::RequireControls }];
+    let files = scope.schema.iter().filter(|file| scope.covers_file(file) != Some(false));
+    let contents: Vec<_> = files.map(|file| planned(file, plan, scope)).collect();
+    let others = contents.iter().filter(|entry| !entry.is_table);
+    conclusion.not_measured = others.flat_map(|entry| entry.files.clone()).collect();
+    if let Some(draft) = &mut conclusion.draft {
+        let columns = contents.iter().flat_map(|entry| &entry.columns);
+        draft.columns = columns.filter(|column| column.unconfirmed).count();
+        let models = scope.schema.iter().filter_map(|file| file.model(plan));
+        draft.tables = models.filter(|model| model.confirmed_by.is_none()).count();
+    }
+    statement.manifest.contents = contents;
+    cap_assumed(statement, limit);
+}
+
+/// Lowers the figure to which limits apply.
+fn cap_assumed(Statement { conclusion, .. }: &mut Statement, limit: f64) {
+    let knows = conclusion.knows;
+    let Some(grade) = conclusion.grades.iter_mut().find(|grade| grade.knows == knows) else {
+        return;
+    };
+    match &mut grade.lower_guess {
+        Some(lower) => *lower = lower.min(limit),
+        None => {
+            (grade.guess, grade.certain) = (grade.guess.min(limit), grade.certain.min(limit));
+            grade.interval = grade.interval.map(|end| end.min(limit));
+        }
+    }
+    (conclusion.guess, conclusion.lower_guess) = (Some(grade.guess), grade.lower_guess);
+}
+
+/// The most that the plan's rules release of a file. Recoding may hide more.
+fn planned(file: &SchemaFile, plan: &Plan, scope: Scope<'_>) -> ManifestEntry {
+    let (kinds, has_drafts) = (file.kinds(plan), Rules::of_plan(plan).follows_dictionary);
+    let column = |name: &str| {
+        let entry = file.model(plan).and_then(|model| model.columns.get(model.position(name)?));
+        let mut entry = entry.cloned().unwrap_or_default();
+        (entry.name, entry.kind) = (name.to_owned(), kinds.get(name).copied().flatten());
+        let treatment = Treatment::from_action(action(plan, &file.path, &entry));
+        ManifestColumn::new(name.to_owned(), treatment, has_drafts && !entry.is_confirmed())
+    };
+    let names = file.column_names().filter(|name| scope.covers_column(file, name));
+    let is_table = file.layout().is_some_and(Layout::is_table);
+    ManifestEntry::new(&file.path, is_table.then(|| names.filter_map(column).collect()))
+}
