@@ -55,13 +55,14 @@ pub(super) fn section(look: &Look, statement: &Statement, handover: Option<&Hand
 
 /// The figures of the verdict, for a cell of a list.
 pub(super) fn risks(look: &Look, conclusion: &Conclusion) -> Markup {
+    let grades = [conclusion.grade(conclusion.knows), conclusion.further_grade()];
     html! {
         @if conclusion.is_draft() { strong { (look.say("Draft", "草稿")) } }
-        @for grade in conclusion.grade(conclusion.knows).into_iter().chain(conclusion.further_grade()) {
+        @for grade in grades.into_iter().flatten() {
             div { (percent_found(grade)) " % " small { (look.text(&knowledge(grade.knows))) } }
         }
         @if !conclusion.not_measured.is_empty() {
-            small { (look.say("Visits and texts were not all measured.", "就诊和文本未全部度量。")) }
+            small { (look.say("Some files were not measured.", "部分文件未经度量。")) }
         }
     }
 }

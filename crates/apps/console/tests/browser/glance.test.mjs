@@ -58,6 +58,8 @@ task("risk", "a committee sees cohort size and risk before approving", async ({ 
   assert.match(await figure(u, say("Cohort size", "队列人数")).innerText(), /(about|约) \d+0\s/);
   const risk = await figure(u, say("Re-identification risk", "重标识风险")).innerText();
   assert.match(risk, /(at most|不超过) \d*[05]\.0 %\s+\D+20\.0 %/);
+  await u.see(["Someone who knows demographics and one visit", "若掌握人口学信息和一次就诊"]);
+  assert.match(await u.scope.locator(".manifest").innerText(), /(Haibin|海滨)[^]+diagnosis_code/);
   assert.doesNotMatch(await u.text(), /Privacy budget|隐私预算/);
 });
 

@@ -99,7 +99,7 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
     single = plan.apply(tables, key=key)
     assert_same(release, single)
-    assert 0 < single.figures["conclusion"]["guess"] <= 0.2
+    assert 0 < single.figures["conclusion"]["lower_guess"] <= 0.2
 
 
 def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled, key, tmp_path):

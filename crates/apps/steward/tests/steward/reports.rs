@@ -85,6 +85,7 @@ fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
     assert!(run("scan raw/patients.csv --evidence").contains("(+50)"));
     let released = run("deid raw --plan research-cohort --key k.key --out out");
     let (work, conclusion) = released.split_once("only under a contract").unwrap();
+    assert!(work.starts_with("Draft: ") && work.contains("Unchanged: "), "{work}");
     assert!(work.contains("Removed: ") && work.contains("resident_id"), "{work}");
     assert!(conclusion.contains("the plan allows 20") && conclusion.contains("Next: "));
     assert!(run("verify out/receipt.json").contains("The release matches its receipt"));

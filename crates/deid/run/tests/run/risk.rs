@@ -7,10 +7,13 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::{Analysis, Knowledge, Level};
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::{Plan, builtin};
-use medveil_deid_core::study::MasterKey;
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::study::{Handover, MasterKey, Study};
 use medveil_report::{Conclusion, Document, NextStep, Verdict};
 use medveil_run::{Rerun, verify_and_measure};
+use medveil_schema::{KnownAs, Schema};
 
 use crate::common::runs;
 
@@ -60,15 +63,41 @@ impl Release {
     fn of_tables(plan: &str, tables: impl IntoIterator<Item = (&'static str, String)>) -> Release {
         let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
         let home = tempfile::tempdir().unwrap();
-        let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));
-        fs::create_dir(&inputs[0]).unwrap();
+        let raw = home.path().join("raw");
+        fs::create_dir(&raw).unwrap();
         for (name, text) in tables {
-            fs::write(inputs[0].join(name), text).unwrap();
+            fs::write(raw.join(name), text).unwrap();
         }
-        let (study, cancelled) = (runs::study(&plan, "risk"), AtomicBool::new(false));
+        let study = runs::study(&plan, "risk");
+        Release::run(home, &plan, &study)
+    }
+
+    /// Repeats the run after every proposal was confirmed, with these columns as `demographics`.
+    fn confirmed(self, demographics: &[&str]) -> Release {
+        let receipt = Receipt::parse(&self.text("out/receipt.json")).unwrap();
+        let mut tables = receipt.schema().unwrap().tables().to_vec();
+        for table in &mut tables {
+            table.confirmed_by = Some("Steward".into());
+            for column in &mut table.columns {
+                column.confirmed_by = Some("Steward".into());
+                if demographics.contains(&column.name.as_str()) {
+                    column.known_as = Some(KnownAs::Demographic);
+                }
+            }
+        }
+        let plan = receipt.plan().unwrap();
+        let study = runs::study(&plan, "risk").with_extract(Extract::declared(Schema::new(tables)));
+        study.set_handover(Handover::new(Some("<Institute>".into()), Some("Readmissions".into())));
+        fs::remove_dir_all(self.home.path().join("out")).unwrap();
+        Release::run(self.home, &plan, &study)
+    }
+
+    fn run(home: tempfile::TempDir, plan: &Plan, study: &Study) -> Release {
+        let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));
+        let cancelled = AtomicBool::new(false);
         let released =
-            runs::release_for(&plan, &study, [1; 32], &inputs, &out, &runs::job(&cancelled));
-        let document = Document::new(&released.report, &study);
+            runs::release_for(plan, study, [1; 32], &inputs, &out, &runs::job(&cancelled));
+        let document = Document::new(&released.report, study);
         let (level, conclusion) = (document.grading.level, document.conclusion.unwrap());
         Release { home, verdict: released.report.verdict, level, conclusion }
     }
@@ -85,8 +114,10 @@ impl Release {
             .collect()
     }
 
+    /// The share of patients who are found by the recognised columns.
     fn guess(&self, knows: Knowledge) -> f64 {
-        self.conclusion.grade(knows).unwrap().guess
+        let grade = self.conclusion.grade(knows).unwrap();
+        grade.lower_guess.unwrap_or(grade.guess)
     }
 
     fn changed(&self) -> Vec<Analysis> {
@@ -110,7 +141,7 @@ impl Release {
 
 #[test]
 fn a_research_cohort_keeps_histories_and_says_that_a_visit_finds_patients() {
-    let release = Release::new("research-cohort");
+    let release = Release::new("research-cohort").confirmed(&[]);
     assert_eq!((release.verdict, release.changed()), (Verdict::Met, vec![]));
     assert_eq!(release.waits("out/visits.csv"), release.waits("raw/visits.csv"));
     assert!(
@@ -151,7 +182,7 @@ fn demographics_that_stay_among_results_count_towards_the_risk() {
 
 #[test]
 fn a_plan_with_a_limit_removes_demographics_from_results() {
-    let release = Release::of_tables("research-cohort", questionnaires());
+    let release = Release::of_tables("research-cohort", questionnaires()).confirmed(&[]);
     assert!(release.verdict == Verdict::Met && release.guess(Knowledge::Demographics) < 0.05);
     let rows = release.rows("out/answers.csv");
     assert_eq!(rows.len(), 5 * PATIENTS as usize);
@@ -178,7 +209,7 @@ fn a_lookup_table_tells_which_results_are_demographics() {
 
 #[test]
 fn a_controlled_release_meets_its_limit_with_possible_histories() {
-    let release = Release::new("gbt-37964-controlled");
+    let release = Release::new("gbt-37964-controlled").confirmed(&[]);
     assert!(release.verdict == Verdict::Met && release.guess(Knowledge::OneVisit) <= 0.2);
     assert_eq!(release.waits("out/visits.csv"), release.waits("raw/visits.csv"));
     let visits = release.rows("out/visits.csv");
@@ -372,4 +403,66 @@ fn both_ages_of_a_record_count_as_demographics() {
     let ages = look_alikes("age_at_entry,age_at_exit", |n| format!("50,{}", 50 + n / 2 % 10));
     let release = Release::of_tables("hipaa-safe-harbor", ages);
     assert_eq!((release.guess(Knowledge::Demographics) * f64::from(PATIENTS)).round(), 20.0);
+}
+
+/// Five flags, which with sex form 64 classes.
+fn flags() -> [(&'static str, String); 1] {
+    let bits = |n: i32| [1, 2, 3, 4, 5].map(|bit| (n >> bit & 1).to_string()).join(",");
+    look_alikes("owns,rents,drives,swims,votes", bits)
+}
+
+#[test]
+fn a_draft_states_a_range_and_is_recoded_by_its_lower_end() {
+    let draft = Release::of_tables("research-cohort", flags());
+    let ends = [draft.conclusion.lower_guess, draft.conclusion.guess];
+    assert_eq!(ends.map(|end| (end.unwrap() * f64::from(PATIENTS)).round()), [2.0, 64.0]);
+    assert!(draft.verdict == Verdict::NotMeasured && !draft.text("out/patients.csv").contains('*'));
+    assert!(draft.conclusion.headline().en.starts_with("Draft: nobody has confirmed 7 columns."));
+    assert!(draft.text("out/report.json").starts_with("{\n  \"draft\": true"));
+    let page = draft.text("out/report.html");
+    assert!(page.contains("can find 2 to 54 of 100") && !page.contains("name, signature, date"));
+}
+
+#[test]
+fn a_draft_is_met_only_if_its_upper_end_has_classes_of_k_and_never_has_level_3() {
+    let draft = |swimmers: i32| {
+        let table = look_alikes("swims", |n| u8::from(n < swimmers).to_string());
+        Release::of_tables("research-cohort", table)
+    };
+    let (large, small) = (draft(40), draft(4));
+    assert!(small.conclusion.guess < Some(0.05) && small.verdict == Verdict::NotMeasured);
+    assert_eq!((large.verdict, large.level), (Verdict::Met, Some(Level::WithoutDirectIdentifiers)));
+    assert_eq!(large.confirmed(&[]).level.map(Level::number), Some(3));
+}
+
+#[test]
+fn confirmed_flags_count_column_by_column() {
+    let release = Release::of_tables("hipaa-limited-data-set", flags());
+    let Conclusion { guess, lower_guess, .. } = release.confirmed(&["owns", "rents"]).conclusion;
+    assert_eq!(((guess.unwrap() * f64::from(PATIENTS)).round(), lower_guess), (8.0, None));
+}
+
+#[test]
+fn the_signed_page_names_the_recipient_the_patients_and_every_column_that_leaves() {
+    let release = Release::new("research-cohort").confirmed(&[]);
+    let page = release.text("out/report.html");
+    let (signed, _) = page.split_once("name, signature, date").unwrap();
+    let (_, table) = signed.split_once("class=\"manifest\"").unwrap();
+    let headers = extract().map(|(_, text)| text.lines().next().unwrap().to_owned()).join(",");
+    for part in headers.split(',').chain(["&lt;Institute&gt;", "Readmissions", "<dd>120</dd>"]) {
+        assert!(table.contains(part), "{part}");
+    }
+}
+
+#[test]
+fn requirements_that_were_not_measured_support_no_level_3() {
+    let date = |day: i32| Date::from_day_number(19_400 + day).unwrap().to_iso();
+    let row = |n: i32| format!("P{},{},{}\n", 70_001 + n, date(n % 60), date(100 + n * 7 % 311));
+    let trial =
+        format!("patient_id,entry_date,last_date\n{}", String::from_iter((0..300).map(row)));
+    let release = Release::of_tables("research-cohort@4", [("trial.csv", trial)]);
+    assert_eq!(
+        (release.verdict, release.level.map(Level::number)),
+        (Verdict::NotMeasured, Some(2))
+    );
 }

@@ -168,12 +168,12 @@ file = "visits.csv"
 patient = "patient_id"
 confirmed-by = "Li"
 columns = [
-    { name = "patient_id", type = "code", kind = "patient-id", confirmed-by = "Li" },
-    { name = "sex", type = "category", kind = "sex", confirmed-by = "Li" },
-    { name = "age", type = "number", kind = "age", confirmed-by = "Li" },
-    { name = "visit_date", type = "date", kind = "event-date", confirmed-by = "Li" },
-    { name = "diagnosis_code", type = "code", kind = "diagnosis-code", confirmed-by = "Li" },
-    { name = "glucose", type = "number", known-as = "chart", confirmed-by = "Li" },
+    { name = "patient_id", type = "code", kind = "patient-id" },
+    { name = "sex", type = "category", kind = "sex" },
+    { name = "age", type = "number", kind = "age" },
+    { name = "visit_date", type = "date", kind = "event-date", known-as = "visit" },
+    { name = "diagnosis_code", type = "code", kind = "diagnosis-code" },
+    { name = "glucose", type = "number", known-as = "chart" },
 ]"#;
 
 /// Grants a request under `research-cohort`, and lets the custodian work.
@@ -208,7 +208,8 @@ fn a_release_waits_for_the_dictionary_that_its_contract_demands_and_withholds_ne
     assert!(world.posted(request).is_none());
     let folder = world.settings().plans.join("schemas");
     fs::create_dir_all(&folder).unwrap();
-    fs::write(folder.join(format!("{LABEL}.toml")), DICTIONARY).unwrap();
+    let confirmed = DICTIONARY.replace(" }", ", confirmed-by = 'Li' }");
+    fs::write(folder.join(format!("{LABEL}.toml")), confirmed).unwrap();
     let turn = world.keeper().turn().unwrap();
     assert!(world.posted(request).is_some(), "{turn:?}");
     let stated = posted_statement(&world, request);
