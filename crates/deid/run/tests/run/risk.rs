@@ -466,3 +466,14 @@ fn requirements_that_were_not_measured_support_no_level_3() {
         (Verdict::NotMeasured, Some(2))
     );
 }
+
+#[test]
+fn safe_harbor_removes_days_since_a_calendar_day_and_keeps_durations() {
+    for (header, is_date) in
+        [("DaysFromJan2021", true), ("距2020年1月23日天数", true), ("days_since_onset", false)]
+    {
+        let table = look_alikes(header, |n| (n * 37 % 83).to_string());
+        let rows = Release::of_tables("hipaa-safe-harbor", table).rows("out/patients.csv");
+        assert!(rows.iter().all(|row| row[2].is_empty() == is_date), "{header}");
+    }
+}

@@ -18,6 +18,7 @@
 mod assess;
 mod births;
 mod code_lists;
+mod day_counters;
 mod derived;
 mod dictionaries;
 mod families;
@@ -86,7 +87,9 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
     for (column, header) in profiles.iter().zip(&headers) {
         let mut verdict = weigh::by_name(column, header);
         if classifier == Classifier::Dictionary {
-            second_look::revise(&readers::Candidate::bare(column, header), &mut verdict);
+            let candidate = readers::Candidate::bare(column, header);
+            second_look::revise(&candidate, &mut verdict);
+            day_counters::revise(&candidate, &mut verdict);
         }
         if let Some(label) = profile.labels.get(&column.finding.name) {
             weigh::by_label(column, label, &mut verdict);

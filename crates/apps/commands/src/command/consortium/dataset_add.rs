@@ -160,7 +160,10 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     }
     if !contents.confirmed {
         // An address may have a password, and a mapping makes other tables.
-        let export = dataset.path.local().filter(|_| args.mapping.is_none());
+        let export = match &entry.path {
+            Source::Path(path) if args.mapping.is_none() => Some(path.as_path()),
+            _ => None,
+        };
         note_unconfirmed(export, &settings.plans.join(format!("schemas/{label}.toml")), console);
     }
     if args.json {
