@@ -263,6 +263,7 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
     if !key.exists() {
         medveil_commands::command::key::write(&key, false)?;
     }
+    add_dictionaries(folder).map_err(Failure::unusable)?;
     let section = format!(
         "\n# The demo's dataset, of which the custodian of this node makes releases. 演示数据集，\
          由本节点的托管程序生成发布。\n[releases]\nfolder = \"{CUSTODIAN}\"\nplans = \"plans\"\n\n\
@@ -271,6 +272,16 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
          dataset = \"{VISITS}\"\npath = \"{PATIENTS}/{GENOTYPES}\"\n"
     );
     add_settings(folder, &section)
+}
+
+/// Confirms the tables that the demo registers, so that their releases are no drafts.
+fn add_dictionaries(folder: &Path) -> std::io::Result<()> {
+    let folder = folder.join("plans/schemas");
+    std::fs::create_dir_all(&folder)?;
+    let write = |label| {
+        std::fs::write(folder.join(format!("{label}.toml")), include_str!("dictionary.toml"))
+    };
+    [VISITS, "labs", "medications"].into_iter().try_for_each(write)
 }
 
 /// Adds a section to the settings of a node.

@@ -227,9 +227,9 @@ fn next_step(document: &Document, args: &DeidArgs<impl Args>, steward: &Path, co
         )
     } else if document.draft {
         (
-            "Next: confirm the columns with `medveil review` or `medveil desk`, and run again."
+            "Next: confirm the columns with `medveil review` or at the desk, and run again."
                 .to_owned(),
-            "下一步：用 `medveil review` 或 `medveil desk` 确认各列，再重新运行。".to_owned(),
+            "下一步：用 `medveil review` 或在工作台确认各列，再重新运行。".to_owned(),
         )
     } else if has_questions && args.key.is_some() {
         (

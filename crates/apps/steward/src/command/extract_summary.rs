@@ -126,10 +126,7 @@ pub(super) fn unsettled(report: &Report, console: &Console) -> Vec<String> {
     if report.verdict == Verdict::NotMeasured {
         let mut assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
         let reason = if assessments.any(|assessment| assessment.after.is_some()) {
-            console.text(
-                "the plan's requirements are met only for the recognised columns",
-                "方案的隐私要求仅对已识别的列成立",
-            )
+            console.text("only the recognised columns meet the plan", "仅已识别的列满足方案的要求")
         } else {
             console.text(
                 "the plan's requirements were not measured, because no quasi-identifier was found",
