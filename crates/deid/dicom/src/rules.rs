@@ -389,7 +389,11 @@ impl<'a> Builder<'a> {
                 'm' if tag.is_some_and(dates::is_shared) => Fate::Remove,
                 // A shift moves whole days, so times and the offset of their zone stay.
                 'm' if matches!(vr, VR::TM | VR::SH) => Fate::Keep,
-                'm' => Fate::Apply(self.bind(NO_RULE, &*action("shift-date"), known.kind)?),
+                'm' => {
+                    let (plan, default) = (self.plan, action("shift-date"));
+                    let shift = plan.common_shift().unwrap_or(&*default);
+                    Fate::Apply(self.bind(NO_RULE, shift, known.kind)?)
+                }
                 'V' | 'P' | 'd' | 's' | 'g' => Fate::Clean,
                 _ => Fate::Keep,
             });

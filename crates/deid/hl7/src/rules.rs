@@ -103,8 +103,10 @@ pub(crate) struct Prepared {
     /// Whether it writes pseudonyms.
     pub is_token: bool,
     pub kind: Option<Kind>,
-    /// Whether it moves dates, which takes a day.
+    /// Whether it moves dates.
     pub shifts: bool,
+    /// Whether the plan relies on the secrecy of shifts.
+    pub hides_shift: bool,
     /// The privacy loss that its noise causes for one value: in millionths of epsilon, and delta in
     /// units of `10^-12`.
     pub cost: (u64, u64),
@@ -449,6 +451,7 @@ impl<'a> Builder<'a> {
             is_token: found.action.method().change.is_token(),
             kind,
             shifts: found.action.method().change == Change::Shifted,
+            hides_shift: self.plan.relies_on_shift(),
             cost: match Loss::of_parameters(&found.action.parameters()) {
                 // A loss that does not fit into the integers is more than any budget grants.
                 Some(loss) => loss.exactly().unwrap_or((u64::MAX, u64::MAX)),

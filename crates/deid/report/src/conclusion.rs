@@ -401,6 +401,7 @@ pub(crate) fn analysis(analysis: Analysis) -> Text {
         Analysis::Returns => Text::new("returns within 30 days", "30 天内再次就诊"),
         Analysis::CodesPerPatient => Text::new("diagnoses per patient", "人均诊断数"),
         Analysis::DaysToDrug => Text::new("days from diagnosis to drug", "确诊至用药的天数"),
+        Analysis::Survival => Text::new("survival times", "生存时间"),
         Analysis::Trend => Text::new("trends of results", "检验结果的趋势"),
     }
 }

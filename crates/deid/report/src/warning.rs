@@ -45,6 +45,7 @@ impl Warning {
         "time-zone",
         "implied-ages",
         "common-dates",
+        "date-shift",
         "stay-dates",
         "zeros-restored",
         "formulas",

@@ -24,6 +24,17 @@ pub(crate) struct Shifts {
 }
 
 impl Shifts {
+    /// One entry for each history, if the recipient has worked out every shift.
+    pub(crate) fn known(population: &Population<'_>) -> Vec<Shifts> {
+        let certain =
+            |actual| Shifts { actual, lowest: actual, highest: actual, by_weekday: [1.0; 7] };
+        population
+            .histories
+            .iter()
+            .map(|own| own.shift().map(certain).unwrap_or_default())
+            .collect()
+    }
+
     /// One entry for each history.
     pub(crate) fn of_all(population: &Population<'_>) -> Vec<Shifts> {
         let released_days = |history: &History<'_>| {

@@ -1,6 +1,6 @@
 //! What the columns of a table mean to a recipient.
 
-use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::kind::Kind;
 use medveil_schema::ValueType;
 
@@ -36,6 +36,8 @@ pub struct Column {
     pub is_shifted: bool,
     pub value_type: ValueType,
     pub date_order: Option<Order>,
+    /// The source's own days for "none".
+    pub placeholders: Vec<Date>,
 }
 
 /// The part that a column plays in a search.

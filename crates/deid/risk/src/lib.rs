@@ -5,7 +5,8 @@
 //! A simulated recipient looks for each patient with several grades of
 //! [`Knowledge`](medveil_deid_core::assess::Knowledge). The recipient is *told* how each known fact
 //! reads in the release. No real recipient can do better with the same columns, so the measure
-//! needs to know nothing about the methods that made the release. Only the date shift stays secret.
+//! needs to know nothing about the methods that made the release. Only the date shift stays secret,
+//! if the plan relies on that.
 //!
 //! | module | job |
 //! |---|---|
@@ -18,11 +19,12 @@
 //! | `history`, `calendar` | one patient's events; the shifts that fit them |
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
 //! | `views`, `search` | what each grade sees of a patient; the search for them |
-//! | `usefulness` | linked analyses on the input and on the release |
+//! | `usefulness`, `age_error` | linked analyses before and after; the error of ages |
 //!
 //! Recoding depends on these figures, and a release must be repeatable. So they use only arithmetic
 //! that is the same on all machines, and depend neither on threads nor on partitions.
 
+mod age_error;
 mod calendar;
 mod echo;
 mod event;

@@ -1,5 +1,6 @@
 //! Joins the samples of all tables of a run, and measures them.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -11,6 +12,8 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 
+use crate::age_error::AgeErrors;
+use crate::calendar::Shifts;
 use crate::echo::Clues;
 use crate::event::{ColumnId, State};
 use crate::headcount::Headcount;
@@ -55,6 +58,7 @@ pub struct TableSample {
     linked: Sample,
     /// The records that the release links to nothing, each as a patient of its own.
     alone: Sample,
+    age_errors: AgeErrors,
     ranked: Slots,
     relatives: Slots,
     released: Headcount,
@@ -66,6 +70,9 @@ pub struct Linker {
     measurement: Measurement,
     /// The probability of a match above which GB/T 42460 counts a class as exposed.
     exposure: f64,
+    relies_on_shift: bool,
+    compares_survival: bool,
+    age_errors: BTreeMap<Place, f64>,
     guide: Guide,
     table: Mutex<TableSample>,
     columns: Vec<ColumnInfo>,
@@ -134,6 +141,7 @@ impl TableSample {
         }
         self.linked.merge(part.linked);
         self.alone.merge(part.alone);
+        self.age_errors.merge(part.age_errors);
         self.ranked.merge(part.ranked);
         self.relatives.merge(part.relatives);
         self.released.merge(part.released);
@@ -168,6 +176,9 @@ impl Linker {
         Linker {
             measurement: Measurement::new(Knowledge::assumed_by(plan), Linker::limit(plan)),
             exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
+            relies_on_shift: plan.relies_on_shift(),
+            compares_survival: Rules::of_plan(plan).shifts_every_date,
+            age_errors: BTreeMap::new(),
             guide: Guide {
                 seed,
                 separates_columns: Rules::of_plan(plan).follows_dictionary,
@@ -199,6 +210,7 @@ impl Linker {
         let mut pass = |is_alone: bool, limit: Option<u64>| {
             let mut reader = Reader::new(layout, &self.guide, is_alone, limit);
             read(&mut reader);
+            self.table().age_errors.merge(std::mem::take(&mut reader.age_errors));
             reader
         };
         let (linked_limit, alone_limit) = {
@@ -240,11 +252,13 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone, ranked, relatives, released } = self.take_table();
+        let TableSample { columns, linked, alone, age_errors, ranked, relatives, released } =
+            self.take_table();
         if columns.is_empty() {
             return;
         }
         self.places.extend((0..columns.len()).map(|at| (file.to_owned(), at)));
+        self.age_errors.extend(age_errors.means().map(|(at, mean)| ((file.to_owned(), at), mean)));
         self.columns.extend(columns);
         let mut events = linked.events().iter().chain(alone.events());
         self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
@@ -268,10 +282,18 @@ impl Linker {
         self.guide.first_column = self.columns.len() as ColumnId;
     }
 
+    /// The mean error in years of a column of ages or births, in a table that has ended.
+    pub fn age_error(&self, file: &str, column: usize) -> Option<f64> {
+        self.age_errors.get(&(file.to_owned(), column)).copied()
+    }
+
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
         let population = Population::new(&self.linked, &self.columns, &self.relatives);
-        let usefulness = usefulness::figures(&population);
+        let mut usefulness = usefulness::figures(&population);
+        if self.compares_survival {
+            usefulness.extend(usefulness::survival(&population.histories));
+        }
         let mut measurement = Measurement { usefulness, ..self.measurement.clone() };
         measurement.patients = self.released.total();
         self.search(&population, &mut measurement);
@@ -282,7 +304,13 @@ impl Linker {
     pub fn breakdown(&self, limit: f64) -> Option<Breakdown> {
         let population = Population::new(&self.linked, &self.columns, &self.relatives);
         let clues = Clues::find(&population);
-        let search = Search::new(&population, &clues, self.guide.seed, self.exposure);
+        let search = Search::new(
+            &population,
+            &clues,
+            self.guide.seed,
+            self.exposure,
+            self.shifts(&population),
+        );
         let assumed = self.measurement.assumed;
         let grade = |echoes: Echoes<'_>| {
             let alone = self.measurement.grade(assumed).copied();
@@ -309,7 +337,13 @@ impl Linker {
     fn search(&self, population: &Population<'_>, measurement: &mut Measurement) {
         use Knowledge::{Chart, Demographics, Everything, OneVisit, TwoDates};
         let clues = Clues::find(population);
-        let search = Search::new(population, &clues, self.guide.seed, self.exposure);
+        let search = Search::new(
+            population,
+            &clues,
+            self.guide.seed,
+            self.exposure,
+            self.shifts(population),
+        );
         let mut all = vec![Demographics, OneVisit, TwoDates, Chart, Everything];
         if !all.contains(&measurement.assumed) {
             all.push(measurement.assumed);
@@ -321,6 +355,10 @@ impl Linker {
             measurement.upper_grades.extend(grades);
         }
         measurement.has_dates |= population.has_dates();
+    }
+
+    fn shifts(&self, population: &Population<'_>) -> Vec<Shifts> {
+        if self.relies_on_shift { Shifts::of_all(population) } else { Shifts::known(population) }
     }
 
     fn table(&self) -> MutexGuard<'_, TableSample> {

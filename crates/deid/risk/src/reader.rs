@@ -12,6 +12,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, is_placeholder};
 
+use crate::age_error::AgeErrors;
 use crate::event::{
     ColumnId, Entry, EntryTopic, Event, Fact, Moment, PERSON, Standing, State, Term,
 };
@@ -63,6 +64,7 @@ pub struct Reader<'a> {
     facts: Vec<Option<Fact>>,
     salts: Vec<u32>,
     was_released: bool,
+    pub(crate) age_errors: AgeErrors,
     person: Event,
     event: Event,
     events: Vec<Event>,
@@ -92,6 +94,7 @@ impl<'a> Reader<'a> {
             facts: vec![None; layout.columns.len()],
             salts: salts(layout, guide),
             was_released: false,
+            age_errors: AgeErrors::default(),
             person: Event::default(),
             event: Event::default(),
             events: Vec::new(),
@@ -104,6 +107,9 @@ impl<'a> Reader<'a> {
     pub fn add(&mut self, mut record: Record<'a, '_>) {
         if self.is_alone && !record.is_released {
             return;
+        }
+        if !self.is_alone {
+            self.age_errors.add(self.layout, &record);
         }
         let own = both(self.guide.table_key(), record.number);
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
@@ -456,7 +462,7 @@ fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]
 }
 
 /// The day of a cell and its time of day; `None` unless it has a single real day.
-fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
+pub(crate) fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
     let (date, time) = match column.value_type {
         _ if text.is_empty() => return None,
         ValueType::UnixTime
@@ -474,7 +480,8 @@ fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
             }
         },
     };
-    (!is_placeholder(date)).then_some((date.day_number(), time))
+    (!is_placeholder(date) && !column.placeholders.contains(&date))
+        .then_some((date.day_number(), time))
 }
 
 /// The length of a stay. Shifting both of its dates keeps it.

@@ -84,8 +84,9 @@ impl<'a> Search<'a> {
         clues: &'a Clues<'a>,
         seed: u64,
         exposure: f64,
+        shifts: Vec<Shifts>,
     ) -> Self {
-        let (labels, shifts) = (Labels::new(population), Shifts::of_all(population));
+        let labels = Labels::new(population);
         Search { population, clues, labels, shifts, seed, exposure, knows_unconfirmed: false }
     }
 

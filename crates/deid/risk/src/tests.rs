@@ -21,6 +21,7 @@ fn column(kind: Option<Kind>, role: Role) -> Column {
         is_shifted: role == Role::Start,
         value_type: ValueType::Mixed,
         date_order: None,
+        placeholders: Vec::new(),
     }
 }
 

@@ -18,6 +18,9 @@ const TESTS: usize = 10;
 /// A count or a mean that changes by more than this share could change a conclusion.
 const MATERIAL: f64 = 0.1;
 
+/// Few patients may have the event, so a hazard ratio can depend on this share of them.
+const MATERIAL_PATIENTS: f64 = 0.02;
+
 /// A trend needs so many results beyond the first of each patient.
 const FEWEST_RESULTS: f64 = 10.0;
 
@@ -53,6 +56,24 @@ pub(crate) fn figures(population: &Population<'_>) -> Vec<LinkedFigure> {
         Some(LinkedFigure { analysis, before, after, changed })
     });
     figures.chain(trend(histories, &cohorts)).collect()
+}
+
+/// Compares each patient's time from the first date to the last. A mean would hide that only the
+/// survivors have lost theirs, so it counts the patients whose own time has changed.
+pub(crate) fn survival(histories: &[History<'_>]) -> Option<LinkedFigure> {
+    let both =
+        |own: &History<'_>| Some((Side::Input.follow_up(own)?, Side::Release.follow_up(own)));
+    let times: Vec<(f64, Option<f64>)> = histories.iter().filter_map(both).collect();
+    let differs = |(before, after): &&(f64, Option<f64>)| {
+        after.is_none_or(|after| (after - before).abs() > MATERIAL * before)
+    };
+    Some(LinkedFigure {
+        analysis: Analysis::Survival,
+        before: Some(mean(times.iter().map(|(before, _)| *before))?),
+        after: mean(times.iter().filter_map(|(_, after)| *after)),
+        changed: times.iter().filter(differs).count() as f64
+            > MATERIAL_PATIENTS * times.len() as f64,
+    })
 }
 
 fn members(cohorts: &[Cohort]) -> f64 {
@@ -118,6 +139,13 @@ impl Side {
     fn day(self, moment: Option<Moment>) -> Option<i32> {
         let moment = moment.filter(|moment| moment.day != i32::MIN)?;
         if self == Side::Input { Some(moment.day) } else { moment.released }
+    }
+
+    /// The days from a patient's first date to the last; `None` unless they differ.
+    fn follow_up(self, history: &History<'_>) -> Option<f64> {
+        let moments = history.events.iter().flat_map(|event| [event.start, event.end]);
+        let days = moments.filter_map(|moment| self.day(moment));
+        Some(f64::from(days.clone().max()? - days.min()?)).filter(|days| *days > 0.0)
     }
 
     fn entries(self, event: &Event, topic: EntryTopic) -> impl Iterator<Item = &Entry> {

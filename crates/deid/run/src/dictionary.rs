@@ -9,9 +9,13 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
-use medveil_report::LocalRecoding;
+use medveil_deid_core::rules::Rules;
+use medveil_report::{FileReport, LocalRecoding};
+use medveil_risk::Linker;
 use medveil_schema::{Schema, Table, ValueType};
 use medveil_words::Words;
+
+use crate::consequences::{self, Consequence};
 
 /// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
 pub(super) const FILE: &str = "data-dictionary.md";
@@ -25,8 +29,11 @@ impl<'a> Dictionary<'a> {
         Self([first, second].map(|language| Edition::new(plan, schema, language)))
     }
 
-    pub(super) fn add(&mut self, file: &FileReceipt) {
-        self.0.iter_mut().for_each(|edition| edition.add(file));
+    pub(super) fn add(&mut self, file: &FileReceipt, report: &FileReport, linker: Option<&Linker>) {
+        let Edition { plan, schema, .. } = self.0[0];
+        let table = schema.table(&file.path).filter(|_| Rules::of_plan(plan).follows_dictionary);
+        let changes = table.map(|table| consequences::of_table(table, file, report, linker));
+        self.0.iter_mut().for_each(|edition| edition.add(file, changes.as_deref()));
     }
 
     /// `usefulness` is what the release does to analyses across tables.
@@ -62,15 +69,17 @@ impl<'a> Edition<'a> {
         Self { plan, schema, language, parents, sections: BTreeMap::new(), is_recoded: false }
     }
 
-    fn add(&mut self, file: &FileReceipt) {
+    /// Older rules state no `changes`.
+    fn add(&mut self, file: &FileReceipt, changes: Option<&[Consequence]>) {
         let Self { plan, schema, language, .. } = *self;
         let Some(table) = schema.table(&file.path) else { return };
-        let mut text =
-            format!("{}\n\n{}\n", introduction(table, language), HEAD.in_language(language));
-        text.push_str("|---|---|---|---|---|---|\n");
+        let more = changes.map_or("", |_| CHANGES.in_language(language));
+        let head = [HEAD.in_language(language), more].concat();
+        let rule = "|---".repeat(head.matches('|').count() - 1);
+        let mut text = format!("{}\n\n{head}\n{rule}|\n", introduction(table, language));
         let changed = file.search.as_ref().filter(|search| search.changed());
         let local = changed.and_then(LocalRecoding::new);
-        for (column, done) in table.columns.iter().zip(&file.rules) {
+        for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
             let kind = column.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
             let parent = self.parents.get(&column.key).filter(|_| !column.primary);
             let search = file.search.iter().flat_map(|search| &search.columns);
@@ -87,7 +96,13 @@ impl<'a> Edition<'a> {
                 parent.map_or("", String::as_str),
                 column.label.as_deref().unwrap_or_default(),
             ];
-            let _ = writeln!(text, "| {} |", cells.map(escaped).join(" | "));
+            let _ = write!(text, "| {} |", cells.map(escaped).join(" | "));
+            if let Some(Consequence { share, effects }) = changes.map(|all| &all[at]) {
+                let effects = Vec::from_iter(effects.iter().map(|it| it.in_language(language)));
+                let effects = effects.join(SEPARATOR.in_language(language));
+                let _ = write!(text, " {share} | {effects} |");
+            }
+            text.push('\n');
         }
         self.is_recoded |= local.is_some();
         self.sections.entry(text).or_default().push(escaped(&file.path));
@@ -190,6 +205,7 @@ const HEAD: Text = Text {
     en: "| column | source type | kind | treatment | references | label |",
     zh: "| 列 | 原始类型 | 种类 | 处理方式 | 引用 | 说明 |",
 };
+const CHANGES: Text = Text::new(" cells changed | consequence |", " 改动比例 | 对分析的影响 |");
 const CONTENT: Text = Text { en: "Study content", zh: "研究内容" };
 const SEPARATOR: Text = Text { en: "; ", zh: "；" };
 const COARSER: Text = Text { en: "generalised for privacy", zh: "为满足隐私要求已泛化" };

@@ -33,6 +33,7 @@ mod check_titles;
 mod cluster;
 mod columns;
 mod compare;
+mod consequences;
 mod deidentify;
 mod dictionary;
 mod discovery;
@@ -69,6 +70,7 @@ mod schema;
 mod setup;
 #[doc(hidden)]
 pub mod sheet;
+mod shifts;
 mod skipped;
 mod source;
 mod source_dictionary;

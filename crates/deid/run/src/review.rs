@@ -101,7 +101,8 @@ impl<'a> Review<'a> {
             let action = done.rule.map(|rule| &*self.plan.rules[rule - 1].action);
             let shifts = action.is_some_and(|action| action.method().change == Change::Shifted);
             is_unshifted |= shifts && table.link().is_none() && done.counts.changed > 0;
-            let is_common = !self.extract.index().common_dates(column).is_empty();
+            let is_common = self.plan.relies_on_shift()
+                && !self.extract.index().common_dates(column).is_empty();
             if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
                 warnings.push(common_dates(column));
             }

@@ -25,6 +25,8 @@ pub(super) type AgesByFile = BTreeMap<String, HighAges>;
 pub(super) struct Tables<'a> {
     tables: Vec<(&'a Source, Job<'a>)>,
     limits_size: bool,
+    /// The latest year of birth that the plan would pool today, if it pools by the last date.
+    born_by: Option<i32>,
 }
 
 impl<'a> Tables<'a> {
@@ -33,13 +35,17 @@ impl<'a> Tables<'a> {
         let mut tables: Vec<_> =
             tables.map(|source| (source, Job { progress: &|_| (), ..job(source) })).collect();
         tables.sort_by_key(|(source, _)| &source.name);
-        Tables { tables, limits_size: false }
+        Tables { tables, limits_size: false, born_by: None }
     }
 
     /// The tables as a run reads them.
     pub(super) fn of_run(request: &Request<'_>, sources: &'a [Source], job: &Job<'a>) -> Self {
         let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
-        Tables { limits_size: request.rules().limits_size, ..tables }
+        // Other formats may have later dates of a patient, which the index does not see.
+        let has_all_dates = tables.tables.len() == sources.len();
+        let top = request.plan.top_age_at_last_date().filter(|_| has_all_dates);
+        let born_by = top.map(|top| request.study.day().year() - top);
+        Tables { limits_size: request.rules().limits_size, born_by, ..tables }
     }
 
     pub(super) fn infer(
@@ -103,8 +109,13 @@ impl<'a> Tables<'a> {
             |column: &Column| column.at.is_some() || column.kind == Some(Kind::BirthDate);
         let has_ages = schema.tables().iter().flat_map(|table| &table.columns).any(tells_age);
         let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
+        let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
+        let has_births = columns.any(|column| column.kind == Some(Kind::BirthDate));
         let mut indexer = Indexer::new(schema)
             .with_implied_ages(has_ages && hides_oldest)
+            .with_last_years(self.born_by.filter(|_| has_births))
+            .counting_days(plan.is_none_or(Plan::relies_on_shift))
+            .with_truncation(plan.and_then(Plan::truncation))
             .with_rounds(schema, plan.and_then(shift_for_rounds));
         for table in schema.parents_first().map_err(invalid)? {
             let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);

@@ -69,10 +69,14 @@ impl DayCounts {
         self.days.keys().filter_map(|day| Date::from_day_number(*day))
     }
 
+    /// The number of patients of each day.
+    pub(crate) fn patients(&self) -> BTreeMap<i32, u64> {
+        self.days.iter().map(|(day, patients)| (*day, patients.count())).collect()
+    }
+
     /// The days that stand out from the others. Given the longest shift, also the rounds.
     pub(crate) fn common(&self, longest_shift: Option<i32>) -> Vec<Date> {
-        let days: BTreeMap<i32, u64> =
-            self.days.iter().map(|(day, patients)| (*day, patients.count())).collect();
+        let days = self.patients();
         let mut counts: Vec<u64> = days.values().copied().collect();
         counts.sort_unstable();
         let total: u64 = counts.iter().sum();
@@ -125,6 +129,7 @@ pub fn has_common_days(
 /// Whether a column has the days of events.
 pub(crate) fn has_days(column: &Column) -> bool {
     column.kind == Some(Kind::EventDate)
+        && !column.export_stamp
         && matches!(
             column.value_type,
             ValueType::Date

@@ -2,7 +2,7 @@
 
 use medveil_identifiers::code::calendar::{Date, Local, Order, Orders, Precision};
 
-use crate::model::ValueType;
+use crate::model::{Column, ValueType};
 use crate::text::{count_digits, integer, number};
 
 /// The day in a cell. An ambiguous date is read in its first possible order. Plain numbers count
@@ -146,6 +146,12 @@ pub fn is_placeholder(day: Date) -> bool {
             | (2050 | 2099 | 2100, 1, 1)
             | (2079, 6, 6)
     )
+}
+
+/// The days that the source dictionary lists as a column's own placeholders.
+#[doc(hidden)]
+pub fn placeholders(column: &Column) -> Vec<Date> {
+    column.placeholders.iter().filter_map(|text| day(text)).collect()
 }
 
 /// The day in a cell of a column of dates. A number of days counts from 1970, whatever its epoch.

@@ -14,6 +14,7 @@ use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
 use crate::model::{Column, Schema, Table};
+use crate::period::Period;
 use crate::profile::{Cells, runs};
 use crate::sample::{Map, hash};
 
@@ -33,6 +34,9 @@ pub struct Index {
     joins: Vec<Join>,
     /// The old patients, by hash.
     pub(crate) implied_ages: BTreeMap<u64, Lifespan>,
+    /// The year of the last date of each patient who was born long ago, by hash.
+    pub(crate) last_years: BTreeMap<u64, i16>,
+    pub(crate) period: Option<Period>,
 }
 
 /// Builds an [`Index`]. Tables must come in the order of [`Schema::parents_first`].
@@ -44,6 +48,11 @@ pub struct Indexer {
     pub(crate) lifespans: Option<Lifespans>,
     /// The longest shift, by the name of each column in which rounds count as common.
     longest_shifts: BTreeMap<String, i32>,
+    counts_days: bool,
+    /// The longest shift, if shifted dates are truncated.
+    truncation: Option<i32>,
+    /// The latest year of birth for which the last date is wanted.
+    born_by: Option<i32>,
 }
 
 impl Index {
@@ -60,6 +69,23 @@ impl Index {
         let entry = |patient: &str| (hash(patient), Lifespan::OLDEST);
         self.implied_ages.extend(patients.into_iter().map(|patient| entry(patient.as_ref())));
         self
+    }
+
+    /// Adds the [last years](Index::last_year) of patients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_last_years<P: AsRef<str>>(
+        mut self,
+        years: impl Iterator<Item = (P, i16)>,
+    ) -> Index {
+        self.last_years.extend(years.map(|(patient, year)| (hash(patient.as_ref()), year)));
+        self
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_period(self, period: Option<Period>) -> Index {
+        Index { period, ..self }
     }
 
     /// Sets the identifiers of the dataset from which a run's records were selected.
@@ -82,6 +108,8 @@ impl Index {
             owners: self.owners.clone(),
             of_dataset: self.of_dataset.clone(),
             implied_ages: self.implied_ages.clone(),
+            last_years: self.last_years.clone(),
+            period: self.period,
             ..Index::from_common_dates(self.common_dates.clone())
         }
     }
@@ -129,6 +157,18 @@ impl Index {
         self.implied_ages.get(&hash(patient)).is_some_and(|span| span.outlives_birth(top, year))
     }
 
+    /// The year of a patient's last date, if the patient would be among the oldest today.
+    #[doc(hidden)]
+    pub fn last_year(&self, patient: &str) -> Option<i16> {
+        self.last_years.get(&hash(patient)).copied()
+    }
+
+    /// The period at whose ends shifted dates are truncated, if they are.
+    #[doc(hidden)]
+    pub fn period(&self) -> Option<Period> {
+        self.period
+    }
+
     /// The identifiers of the extract's people.
     pub fn identifiers(&self) -> &Identifiers {
         self.of_dataset.as_deref().unwrap_or(&self.identifiers)
@@ -148,7 +188,38 @@ impl Indexer {
         let owners = keys.map(|key| (key, Map::default())).collect();
         let index = Index { owners, ..Index::default() };
         let (days, longest_shifts) = Default::default();
-        Indexer { index, joins: Joins::new(schema), days, lifespans: None, longest_shifts }
+        Indexer {
+            index,
+            joins: Joins::new(schema),
+            days,
+            lifespans: None,
+            longest_shifts,
+            counts_days: true,
+            truncation: None,
+            born_by: None,
+        }
+    }
+
+    /// Sets whether it looks for [common dates](Index::common_dates) and the period.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn counting_days(self, counts_days: bool) -> Indexer {
+        Indexer { counts_days, ..self }
+    }
+
+    /// Given the longest shift in days, it finds the [period](Index::period).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_truncation(self, truncation: Option<i32>) -> Indexer {
+        Indexer { truncation, ..self }
+    }
+
+    /// Given a year, it finds the [last years](Index::last_year) of those born by then.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_last_years(self, born_by: Option<i32>) -> Indexer {
+        let lifespans = self.lifespans.or_else(|| born_by.map(|_| Lifespans::new()));
+        Indexer { lifespans, born_by, ..self }
     }
 
     /// Given the longest shift in days, the rounds of a survey count as
@@ -187,11 +258,14 @@ impl Indexer {
         for (at, column) in table.columns.iter().enumerate() {
             if column.key.is_some() {
                 self.add_keys(table, column, || runs_by_patient(block.texts(at), &patients));
-            } else if has_days(column) {
+            } else if self.counts_days && has_days(column) {
+                let placeholders = dates::placeholders(column);
                 let days = self.days.entry(column.name.clone()).or_default();
                 for (cell, patient, _) in runs_by_patient(block.texts(at), &patients) {
                     let day = dates::day_of(column.value_type, cell.trim());
-                    if let Some(day) = day.filter(|_| !patient.is_empty()) {
+                    if let Some(day) =
+                        day.filter(|day| !patient.is_empty() && !placeholders.contains(day))
+                    {
                         days.add(day, hash(patient));
                     }
                 }
@@ -218,7 +292,17 @@ impl Indexer {
     /// Completes the index. `was_common` tells for a column's name and a day whether an earlier
     /// release has found it common. It then stays so, however few patients have it now.
     #[doc(hidden)]
-    pub fn finish_with(self, was_common: impl Fn(&str, Date) -> bool) -> Index {
+    pub fn finish_with(mut self, was_common: impl Fn(&str, Date) -> bool) -> Index {
+        // The partitions of a cluster count them in any case.
+        self.days.retain(|_, _| self.counts_days);
+        self.index.period = self.truncation.and_then(|longest_shift| {
+            let columns = self.days.values().map(DayCounts::patients);
+            let busiest = columns.max_by_key(|days| days.values().sum::<u64>())?;
+            Period::to_truncate(&busiest, longest_shift)
+        });
+        if let Some((lifespans, born_by)) = self.lifespans.as_ref().zip(self.born_by) {
+            self.index.last_years = lifespans.last_years(born_by);
+        }
         let common = |name, days: &DayCounts| days.common(self.longest_shifts.get(name).copied());
         let mut common_dates: BTreeMap<_, _> =
             self.days.iter().map(|(name, days)| (name.clone(), common(name, days))).collect();

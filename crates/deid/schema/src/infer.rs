@@ -84,6 +84,9 @@ impl Inference {
             }
             verdict.column.label =
                 profile.labels.remove(&verdict.column.name).or(verdict.column.label);
+            if self.classifier == Classifier::Dictionary {
+                classifier::propose_date_marks(&mut verdict.column, &header, values);
+            }
             let column = &verdict.column;
             if column.is_date() {
                 self.orders =

@@ -41,7 +41,7 @@
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
-//! | `index`, `joins`, `common_dates`, `lifespans` | facts from all rows |
+//! | `index`, `joins`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
 //! | `journal` | results from other records, for an auditor of single ones |
@@ -66,6 +66,7 @@ mod lifespans;
 mod model;
 #[doc(hidden)]
 pub mod parts;
+mod period;
 mod profile;
 mod redcap;
 mod roles;
@@ -94,6 +95,8 @@ pub use joins::Join;
 #[doc(hidden)]
 pub use journal::{Journal, Lookups};
 pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
+#[doc(hidden)]
+pub use period::Period;
 pub use profile::{Cells, Profile};
 #[doc(hidden)]
 pub use redcap::is_dictionary_header;

@@ -25,6 +25,8 @@ pub(crate) struct Lifespan {
     born: i16,
     /// The latest year of an event.
     seen: i16,
+    /// The same without export stamps and the source's own placeholders.
+    last: i16,
     /// The highest age that a row states.
     stated: i16,
 }
@@ -32,7 +34,7 @@ pub(crate) struct Lifespan {
 impl Lifespan {
     /// That of a patient of whom only the great age is known.
     pub(crate) const OLDEST: Lifespan =
-        Lifespan { birth: 9999, born: 0, seen: i16::MAX, stated: 0 };
+        Lifespan { birth: 9999, born: 0, seen: i16::MAX, last: 0, stated: 0 };
 
     /// Whether all stated ages are below `top`, but one of them and a later date have reached it.
     pub(crate) fn outlives_ages(self, top: f64) -> bool {
@@ -65,6 +67,11 @@ impl Lifespans {
         let rows = || patients.iter().enumerate().filter(|(_, patient)| !patient.is_empty());
         for (at, column) in table.columns.iter().enumerate() {
             if column.is_date() && has_year(column.value_type) {
+                let placeholders = dates::placeholders(column);
+                let is_foreign = |cell: &str| {
+                    let day = || dates::day_of(column.value_type, cell.trim());
+                    column.export_stamp || placeholders.iter().any(|own| Some(*own) == day())
+                };
                 let mut last = ("", None);
                 for (row, patient) in rows() {
                     if block.text(row, at) != last.0 {
@@ -73,7 +80,8 @@ impl Lifespans {
                     let Some(year) = last.1 else { continue };
                     let found = match column.kind {
                         Some(Kind::BirthDate) => Lifespan { birth: year, ..UNKNOWN },
-                        _ => Lifespan { seen: year, ..UNKNOWN },
+                        _ if is_foreign(last.0) => Lifespan { seen: year, ..UNKNOWN },
+                        _ => Lifespan { seen: year, last: year, ..UNKNOWN },
                     };
                     self.merge(hash(patient), found);
                 }
@@ -100,6 +108,14 @@ impl Lifespans {
         later.0.into_iter().for_each(|(patient, lifespan)| self.merge(patient, lifespan));
     }
 
+    /// The year of the last date of each patient who is not known to be born after `born_by`.
+    pub(crate) fn last_years(&self, born_by: i32) -> BTreeMap<u64, i16> {
+        let is_old =
+            |span: &Lifespan| span.birth == UNKNOWN.birth || i32::from(span.birth) <= born_by;
+        let dated = self.0.iter().filter(|(_, span)| span.last > 0 && is_old(span));
+        dated.map(|(patient, span)| (*patient, span.last)).collect()
+    }
+
     /// The patients who have reached an old age.
     pub(crate) fn finish(self) -> BTreeMap<u64, Lifespan> {
         let is_old = |span: &Lifespan| span.reached().max(span.years_seen()) >= LOWEST_TOP;
@@ -111,6 +127,7 @@ impl Lifespans {
         known.birth = known.birth.min(more.birth);
         known.born = known.born.min(more.born);
         known.seen = known.seen.max(more.seen);
+        known.last = known.last.max(more.last);
         known.stated = known.stated.max(more.stated);
     }
 }
@@ -142,6 +159,6 @@ fn youngest(cell: &str) -> Option<f64> {
     Some(text::number(&cell[..end])? / screen::units_per_year(unit).unwrap_or(1.0))
 }
 
-const UNKNOWN: Lifespan = Lifespan { birth: i16::MAX, born: i16::MAX, seen: 0, stated: 0 };
+const UNKNOWN: Lifespan = Lifespan { birth: i16::MAX, born: i16::MAX, seen: 0, last: 0, stated: 0 };
 /// No plan pools ages below this one as the oldest.
 const LOWEST_TOP: i16 = 65;

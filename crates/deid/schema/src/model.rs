@@ -274,6 +274,10 @@ pub enum SchemaError {
         "{_0} 与 {_1} 的 `key` 相同；两者的 `kind`、`space` 和 `integer` 也须相同"
     )]
     KeyMismatch(String, String),
+    /// A placeholder is no day.
+    #[error("{0}: write each of `placeholders` as a day, such as \"1970-01-01\"")]
+    #[coded("schema.syntax", "{_0}：`placeholders` 的每一项须写成日期，如 \"1970-01-01\"")]
+    Placeholder(String),
     /// A data dictionary describes none of the tables beside it.
     #[error(
         "the data dictionary {0} describes no table of the input, so the identifiers that it \
@@ -415,6 +419,9 @@ impl Schema {
                 return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));
             }
             for column in &table.columns {
+                if crate::dates::placeholders(column).len() < column.placeholders.len() {
+                    return Err(SchemaError::Placeholder(table.qualify(&column.name)));
+                }
                 let Some(key) = &column.key else { continue };
                 let pseudonyms = (column.kind.map(Kind::namespace), &column.space, column.integer);
                 let name = || table.qualify(&column.name);

@@ -16,6 +16,7 @@ use crate::identifiers::FILTER_WORDS;
 use crate::items::Item;
 use crate::joins::Joins;
 use crate::lifespans::{Lifespan, Lifespans};
+use crate::period::Period;
 use crate::profile::{ColumnProfile, ROWS};
 use crate::redcap::Dictionary;
 use crate::sample::{Map, Sample, hash, shard};
@@ -115,6 +116,8 @@ impl Indexer {
 pub struct SharedIndex {
     common_days: BTreeMap<String, Vec<i32>>,
     implied_ages: BTreeMap<u64, Lifespan>,
+    last_years: BTreeMap<u64, i16>,
+    period: Option<Period>,
     identifiers: IdentifierShard,
 }
 
@@ -126,7 +129,13 @@ impl Index {
         };
         let common_days = self.common_dates.iter().map(numbers).collect();
         let implied_ages = self.implied_ages.clone();
-        SharedIndex { common_days, implied_ages, identifiers: self.identifiers.to_shard() }
+        SharedIndex {
+            common_days,
+            implied_ages,
+            last_years: self.last_years.clone(),
+            period: self.period,
+            identifiers: self.identifiers.to_shard(),
+        }
     }
 
     /// The index of a partition. `identifiers` are those from the cluster's shards.
@@ -137,6 +146,7 @@ impl Index {
         let common_dates = shared.common_days.into_iter().map(dates).collect();
         let mut index = Index::from_common_dates(common_dates);
         (index.identifiers, index.implied_ages) = (identifiers, shared.implied_ages);
+        (index.last_years, index.period) = (shared.last_years, shared.period);
         index.identifiers.append(&shared.identifiers);
         index
     }

@@ -185,7 +185,8 @@ impl Alike {
         self.shards = shards;
     }
 
-    pub(super) fn linker(&self) -> Option<&Linker> {
+    #[doc(hidden)]
+    pub fn linker(&self) -> Option<&Linker> {
         self.linker.as_ref()
     }
 

@@ -116,6 +116,10 @@ impl Table<'_> {
             is_shifted: change == Change::Shifted && is_date && !is_recoded,
             value_type: self.model(at).map_or(ValueType::Mixed, |column| column.value_type),
             date_order: self.binding.date_orders.get(at).copied(),
+            placeholders: self
+                .model(at)
+                .map(medveil_schema::dates::placeholders)
+                .unwrap_or_default(),
         }
     }
 
@@ -130,6 +134,7 @@ impl Table<'_> {
                 Change::Kept | Change::Masked | Change::Coarser => Role::Demographic,
                 _ => Role::Unused,
             },
+            (Some(EventDate), _) if model.is_some_and(|it| it.export_stamp) => Role::Content,
             (Some(EventDate), _) if value_type == Some(ValueType::Time) => Role::Content,
             (Some(EventDate), _) => Role::OtherDate,
             _ if roles.known_as == KnownAs::Demographic => Role::Demographic,

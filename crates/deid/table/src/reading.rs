@@ -165,7 +165,9 @@ impl Reading {
             *transform = match takes {
                 Takes::Dates => {
                     let orders = orders_of(reading);
-                    let pads = binding.model.is_some() && matches!(inner.reads(), Reads::Subject);
+                    let pads = binding.model.is_some()
+                        && matches!(inner.reads(), Reads::Subject)
+                        && *action != "generalize";
                     Box::new(DateAction { inner, pads, orders, newest })
                 }
                 Takes::Numbers => {

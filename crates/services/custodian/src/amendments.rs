@@ -48,6 +48,12 @@ struct TableAmendments {
     columns: Vec<(Column, Vec<String>)>,
     /// The patients whose ages go, because a later date shows them to be among the oldest.
     outliving: BTreeSet<String>,
+    /// The year of the last date of each patient whose birth is pooled by the age then.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    last_years: BTreeMap<String, i16>,
+    /// The period at whose ends shifted dates are truncated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    period: Option<medveil_schema::Period>,
 }
 
 /// The result of checking a dataset under a plan.
@@ -85,6 +91,8 @@ impl Amendments {
             let Some(table) = self.0.get(&file.path) else { continue };
             table.columns.iter().for_each(|(model, common_dates)| file.amend(model, common_dates));
             file.outliving.clone_from(&table.outliving);
+            file.last_years.clone_from(&table.last_years);
+            file.period = table.period;
         }
     }
 
@@ -123,14 +131,17 @@ impl Amendments {
         removed.map(|(model, _)| model.name.as_str())
     }
 
-    /// Whether any patient's ages are removed.
+    /// Whether the ages or the birth of any patient depend on other records.
     pub(crate) fn names_patients(&self) -> bool {
-        self.0.values().any(|table| !table.outliving.is_empty())
+        self.0.values().any(|table| !table.outliving.is_empty() || !table.last_years.is_empty())
     }
 
     /// Forgets all other patients, about whom an auditor must learn nothing.
     pub(crate) fn keep_patients(&mut self, patients: &BTreeSet<String>) {
-        self.0.values_mut().for_each(|table| table.outliving.retain(|id| patients.contains(id)));
+        for table in self.0.values_mut() {
+            table.outliving.retain(|id| patients.contains(id));
+            table.last_years.retain(|id, _| patients.contains(id));
+        }
     }
 }
 
@@ -159,9 +170,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
         let confirmed = dataset.schema.iter().filter_map(|file| file.confirmed.clone());
         let recalled = Removals::recall(&earlier, &dataset.schema, plan);
+        let now = chrono::Utc::now().timestamp().unsigned_abs();
         // Nothing is released under this key.
         let key = MasterKey::from_bytes([0; 32]);
-        let study = Study::new(&key, "check", plan.head.suite, None).with_extract(
+        let study = Study::new(&key, "check", plan.head.suite, None).in_year_of(now).with_extract(
             Extract::declared(Schema::new(confirmed.collect())).with_recalled(recalled),
         );
         let request = Request {
@@ -182,7 +194,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if let Some(found) = &found {
             for file in &dataset.schema {
                 let columns = changed_columns(plan, file, &found.schema);
-                let table = TableAmendments { columns, outliving: BTreeSet::new() };
+                let table = TableAmendments { columns, ..TableAmendments::default() };
                 amendments.0.insert(file.path.clone(), table);
             }
             for question in &found.questions {
@@ -196,7 +208,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         for (at, file) in dataset.schema.iter().enumerate() {
             amendments.add_common_dates(plan, file, &index);
             let table = amendments.0.entry(file.path.clone()).or_default();
-            table.outliving = outliving(plan, (dataset, at), patient, &models, &index)?;
+            table.period = index.period().filter(|_| file.model(plan).is_some());
+            add_oldest(table, plan, (dataset, at), patient, &models, &index)?;
         }
         amendments.0.retain(|_, table| *table != TableAmendments::default());
         amendments.apply(&mut dataset.schema);
@@ -226,31 +239,36 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
-/// The patients of a table with ages or births who are among the oldest by a later date.
-fn outliving(
+/// Adds what the dates of all tables tell of the oldest patients in one with ages or births.
+fn add_oldest(
+    table: &mut TableAmendments,
     plan: &Plan,
     (dataset, at): (&Dataset, usize),
     patient: &str,
     models: &Models,
     index: &Index,
-) -> Result<BTreeSet<String>, Reason> {
-    let (file, mut found) = (&dataset.schema[at], BTreeSet::new());
+) -> Result<(), Reason> {
+    let file = &dataset.schema[at];
     let mut columns = file.model(plan).into_iter().flat_map(|model| &model.columns);
     let has_ages = columns.any(|column| matches!(column.kind, Some(Kind::Age | Kind::BirthDate)));
-    let top = plan.top_implied_age().filter(|_| has_ages);
-    let Some((top, key)) = top.zip(models.patient_key(&file.path)) else { return Ok(found) };
+    let top = plan.top_implied_age();
+    let pools = has_ages && (top.is_some() || plan.top_age_at_last_date().is_some());
+    let Some(key) = models.patient_key(&file.path).filter(|_| pools) else { return Ok(()) };
     let year = this_year();
-    let outlives = |id: &&str| {
-        let id = key.identity(id);
-        index.outlives(&id, top) || index.outlives_birth(&id, top, year)
+    let mut add = |cell: Option<&str>| {
+        let Some(cell) = cell else { return };
+        let id = key.identity(cell);
+        if top.is_some_and(|top| index.outlives(&id, top) || index.outlives_birth(&id, top, year)) {
+            table.outliving.insert(cell.to_owned());
+        }
+        table.last_years.extend(index.last_year(&id).map(|last| (cell.to_owned(), last)));
     };
-    let mut add = |id: Option<&str>| found.extend(id.filter(outlives).map(str::to_owned));
     if models.through(&file.path).is_some() {
         RecordPatients::read(dataset, patient)?.runs(at).for_each(|(_, id)| add(id));
     } else {
         dataset.files[at].each_patient(&key.name, add)?;
     }
-    Ok(found)
+    Ok(())
 }
 
 /// The columns of a table whose checked model differs from the registered one, and may replace it.

@@ -38,6 +38,12 @@ pub(crate) struct SchemaFile {
     /// The patients whose ages the plan must remove. It is set by an amendment.
     #[serde(skip)]
     pub(crate) outliving: BTreeSet<String>,
+    /// The year of the last date of each old patient. It is set by an amendment.
+    #[serde(skip)]
+    pub(crate) last_years: BTreeMap<String, i16>,
+    /// The period at whose ends dates are truncated. It is set by an amendment.
+    #[serde(skip)]
+    pub(crate) period: Option<medveil_schema::Period>,
     /// How the dataset was mapped to the common model. One of its files has it.
     pub(crate) mapping: Option<String>,
     /// The steward's corrections of data classes.

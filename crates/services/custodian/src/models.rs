@@ -55,11 +55,17 @@ impl Models {
         let follows_keys = Rules::of_plan(plan).checks_release && plan.infers_schema();
         let index = Index::default();
         let mut models = Models { tables, index, open_questions: None, follows_keys };
+        let linked =
+            || files.iter().filter_map(|file| Some((file, models.patient_key(&file.path)?)));
+        let last_years = linked().flat_map(|(file, link)| {
+            file.last_years.iter().map(|(id, year)| (link.identity(id), *year))
+        });
         let outliving =
-            files.iter().filter_map(|file| Some((file, models.patient_key(&file.path)?)));
-        let outliving =
-            outliving.flat_map(|(file, link)| file.outliving.iter().map(|id| link.identity(id)));
-        models.index = Index::from_common_dates(common_dates).with_outliving(outliving);
+            linked().flat_map(|(file, link)| file.outliving.iter().map(|id| link.identity(id)));
+        models.index = Index::from_common_dates(common_dates)
+            .with_outliving(outliving)
+            .with_last_years(last_years)
+            .with_period(files.iter().find_map(|file| file.period));
         models
     }
 

@@ -21,6 +21,7 @@ use super::{
     Action, Cell, Change, Document, Effect, Method, Output, Parameter, ParameterError, Reads,
     Refusal, Secret, Shape, Site, Takes, Transform,
 };
+use crate::code::calendar::{Date, Precision};
 use crate::decisions::{Decided, Decisions, TextPlace};
 use crate::extract::{Extract, Notice};
 use crate::identity::PatientIndex;
@@ -217,13 +218,17 @@ impl Action for CleanText {
         let cleaner = cleaner.with_corrections(self.rules.is_corrected);
         let shifted = self.shifted_dates.as_ref();
         let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
+        let dates = match self.rules.shift {
+            Some(common) => common.prepare(site)?,
+            None => (super::shift_date::METHOD.parse)(shift)?.prepare(site)?,
+        };
         Ok(Box::new(TextCleaner {
             cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             reading: Reading::new(self.rules.is_corrected),
             common_days: shifted.map(|dates| Arc::clone(&dates.common)),
-            dates: (super::shift_date::METHOD.parse)(shift)?.prepare(site)?,
+            dates,
             list: site.study.known().cloned(),
             decisions: site.study.decisions().cloned(),
             label: site.label.into(),
@@ -402,6 +407,10 @@ impl Key for InStudy<'_> {
     }
 
     fn shift(&self, date: &str, out: &mut String) -> bool {
+        // Most shifts would leave a year as it is, and a text does not say whose date it is.
+        if Date::parse(date).is_some_and(|date| date.precision != Precision::Day) {
+            return false;
+        }
         let start = out.len();
         let moved = self.cleaner.dates.apply(&Cell { value: Secret(date), ..*self.cell }, out);
         if moved != Ok(Effect::Replaced) {

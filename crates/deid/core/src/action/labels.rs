@@ -35,6 +35,7 @@ fn detail(language: Language, name: &str, key: &str, value: &str, is_date: bool)
         (_, "bottom") => language.say("under {} combined", "低于 {} 的合为一组"),
         (_, "digits") => language.say("significant digits: {}", "保留 {} 位有效数字"),
         (_, "max-days") => language.say("by up to {} days", "不超过 {} 天"),
+        (_, "truncate") if value == "true" => language.say("truncated", "两端截断"),
         (_, "keep-time") if value == "false" => language.say("time of day not kept", "不保留时刻"),
         _ => {
             let value = if is_choice(name, key) { choice(language, value) } else { value };
@@ -97,6 +98,7 @@ pub fn setting(language: Language, name: &str) -> &str {
         "digits" => language.say("Significant digits", "有效数字"),
         "decimals" => language.say("Decimals", "小数位数"),
         "max-days" => language.say("Maximum days", "最大天数"),
+        "truncate" => language.say("Truncate", "两端截断"),
         "keep-time" => language.say("Time of day", "保留时刻"),
         "keep-weekday" => language.say("Same weekday", "保持星期几"),
         "keep-first" => language.say("Visible at start", "开头可见位数"),

@@ -69,6 +69,7 @@ pub use merged::Given;
 pub use merged::Merged;
 pub use pseudonymize::{REVERSIBLE_MARK, Restorer};
 pub use set::Assignment;
+pub(crate) use shift_date::ShiftDate;
 
 /// Every action, in the order of the documentation.
 pub const METHODS: &[&Method] = &[
@@ -358,6 +359,12 @@ pub trait Action: fmt::Debug + Send + Sync {
 
     /// The number from which on all values fall into one class, such as the age of the oldest.
     fn top(&self) -> Option<f64> {
+        None
+    }
+
+    /// Its longest shift in days, if it truncates shifted dates.
+    #[doc(hidden)]
+    fn truncation(&self) -> Option<i32> {
         None
     }
 

@@ -11,12 +11,16 @@
 //! Only days are shifted. The time of day stays, unless `keep-time = false` sets it to midnight. A
 //! time with seconds distinguishes a visit from all others.
 //!
-//! A year or a month alone is refused. Most offsets would not change it, so it would be released as
-//! it is.
+//! A placeholder, such as 9999-12-31, stays as it is. A year or a month alone moves as its middle
+//! day does. Plans before rules 5 shift the one and refuse the other.
+//!
+//! With `truncate`, a date is removed if it lands near an end of the extract's [`Period`].
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use medveil_schema::Period;
+use medveil_schema::dates::is_placeholder;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -26,22 +30,40 @@ use super::{
 };
 use crate::code::calendar::{Date, Precision};
 use crate::codes::CodeTable;
-use crate::kind::Text;
+use crate::kind::{Kind, Text};
 use crate::linked_codes::digests;
+use crate::rules::Rules;
 use crate::study::{Prf, RecentPrf, Suite};
 
 /// Moves dates by the patient's offset.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct ShiftDate {
     max_days: u32,
     keep_weekday: bool,
     keep_time: bool,
+    truncate: bool,
+    /// Whether it knows placeholders and partial dates.
+    #[serde(skip)]
+    reads_every_date: bool,
+}
+
+impl ShiftDate {
+    /// The shift with the settings of a plan's [common shift](crate::plan::Plan::common_shift).
+    pub(crate) fn from_action(action: &dyn Action) -> Option<ShiftDate> {
+        Some(ShiftDate { reads_every_date: true, ..super::parameters(action.parameters()).ok()? })
+    }
 }
 
 impl Default for ShiftDate {
     fn default() -> Self {
-        ShiftDate { max_days: 365, keep_weekday: false, keep_time: true }
+        ShiftDate {
+            max_days: 365,
+            keep_weekday: false,
+            keep_time: true,
+            truncate: false,
+            reads_every_date: false,
+        }
     }
 }
 
@@ -76,11 +98,23 @@ pub(super) const METHOD: Method = Method {
                 zh: "保留时刻；设为 false 则改为零点",
             },
         },
+        Parameter {
+            name: "truncate",
+            shape: Shape::Boolean,
+            default: Some("false"),
+            doc: Text {
+                en: "remove dates that land near either end of the tables' period, unless most \
+                     would go; needs an `infer` rule",
+                zh: "删除平移后靠近表格数据起止时间的日期（若将删除大半则不截断）；\
+                     需要 `infer` 规则",
+            },
+        },
     ],
     guarantee: Text {
-        en: "intervals within a patient are exact; without the key a date is known to within \
-            max-days either way",
-        zh: "同一患者内的时间间隔不变；无密钥者只知日期在前后 max-days 之内",
+        en: "intervals within a patient are exact; one known date reveals the shift, and \
+            without truncation the extract's period narrows it",
+        zh: "同一患者内的时间间隔不变；已知一个真实日期即可算出平移量；\
+            不截断时，数据的起止时间会缩小平移量的范围",
     },
     citation: "Hripcsak et al., JAMIA 23(6), 2016 (shift and truncate); MIMIC-IV date shifting; \
         GB/T 39725-2020, 10.2",
@@ -109,7 +143,16 @@ impl Action for ShiftDate {
         super::beyond_default(self)
     }
 
+    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
+        Some(Box::new(ShiftDate { reads_every_date: rules.shifts_every_date, ..*self }))
+    }
+
+    fn truncation(&self) -> Option<i32> {
+        self.truncate.then_some(self.max_days as i32)
+    }
+
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
+        let period = site.study.extract().and_then(|extract| extract.index().period());
         let shared = site.study.shift_codes().cloned().map(SharedOffsets::new);
         let prf = match shared {
             Some(_) => digests(site.study),
@@ -121,6 +164,8 @@ impl Action for ShiftDate {
             max_days: u64::from(self.max_days),
             keep_weekday: self.keep_weekday,
             keep_time: self.keep_time,
+            reads_every_date: self.reads_every_date,
+            period: period.filter(|_| self.truncate && site.kind != Some(Kind::BirthDate)),
         }))
     }
 }
@@ -131,6 +176,8 @@ struct Shifter {
     max_days: u64,
     keep_weekday: bool,
     keep_time: bool,
+    reads_every_date: bool,
+    period: Option<Period>,
 }
 
 /// Derives offsets from the codes that all hospitals of a study have for a patient.
@@ -206,10 +253,18 @@ impl Tagged for Shifter {
         }
         let text = cell.value.text();
         let date = Date::parse(&text).ok_or(Refusal::NotADate)?;
-        if date.precision != Precision::Day {
+        if self.reads_every_date && is_placeholder(date.date) {
+            return Ok(Effect::Kept);
+        }
+        if !self.reads_every_date && date.precision != Precision::Day {
             return Err(Refusal::NotADate);
         }
-        if date.write_shifted(self.offset(tag), out) {
+        let offset = self.offset(tag);
+        let shifted = date.date.day_number() + offset;
+        if self.period.is_some_and(|period| period.truncates(shifted, self.max_days as i32)) {
+            return Ok(Effect::Removed);
+        }
+        if date.write_shifted(offset, out) {
             if !self.keep_time && !date.time.is_empty() {
                 // The original time is at the end.
                 out.truncate(out.len() - date.time.len());
@@ -348,6 +403,8 @@ mod tests {
             max_days: 7,
             keep_weekday: false,
             keep_time: true,
+            reads_every_date: true,
+            period: None,
         };
         let mut counts = BTreeMap::new();
         for patient in 0..14_000 {

@@ -111,6 +111,8 @@ pub enum Analysis {
     /// The yearly change of a common result, in standard errors. Of several, it is the one that the
     /// release changes most.
     Trend,
+    /// The mean days from a patient's first date to the last, which is that of death or censoring.
+    Survival,
 }
 
 /// The result of an analysis on the input and on the release.

@@ -47,6 +47,7 @@ use crate::study::Suite;
 
 pub mod builtin;
 mod case;
+mod dates;
 mod images;
 pub mod microsoft;
 mod notes;

@@ -1,7 +1,7 @@
 //! The plan settings that `clean-text` inherits.
 
 use super::Plan;
-use crate::action::Change;
+use crate::action::{Change, ShiftDate};
 use crate::kind::Kind;
 
 /// Settings of `clean-text` that are not among its parameters.
@@ -13,6 +13,8 @@ pub struct TextRules {
     pub(crate) keeps_ages: bool,
     /// See [`Rules::corrects_documents`](crate::rules::Rules::corrects_documents).
     pub(crate) is_corrected: bool,
+    /// The plan's [shift](Plan::common_shift), for surrogates of dates.
+    pub(crate) shift: Option<ShiftDate>,
 }
 
 impl Plan {
@@ -32,7 +34,8 @@ impl Plan {
         let keeps_ages =
             age.is_some_and(|rule| rule.action.method().change == Change::Kept && !rule.infers());
         let is_corrected = crate::rules::Rules::of_plan(&self).corrects_documents;
-        let text_rules = TextRules { first_model, keeps_ages, is_corrected };
+        let shift = self.common_shift().and_then(ShiftDate::from_action);
+        let text_rules = TextRules { first_model, keeps_ages, is_corrected, shift };
         for rule in &mut self.rules {
             if let Some(action) = rule.action.with_text_rules(text_rules) {
                 rule.action = action;

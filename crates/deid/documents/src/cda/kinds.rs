@@ -273,3 +273,17 @@ const NDC: &str = "2.16.840.1.113883.6.69";
 const NDF_RT: &str = "2.16.840.1.113883.3.26.1.5";
 const ICD: [&str; 3] =
     ["2.16.840.1.113883.6.3", "2.16.840.1.113883.6.90", "2.16.840.1.113883.6.103"];
+
+/// Whether an element dates a continuity of care document, which is generated when it is exported.
+pub(super) fn is_export_stamp(node: Node<'_, '_>) -> bool {
+    /// In LOINC.
+    const SUMMARY: &str = "34133-9";
+    let document = match name(node) {
+        "effectiveTime" => parent(node),
+        "time" => parent(parent(node)),
+        _ => return false,
+    };
+    let is_summary =
+        |own: Node<'_, '_>| name(own) == "code" && own.attribute("code") == Some(SUMMARY);
+    name(document) == "ClinicalDocument" && document.children().any(is_summary)
+}

@@ -51,6 +51,9 @@ pub struct Field<'a> {
     /// Whether it is the result of an observation that asks for a demographic.
     #[doc(hidden)]
     pub is_answer: bool,
+    /// Whether it is the time at which a summary was generated from the record.
+    #[doc(hidden)]
+    pub is_export_stamp: bool,
 }
 
 /// What a document says about people.

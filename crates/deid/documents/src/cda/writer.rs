@@ -79,8 +79,17 @@ impl<'a> Writer<'a> {
             .filter(|at| !std::mem::replace(&mut self.seen[*at], true));
         let place = [name(parent(node)), name(node)];
         let is_answer = kinds::answers_demographic(node, value);
-        (self.decide)(&Field { value, kind, is_code, place, is_of_patient, attribute, is_answer })
-            .filter(|new| !new.is_empty())
+        (self.decide)(&Field {
+            value,
+            kind,
+            is_code,
+            place,
+            is_of_patient,
+            attribute,
+            is_answer,
+            is_export_stamp: kinds::is_export_stamp(node),
+        })
+        .filter(|new| !new.is_empty())
     }
 
     pub(super) fn new_id(&mut self, old: &str) -> String {

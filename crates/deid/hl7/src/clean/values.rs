@@ -126,7 +126,7 @@ impl Walk<'_, '_> {
             return Ok(Effect::Kept);
         }
         if form == Form::Date && matches!(text.len(), 4 | 6) {
-            if prepared.shifts {
+            if prepared.shifts && prepared.hides_shift {
                 // A year or month has no day that could be moved. If it stayed, it would hint at
                 // the true date.
                 return Ok(Effect::Removed);

@@ -68,6 +68,9 @@ fn usefulness(figures: &[LinkedFigure], exact: bool) -> Markup {
     };
     let unit = |figure: &LinkedFigure| match figure.analysis {
         Analysis::Cohorts => Some(say("patients of the ten most common", "最常见十种诊断的患者数")),
+        Analysis::Survival => {
+            Some(say("mean days from first to last date", "首末日期的平均间隔天数"))
+        }
         Analysis::Trend => Some(say(
             "slope in standard errors; the most changed",
             "斜率与标准误之比，取变化最大者",

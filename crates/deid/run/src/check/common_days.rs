@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_deid_core::action::Change;
 use medveil_schema::{dates, has_common_days};
 use medveil_words::words;
 
@@ -20,10 +21,23 @@ pub(super) struct CommonDays {
 }
 
 impl<'a> Inspection<'a> {
+    /// Whether a column's true dates must stay unknown. Shifted ones need not, unless the plan
+    /// relies on that.
+    pub(super) fn is_secret_date(&self, place: Place) -> bool {
+        let (plan, column) = (self.plan, self.column(place));
+        let rule = plan.rule_in_table(&self.tables[place.0].file, &column.name, column.kind);
+        rule.is_none_or(|rule| plan.rules[rule].action.method().change != Change::Shifted)
+            || plan.relies_on_shift()
+    }
+
     /// There are none under older rules.
     pub(super) fn common_days(&self) -> CommonDays {
         let longest_shift = shift_for_rounds(self.plan);
-        let dated = || self.places().filter(|at| self.may_change && self.column(*at).is_date());
+        let dated = || {
+            self.places().filter(|at| {
+                self.may_change && self.column(*at).is_date() && self.is_secret_date(*at)
+            })
+        };
         let mut places: BTreeSet<Place> =
             dated().filter(|place| self.has_common_days(*place, longest_shift)).collect();
         let evident: BTreeSet<String> =

@@ -58,6 +58,8 @@ impl<'a> Inspection<'a> {
             })
             .collect();
         let starts = Starts::new(&sources, owners.map(|(owners, _)| owners), &common.places);
+        let is_secret: Vec<bool> =
+            sources.iter().map(|(at, ..)| self.is_secret_date(*at)).collect();
         let suspects = self.suspects(table, common, &starts);
         for place in self.varied_columns(table).collect::<Vec<_>>() {
             let (treatment, own) = (self.treatment(place), self.sample(place));
@@ -72,7 +74,9 @@ impl<'a> Inspection<'a> {
             let others = protected.iter().filter(|_| treatment.is_kept());
             let found = others.filter_map(|of| Some((of, self.disclosure(place, &kept, &of.1)?)));
             let is_age = self.column(place).kind == Some(Kind::Age);
-            let may_begin = |at: usize| !is_age || sources[at].2.kind == Some(Kind::BirthDate);
+            let may_begin = |at: usize| {
+                is_secret[at] && (!is_age || sources[at].2.kind == Some(Kind::BirthDate))
+            };
             let is_suspect = suspects.is_some_and(|names| names.contains(&self.column(place).name));
             let by_duration = starts.disclosed_by(own, is_suspect, may_begin);
             let by_duration = by_duration.map(|(at, found)| (&protected[at], found));

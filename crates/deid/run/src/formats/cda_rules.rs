@@ -30,6 +30,8 @@ pub(super) struct Rules {
     invalid: Invalid,
     /// Whether recoding also removes the demographics among results.
     protects_answers: bool,
+    relies_on_shift: bool,
+    removes_export_stamps: bool,
     list: Option<Arc<KnownList>>,
     extract: Option<Arc<Extract>>,
 }
@@ -74,6 +76,8 @@ impl Rules {
             invalid: request.plan.head.invalid,
             protects_answers: medveil_deid_core::rules::Rules::of_plan(request.plan)
                 .protects_answers,
+            relies_on_shift: request.plan.relies_on_shift(),
+            removes_export_stamps: request.plan.common_shift().is_some(),
             list: request.study.known().cloned(),
             extract: request.study.extract().cloned(),
         })
@@ -145,6 +149,9 @@ impl Rules {
 
 impl Pass<'_> {
     fn decide(&mut self, field: &Field<'_>) -> Option<String> {
+        if field.is_export_stamp && self.rules.removes_export_stamps {
+            return self.remove();
+        }
         let class = field.kind.map_or(Class::Other, Kind::class);
         if matches!(class, Class::Sensitive | Class::Other)
             && field.kind.is_none_or(|kind| self.rules.keeps(kind) && kind != Kind::Institution)
@@ -223,7 +230,10 @@ impl Pass<'_> {
             match value.bytes().take_while(u8::is_ascii_digit).count() {
                 ..4 => return Err(Refusal::NotADate),
                 // A year or a month cannot be shifted, and would hint at the true date.
-                _ if value.len() < 8 && rule.change == Change::Shifted => {
+                _ if value.len() < 8
+                    && rule.change == Change::Shifted
+                    && self.rules.relies_on_shift =>
+                {
                     return Ok(Effect::Removed);
                 }
                 6 => value.insert(4, '-'),

@@ -79,7 +79,7 @@ impl<'a> Release<'a> {
         for at in writer.recoding.bound.tables.order() {
             let (mut report, receipt) = writer.write(at)?;
             review.add_warnings(&receipt, &mut report);
-            dictionary.add(&receipt);
+            dictionary.add(&receipt, &report, writer.recoding.bound.tables.alike.linker());
             listing.push(at, report, receipt);
         }
         let release = writer.finish(listing);
@@ -248,7 +248,9 @@ impl<'a> Writer<'a> {
         let (mut reports, files) = listing.finish();
         let linker = tables.alike.replace_linker(None).expect("the writer began with one");
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
+        let shifts = crate::shifts::warning(request.plan, &schema.extract, &reports);
         if let Some(first) = reports.first_mut() {
+            first.warnings.extend(shifts);
             first.warnings.extend(schema.identity_warnings.iter().cloned());
         }
         schema.findings.add_warnings(&joins, &mut reports);

@@ -1,5 +1,7 @@
 //! Whole extracts under the built-in plans: they stay joined and useful, and leak nothing.
 
+mod dates;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;

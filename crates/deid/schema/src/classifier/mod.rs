@@ -18,6 +18,7 @@
 mod assess;
 mod births;
 mod code_lists;
+mod date_marks;
 mod day_counters;
 mod derived;
 mod dictionaries;
@@ -41,6 +42,7 @@ use std::sync::LazyLock;
 use medveil_detect::answers::asked;
 use medveil_identifiers::kind::Kind;
 
+pub(crate) use self::date_marks::propose as propose_date_marks;
 pub(crate) use self::dictionaries::apply_dictionaries;
 use self::neighbours::Neighbours;
 pub(crate) use self::sites::names_site;

@@ -5,11 +5,11 @@ use medveil_deid_core::action::{
 };
 use medveil_deid_core::code::calendar::{Date, Precision};
 use medveil_deid_core::kind::Kind;
-use medveil_schema::dates::{decimal_year, is_month_edge, is_placeholder};
-use medveil_schema::{Column, ValueType};
+use medveil_schema::dates::{decimal_year, is_month_edge, is_placeholder, placeholders};
+use medveil_schema::{Column, DatePrecision, Period, ValueType};
 use serde_json::json;
 
-use super::{Modelled, parsed, wrapped};
+use super::{Modelled, births, parsed, without, wrapped};
 use crate::bind::Fate;
 
 pub(super) fn shifted(
@@ -23,6 +23,10 @@ pub(super) fn shifted(
         Ok(Fate::Apply { action: "keep", output: Output::Same, transform })
     };
     match column.value_type {
+        _ if column.export_stamp => {
+            let filler = if column.required { json!({ "with": NO_DATE }) } else { json!({}) };
+            Fate::new(&*parsed("redact", filler)?, site)
+        }
         ValueType::Time if action.parameters()["keep-time"] != false => unchanged(is_time),
         ValueType::Year if column.of.is_none() || model.link.is_none() => unchanged(is_year),
         ValueType::DatePart | ValueType::Period | ValueType::Time => {
@@ -33,10 +37,69 @@ pub(super) fn shifted(
             coarser(model, column, &*years, site)
         }
         form => {
-            let common = model.extract.index().common_dates(column).to_vec();
-            wrapped(action, site, |inner| Shift { inner, form, common, required: column.required })
+            let index = model.extract.index();
+            let mut known = placeholders(column);
+            known.extend(index.common_dates(column).iter().filter(|_| model.relies_on_shift));
+            let period = index.period().filter(|_| column.kind != Some(Kind::BirthDate));
+            wrapped(&*without("truncate", action)?, site, |inner| Shift {
+                inner,
+                form,
+                known,
+                required: column.required,
+                step: step(model, column),
+                truncation: period.zip(action.truncation()),
+                reads_compact_months: model.reads_compact_months,
+            })
         }
     }
+}
+
+/// What a required date holds when it is removed.
+const NO_DATE: &str = "1900-01-01";
+
+/// The unit by which the dates of a column move.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Step {
+    Days,
+    /// Months for the first and last day of a month, and otherwise days.
+    MonthEdges,
+    Months(i32),
+}
+
+/// A day that was only filled in keeps its place in the month. Beside true days that would change
+/// the intervals, so it does so there only if the shift must stay secret.
+fn step(model: &Modelled, column: &Column) -> Step {
+    let own = |column: &Column| match (column.precision, column.value_type) {
+        (Some(DatePrecision::Year), _) => Step::Months(12),
+        (Some(DatePrecision::Month), _) => Step::Months(1),
+        (None, ValueType::Month) => Step::MonthEdges,
+        _ => Step::Days,
+    };
+    let has_true_days = |other: &Column| {
+        other.kind == Some(Kind::EventDate)
+            && other.value_type == ValueType::Date
+            && !other.export_stamp
+            && own(other) == Step::Days
+    };
+    let keeps_intervals = !model.relies_on_shift && model.table.columns.iter().any(has_true_days);
+    if keeps_intervals { Step::Days } else { own(column) }
+}
+
+/// Moves a day by the multiple of `step` months that is nearest to `offset` days. With `to_end`, it
+/// becomes the last day of its month.
+fn by_months(day: Date, offset: i32, step: i32, to_end: bool) -> Option<Date> {
+    let months = (offset * 24 + 365 * step).div_euclid(730 * step) * step;
+    let month = day.year() * 12 + i32::from(day.month()) - 1 + months;
+    let date = |day| Date::new(month.div_euclid(12), month.rem_euclid(12) as u8 + 1, day);
+    (1..=if to_end { 31 } else { day.day() }).rev().find_map(date)
+}
+
+/// `2023-07` for `202307`.
+fn compact_month(text: &str) -> Option<String> {
+    let (year, month) = text.split_at_checked(4).filter(|_| text.len() == 6)?;
+    let is_month = (1880..2100).contains(&year.parse::<u16>().ok()?)
+        && (1..=12).contains(&month.parse::<u8>().ok()?);
+    is_month.then(|| format!("{year}-{month}"))
 }
 
 pub(super) fn coarser(
@@ -54,7 +117,12 @@ pub(super) fn coarser(
     let keeps_type = model.table.keep_types
         && !is_encoded(form)
         && matches!(action.parameters()["to"].as_str(), Some("year" | "month" | "day"));
-    let transform = Box::new(Coarsen { inner: action.prepare(site)?, form, keeps_type });
+    let transform = Box::new(Coarsen {
+        inner: births::prepare(model, column, action, site)?,
+        form,
+        keeps_type,
+        reads_compact_months: model.reads_compact_months,
+    });
     let output = if keeps_type { Output::Same } else { method.output };
     Ok(Fate::Apply { action: method.name, output, transform })
 }
@@ -93,8 +161,12 @@ struct Shift {
     inner: Box<dyn Transform>,
     form: ValueType,
     /// The days that a recipient can know.
-    common: Vec<Date>,
+    known: Vec<Date>,
     required: bool,
+    step: Step,
+    /// The period at whose ends dates are removed, with the longest shift.
+    truncation: Option<(Period, i32)>,
+    reads_compact_months: bool,
 }
 
 impl Shift {
@@ -108,7 +180,12 @@ impl Shift {
     /// What happens to a day that would reveal the offset.
     fn exception(&self, day: Date) -> Option<Effect> {
         let hidden = if self.required { Effect::Kept } else { Effect::Removed };
-        is_placeholder(day).then_some(Effect::Kept).or(self.common.contains(&day).then_some(hidden))
+        is_placeholder(day).then_some(Effect::Kept).or(self.known.contains(&day).then_some(hidden))
+    }
+
+    fn is_truncated(&self, cell: &Cell<'_>, day: Date) -> Result<bool, Refusal> {
+        let Some((period, longest_shift)) = self.truncation else { return Ok(false) };
+        Ok(period.truncates(day.day_number() + self.offset(cell)?, longest_shift))
     }
 
     fn number(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
@@ -120,7 +197,7 @@ impl Shift {
             return Ok(Effect::Removed);
         }
         let day = medveil_schema::dates::day_of(self.form, &text).ok_or(Refusal::NotADate)?;
-        if self.common.contains(&day) || is_placeholder(day) {
+        if self.known.contains(&day) || is_placeholder(day) || self.is_truncated(cell, day)? {
             return Ok(Effect::Removed);
         }
         if matches!(self.form, ValueType::ShortDate | ValueType::DecimalYear) {
@@ -153,9 +230,19 @@ impl Transform for Shift {
             return self.number(cell, out);
         }
         let text = cell.value.text();
+        if let Some(month) = compact_month(&text).filter(|_| self.reads_compact_months) {
+            let mut moved = String::new();
+            let effect = self.apply(&Cell { value: Secret(&month), ..*cell }, &mut moved)?;
+            out.extend(moved.split('-'));
+            return Ok(effect);
+        }
         let parsed = Date::parse(&text).ok_or(Refusal::NotADate)?;
         if let Some(effect) = self.exception(parsed.date) {
             return Ok(effect);
+        }
+        if self.form != ValueType::Year && self.is_truncated(cell, parsed.date)? {
+            out.push_str(NO_DATE);
+            return Ok(if self.required { Effect::Replaced } else { Effect::Removed });
         }
         let moved = |days: i32| parsed.date.shifted(days).ok_or(Refusal::DateOverflow);
         let days = match (self.form, parsed.precision) {
@@ -164,18 +251,17 @@ impl Transform for Shift {
                 return Ok(Effect::Replaced);
             }
             (ValueType::Year, _) => return Ok(Effect::Kept),
-            // It stays at the edge of a month; any other day would reveal the offset.
-            (ValueType::Month, Precision::Day) if is_month_edge(parsed.date) => {
-                let months = (self.offset(cell)? * 24 + 365).div_euclid(730);
-                let is_last = i32::from(parsed.date.day() > 1);
-                let month =
-                    parsed.date.year() * 12 + i32::from(parsed.date.month()) - 1 + months + is_last;
-                let first = Date::new(month.div_euclid(12), month.rem_euclid(12) as u8 + 1, 1);
-                first.ok_or(Refusal::DateOverflow)?.day_number()
-                    - is_last
-                    - parsed.date.day_number()
+            (_, Precision::Day) => {
+                let (day, is_edge) = (parsed.date, is_month_edge(parsed.date));
+                let months = match self.step {
+                    Step::Months(months) => months,
+                    Step::MonthEdges if is_edge => 1,
+                    _ => return self.inner.apply(cell, out),
+                };
+                let to_end = self.form == ValueType::Month && is_edge && day.day() > 1;
+                let moved = by_months(day, self.offset(cell)?, months, to_end);
+                moved.ok_or(Refusal::DateOverflow)?.day_number() - day.day_number()
             }
-            (_, Precision::Day) => return self.inner.apply(cell, out),
             _ => self.offset(cell)?,
         };
         parsed.write_shifted(days, out).then_some(Effect::Replaced).ok_or(Refusal::DateOverflow)
@@ -195,6 +281,7 @@ struct Coarsen {
     form: ValueType,
     /// Whether a class is written as its first day, and the oldest as their last year.
     keeps_type: bool,
+    reads_compact_months: bool,
 }
 
 impl Transform for Coarsen {
@@ -212,6 +299,7 @@ impl Transform for Coarsen {
                 let year = medveil_schema::dates::year_of_period(&cell.value.text());
                 Some(year.ok_or(Refusal::NotADate)?.to_string())
             }
+            _ if self.reads_compact_months => compact_month(&cell.value.text()),
             _ => None,
         };
         let (start, value) = (out.len(), date.as_deref().map_or(cell.value, Secret));

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `keys` | pseudonym spaces, integer pseudonyms, lost zeros |
 //! | `dates` | dates as numbers or in parts; dates that would reveal the shift |
+//! | `births` | the births of the oldest |
 //! | `ages` | age groups |
 //! | `answers` | demographics among results |
 //! | `screen` | the cells of kept columns |
@@ -11,6 +12,7 @@
 
 mod ages;
 mod answers;
+mod births;
 mod copies;
 mod dates;
 mod keys;
@@ -27,6 +29,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
 use medveil_schema::screen::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
@@ -52,6 +55,10 @@ pub(super) struct Modelled {
     top_age: Option<f64>,
     /// The year for which the run computes ages.
     year: i32,
+    pools_by_last_date: bool,
+    relies_on_shift: bool,
+    /// Whether `202307` among dates is a month.
+    reads_compact_months: bool,
 }
 
 impl Modelled {
@@ -79,6 +86,9 @@ impl Modelled {
             link,
             top_age: plan.top_implied_age(),
             year: study.day().year(),
+            pools_by_last_date: plan.top_age_at_last_date().is_some(),
+            relies_on_shift: plan.relies_on_shift(),
+            reads_compact_months: Rules::of_plan(plan).shifts_every_date,
         }))
     }
 
@@ -280,6 +290,13 @@ const FILLER: &str = "*";
 
 fn parsed(name: &str, parameters: Value) -> Result<Box<dyn Action>, ParameterError> {
     (action::method(name).expect("callers name registered actions").parse)(parameters)
+}
+
+/// An action with the default of one setting.
+fn without(setting: &str, action: &dyn Action) -> Result<Box<dyn Action>, ParameterError> {
+    let mut parameters = action.parameters();
+    parameters.as_object_mut().and_then(|all| all.remove(setting));
+    (action.method().parse)(parameters)
 }
 
 fn wrapped<T: Transform + 'static>(

@@ -1,0 +1,45 @@
+//! What a plan expects of its date shift, and how it counts the ages of the oldest.
+
+use super::{Plan, ReleaseModel};
+use crate::action::{Action, AgeDay, Change};
+use crate::assess::Knowledge;
+use crate::kind::Kind;
+use crate::rules::Rules;
+
+#[doc(hidden)]
+impl Plan {
+    /// Whether the stated risk holds only while the shifts are secret. Dates that would give them
+    /// away are then removed. Any other plan shifts every date, and is graded as if the recipient
+    /// knew the shifts.
+    pub fn relies_on_shift(&self) -> bool {
+        let has_limit = self.privacy.as_ref().is_some_and(|privacy| privacy.max_risk.is_some());
+        !Rules::of_plan(self).shifts_every_date
+            || has_limit && Knowledge::assumed_by(self) != Knowledge::Demographics
+            || self.truncation().is_some()
+    }
+
+    /// The longest shift in days, if the plan truncates shifted dates.
+    pub fn truncation(&self) -> Option<i32> {
+        self.rules.iter().filter_map(|rule| rule.action.truncation()).max()
+    }
+
+    /// The shift of events, if dates that no rule matches follow it, as in images and texts.
+    pub fn common_shift(&self) -> Option<&dyn Action> {
+        let action = &*self.rules[self.rule_for_column("", Some(Kind::EventDate))?].action;
+        let shifts = action.method().change == Change::Shifted;
+        (shifts && Rules::of_plan(self).shifts_every_date).then_some(action)
+    }
+
+    /// The lowest age at which births are pooled, if that is the age at a patient's last date.
+    ///
+    /// A public release counts to the day of the run. The patient may still be alive, and the year
+    /// of birth is then "indicative of such age" (45 CFR 164.514(b)(2)(i)(C)).
+    pub fn top_age_at_last_date(&self) -> Option<i32> {
+        let action = &self.rules[self.rule_for_column("", Some(Kind::BirthDate))?].action;
+        let applies = Rules::of_plan(self).shifts_every_date
+            && self.head.release_model != ReleaseModel::Public
+            && self.top_implied_age().is_none()
+            && action.age_day() == Some(AgeDay::OfRun);
+        action.top().filter(|_| applies).map(|top| top as i32)
+    }
+}

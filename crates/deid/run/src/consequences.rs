@@ -1,0 +1,132 @@
+//! How much of a column a release has changed, and what that means for an analysis.
+
+use medveil_deid_core::assess::{ColumnUtility, Treatment};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_report::FileReport;
+use medveil_risk::Linker;
+use medveil_schema::{Column, Table, ValueType};
+use medveil_words::{Words, words};
+
+/// What the data dictionary says of the changes to one column.
+pub(crate) struct Consequence {
+    /// The share of filled cells that were changed or emptied.
+    pub(crate) share: String,
+    pub(crate) effects: Vec<Words>,
+}
+
+/// One entry for each column of a table.
+pub(crate) fn of_table(
+    table: &Table,
+    file: &FileReceipt,
+    report: &FileReport,
+    linker: Option<&Linker>,
+) -> Vec<Consequence> {
+    let sampled = report.assessment.as_ref().map_or(&[][..], |all| &all.utility.columns);
+    let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
+    let mut all = Vec::new();
+    for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
+        let (counts, lost) = (done.counts, done.counts.removed + done.counts.invalid);
+        let share = |cells: u64| cells as f64 / (counts.kept + counts.changed + lost).max(1) as f64;
+        // The counts take a value that was written again for changed. The sample misses rare ones.
+        let (changed, emptied) = match sampled.get(at).filter(|own| own.distinct_before > 0) {
+            Some(ColumnUtility { changed, removed, .. }) => (*changed, removed.max(share(lost))),
+            None => (share(counts.changed), share(lost)),
+        };
+        let changes = Changes {
+            column,
+            treatment: Treatment::of(&done.action),
+            recoding: recoded().find(|own| own.column == column.name).map(|own| &*own.hierarchy),
+            error: linker.and_then(|linker| linker.age_error(&file.path, at)),
+            changed,
+            emptied,
+        };
+        all.push(Consequence { share: percent(changed + emptied), effects: changes.effects() });
+    }
+    all
+}
+
+struct Changes<'a> {
+    column: &'a Column,
+    treatment: Treatment,
+    /// The method by which it was recoded after its rule.
+    recoding: Option<&'a str>,
+    /// The mean error of an age or a year of birth.
+    error: Option<f64>,
+    changed: f64,
+    emptied: f64,
+}
+
+impl Changes<'_> {
+    fn effects(&self) -> Vec<Words> {
+        if self.treatment == Treatment::Removed || self.emptied >= 1.0 {
+            return vec![words!("not available", "不可用")];
+        }
+        let changed = (self.changed > 0.0).then(|| self.of_changed_cells());
+        changed.into_iter().chain((self.emptied > 0.0).then(|| self.of_emptied_cells())).collect()
+    }
+
+    fn of_changed_cells(&self) -> Words {
+        let column = self.column;
+        let is_coarse = column.precision.is_some_and(|it| it != medveil_schema::DatePrecision::Day)
+            || matches!(column.value_type, ValueType::Month | ValueType::Year);
+        match (self.recoding, self.treatment) {
+            (Some("mean" | "first-age-mean"), _) => match self.error {
+                Some(years) if column.unit.is_none() => words!(
+                    "the mean of a group, off by {years:.1} years on average",
+                    "为组内均值，平均偏差 {years:.1} 年"
+                ),
+                _ => words!(
+                    "the mean of a group, so the variance is too low",
+                    "为组内均值，方差偏低"
+                ),
+            },
+            (Some("stay" | "moved-with-stays" | "follows-stay"), _) => {
+                words!("lengths of stay are not the patient's own", "住院天数并非患者本人的取值")
+            }
+            (Some("renumbered"), _) => words!("only the first rank is true", "仅首位的顺序属实"),
+            (Some(_), _) => words!(
+                "rare values are hidden first, so their counts are too low",
+                "罕见值最先被隐藏，其计数偏低"
+            ),
+            (_, Treatment::Shifted) if is_coarse => words!(
+                "the source has no true days; calendar dates and seasons have moved",
+                "原始数据未精确到日；日历日期和季节已改变"
+            ),
+            (_, Treatment::Shifted) => words!(
+                "intervals within a patient are exact; calendar dates and seasons have moved",
+                "同一患者内的间隔不变；日历日期和季节已改变"
+            ),
+            (_, Treatment::Noised) => words!(
+                "single values are not true, and associations are weakened",
+                "单个取值不真实，关联强度被削弱"
+            ),
+            _ if self.treatment == Treatment::Kept || column.kind == Some(Kind::FreeText) => {
+                words!("parts of the text were replaced", "部分文字已被替换")
+            }
+            (_, Treatment::Generalised) => {
+                words!("differences within a class are lost", "同一类别内的差异已丢失")
+            }
+            _ => words!("not the source's values", "并非原始取值"),
+        }
+    }
+
+    fn of_emptied_cells(&self) -> Words {
+        let share = percent(self.emptied);
+        if !self.column.placeholders.is_empty() {
+            words!("{share} emptied, including placeholders", "{share} 被清空（含占位日期）")
+        } else if self.column.kind == Some(Kind::EventDate) {
+            words!(
+                "{share} emptied, which can bias survival and follow-up",
+                "{share} 被清空，可能使生存分析和随访时间产生偏倚"
+            )
+        } else {
+            words!("{share} emptied, not at random", "{share} 被清空，属非随机缺失")
+        }
+    }
+}
+
+/// Rounded up, so that only an unchanged column has none.
+fn percent(share: f64) -> String {
+    format!("{} %", medveil_report::of_hundred(share.min(1.0)))
+}

@@ -1,0 +1,51 @@
+//! Tells what the date shifts of a release hide, and what that costs.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
+use medveil_report::{FileReport, Warning};
+use medveil_words::words;
+
+/// `None` if no shifted date is released, and under older rules.
+pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> Option<Warning> {
+    let (mut shifted, mut removed) = (0, 0);
+    for file in files {
+        let items = file.items.iter().filter(|item| Change::of(&item.action) == Change::Shifted);
+        for item in items.filter(|item| !file.is_emptied(&item.place)) {
+            shifted += item.counts.changed;
+            removed += item.counts.removed;
+        }
+    }
+    if shifted == 0 || !Rules::of_plan(plan).shifts_every_date {
+        return None;
+    }
+    let words = match plan.truncation().filter(|_| extract.index().period().is_some()) {
+        Some(days) => {
+            let share = (100 * removed).div_ceil(shifted + removed);
+            words!(
+                "dates shifted to within {days} days of either end of the extract's period were \
+                 truncated, and {share} % of all dates are now empty. That shortens follow-up and \
+                 biases survival; `research-cohort` keeps every date. Later deliveries narrow the \
+                 shifts, which the stated risk does not cover",
+                "平移后距数据起止时间不足 {days} 天的日期已被截断，共有 {share}% 的日期被清空。\
+                 随访时间因此缩短，生存分析会有偏倚；`research-cohort` 方案保留全部日期。\
+                 后续交付会缩小平移量的范围，所述风险未计入这一点"
+            )
+        }
+        None if plan.relies_on_shift() => words!(
+            "dates were not truncated, which takes `truncate` and tables with a long enough \
+             period. So the period narrows the shifts. The stated risk of tables covers that, but \
+             not what later deliveries add",
+            "日期未截断（截断须设置 `truncate`，且表格数据的时间跨度足够长），\
+             因此数据的起止时间会缩小平移量的范围。表格的风险已计入这一点，但未计入后续交付的影响"
+        ),
+        None => words!(
+            "a recipient can often compute a patient's date shift, from the extract's period, a \
+             closing day or later deliveries; the risk is graded as if dates were not shifted",
+            "接收方往往能根据数据的起止时间、随访截止日或后续交付算出患者的日期平移量；\
+             风险按日期未平移评估"
+        ),
+    };
+    Some(Warning { code: "date-shift", words })
+}

@@ -1,0 +1,85 @@
+//! Pools the births of those who were among the oldest at their last date.
+//!
+//! Counted to the year of the run, nearly all births of a cohort from past decades would be pooled.
+
+use std::sync::Arc;
+
+use medveil_deid_core::action::{
+    Action, AgeDay, Cell, Effect, ParameterError, Reads, Refusal, Site, Takes, Transform,
+};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::Column;
+
+use super::{Modelled, without};
+
+/// A pooled birth tells the true last year. Where shifts are secret, that is rounded up to this.
+const YEARS_OF_SECRET_SHIFT: u16 = 5;
+
+/// Prepares an action that generalises dates.
+pub(super) fn prepare(
+    model: &Modelled,
+    column: &Column,
+    action: &dyn Action,
+    site: &Site<'_>,
+) -> Result<Box<dyn Transform>, ParameterError> {
+    let as_of_run = action.prepare(site)?;
+    let applies = model.pools_by_last_date
+        && model.link.is_some()
+        && column.kind == Some(Kind::BirthDate)
+        && action.method().name == "generalize"
+        && action.age_day() == Some(AgeDay::OfRun)
+        && as_of_run.takes() == Takes::Dates;
+    let Some(top) = action.top().filter(|_| applies) else { return Ok(as_of_run) };
+    Ok(Box::new(Births {
+        as_of_run,
+        unpooled: without("top", action)?.prepare(site)?,
+        extract: Arc::clone(&model.extract),
+        top: top as i32,
+        year: model.year,
+        step: if model.relies_on_shift { YEARS_OF_SECRET_SHIFT } else { 1 },
+    }))
+}
+
+struct Births {
+    /// For a patient without an earlier last date.
+    as_of_run: Box<dyn Transform>,
+    unpooled: Box<dyn Transform>,
+    extract: Arc<Extract>,
+    top: i32,
+    /// The year of the run.
+    year: i32,
+    step: u16,
+}
+
+impl Births {
+    /// The patient's year of birth, and the latest that is pooled at the patient's last date.
+    fn years(&self, cell: &Cell<'_>) -> Option<(i32, i32)> {
+        let last = self.extract.index().last_year(cell.subject?.0)?;
+        let last = i32::from(last.unsigned_abs().next_multiple_of(self.step));
+        let born = Date::parse(&cell.value.text())?.date;
+        (last < self.year).then(|| (born.year(), last - self.top))
+    }
+}
+
+impl Transform for Births {
+    fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
+        match self.years(cell) {
+            None => self.as_of_run.apply(cell, out),
+            Some((born, newest)) if born > newest => self.unpooled.apply(cell, out),
+            Some((_, newest)) => {
+                out.push_str(&format!("<={newest:04}"));
+                Ok(Effect::Replaced)
+            }
+        }
+    }
+
+    fn reads(&self) -> Reads {
+        Reads::Subject
+    }
+
+    fn takes(&self) -> Takes {
+        Takes::Dates
+    }
+}
