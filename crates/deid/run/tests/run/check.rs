@@ -467,7 +467,9 @@ fn trial(is_split: bool) -> Extract {
 
 #[test]
 fn durations_that_end_on_one_day_are_emptied_and_questioned() {
-    for (plan, is_split) in [(SAFE_HARBOR, false), (COHORT, false), (COHORT, true)] {
+    for (plan, is_split) in
+        [(SAFE_HARBOR, false), ("research-cohort@4", false), ("research-cohort@4", true)]
+    {
         let extract = trial(is_split);
         let asked = warnings(&extract.run(plan).unwrap(), Warning::QUESTION);
         for place in ["t.zq", "t.zr"] {
@@ -481,12 +483,12 @@ fn durations_that_end_on_one_day_are_emptied_and_questioned() {
 #[test]
 fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
     let mut extract = trial(false);
-    extract.run(LIMITED).unwrap();
+    extract.run("hipaa-limited-data-set@4").unwrap();
     assert_eq!(extract.is_kept("t.zq"), extract.is_kept("t.last_date"));
     let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
                     columns = [{ name = 'last_date', shift-all = true }]";
     extract.schema = Schema::from_toml(declared).unwrap();
-    extract.run(COHORT).unwrap();
+    extract.run("research-cohort@4").unwrap();
     assert!(extract.is_kept("t.zq"));
 }
 
@@ -494,7 +496,8 @@ fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
 fn a_duration_from_or_to_a_day_of_ten_patients_is_emptied() {
     let people = patients(&mut Random(5), 40);
     let closing = Date::from_day_number(CLOSING_DAY).unwrap();
-    for (plan, direction) in [(COHORT, 1), (COHORT, -1), (SAFE_HARBOR, 1)] {
+    for (plan, direction) in [("research-cohort@4", 1), ("research-cohort@4", -1), (SAFE_HARBOR, 1)]
+    {
         let row = |(n, p): (usize, &Patient)| {
             let common = closing.shifted((direction - 1) * 600).unwrap();
             let last =
@@ -520,7 +523,7 @@ fn a_height_is_not_the_hours_of_a_fixed_interval() {
     };
     let header = "patient_id,visit_date,event_date,height";
     let extract = Extract::new().table("t", header, (0..60).map(row));
-    extract.run(LIMITED).unwrap();
+    extract.run("hipaa-limited-data-set@4").unwrap();
     assert!(extract.is_kept("t.height"));
 }
 
@@ -535,11 +538,14 @@ fn the_rounds_of_a_survey_are_removed_unless_nobody_can_know_them() {
         let cells = extract.cells("out", "t.exam_date");
         (cells.iter().filter(|cell| cell.is_empty()).count(), is_told)
     };
-    assert_eq!(removed(LIMITED, Schema::default()), (40, true));
+    assert_eq!(removed("hipaa-limited-data-set@4", Schema::default()), (40, true));
     assert_eq!(removed("hipaa-limited-data-set@3", Schema::default()), (0, false));
     let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
                     columns = [{ name = 'exam_date', shift-all = true }]";
-    assert_eq!(removed(LIMITED, Schema::from_toml(declared).unwrap()), (0, false));
+    assert_eq!(
+        removed("hipaa-limited-data-set@4", Schema::from_toml(declared).unwrap()),
+        (0, false)
+    );
 }
 
 #[test]

@@ -313,7 +313,7 @@ fn dates_that_a_recipient_knows_reveal_no_shift() {
     let folder = Folder::new().table("t", "patient_id,seen,until,extracted,billed", |n| {
         format!("{n},{},9999-12-31,2022-06-30,2021-{:02}-01", date(n), n % 12 + 1)
     });
-    assert!(folder.release(LIMITED).contains("common-dates"));
+    assert!(folder.release("hipaa-limited-data-set@4").contains("common-dates"));
     assert!(folder.is_kept("t.until") && folder.out("t.extracted").concat().is_empty());
     assert!(folder.out("t.billed").iter().all(|month| month.ends_with("-01")));
 }

@@ -23,14 +23,19 @@ const PLAN: &str = "hipaa-limited-data-set";
 /// A file's name and text.
 type Input = (&'static str, String);
 
-/// A folder with a key. The release `NAME` is made of `NAME.in`.
-struct Hospital(tempfile::TempDir);
+/// A folder with a key, and a plan. The release `NAME` is made of `NAME.in`.
+struct Hospital(tempfile::TempDir, &'static str);
 
 impl Hospital {
     fn new() -> Hospital {
-        let hospital = Hospital(tempfile::tempdir().unwrap());
+        let hospital = Hospital(tempfile::tempdir().unwrap(), PLAN);
         hospital.set_key(7);
         hospital
+    }
+
+    /// With a plan that removes the days that many patients share.
+    fn hiding_shifts() -> Hospital {
+        Hospital(Hospital::new().0, "hipaa-limited-data-set@4")
     }
 
     fn set_key(&self, byte: u8) {
@@ -75,7 +80,7 @@ impl Hospital {
 
     /// Returns the warnings that the release does not join.
     fn release_with(&self, name: &str, files: &[Input], options: RunOptions) -> String {
-        differences(&self.try_release(name, files, plan(PLAN), options).unwrap())
+        differences(&self.try_release(name, files, plan(self.1), options).unwrap())
     }
 
     fn release(&self, name: &str, files: &[Input]) -> String {
@@ -203,7 +208,7 @@ fn a_day_that_was_shifted_stays_shifted_when_another_column_is_dropped() {
     let seen = |at| if at == 1 { "2024-12-31".into() } else { format!("2024-05-{at:02}") };
     let visit = |at| format!("P73{at:03},{}", seen(at));
     let with_exit = |at| format!("{},2024-12-31", visit(at));
-    let hospital = Hospital::new();
+    let hospital = Hospital::hiding_shifts();
     hospital.release("first", &[table("exits.csv", "patient_id,visit_date,exit_date", with_exit)]);
     hospital.release("second", &[table("exits.csv", "patient_id,visit_date", visit)]);
     let visits = |release: &str| hospital.rows(&format!("{release}/exits.csv"), &[0, 1]);
@@ -212,12 +217,13 @@ fn a_day_that_was_shifted_stays_shifted_when_another_column_is_dropped() {
 
 #[test]
 fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
-    let hospital = Hospital::new();
+    let hospital = Hospital::hiding_shifts();
     hospital.release("first", &exits("exit_date", 8));
     // Day 23,741 of SAS is 31 December 2024.
     let row = |at| format!("P73{at:03},{},{},{}", at % 2, 23_040 + at, 23_752 - 11 * at);
     let later = [table("exits.csv", "patient_id,status,entry_date,exit_date", row)];
-    let released = hospital.try_release("second", &later, plan(PLAN), hospital.options()).unwrap();
+    let released =
+        hospital.try_release("second", &later, plan(hospital.1), hospital.options()).unwrap();
     hospital.prove("second");
     let rows = hospital.rows("second/exits.csv", &[0, 3]);
     assert_eq!(rows.iter().filter(|row| row[1].is_empty()).count(), 1);
@@ -226,7 +232,7 @@ fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
 
 #[test]
 fn a_follow_up_stays_removed_in_a_release_with_few_patients_on_its_closing_day() {
-    let hospital = Hospital::new();
+    let hospital = Hospital::hiding_shifts();
     for (release, alive) in [("first", 14), ("second", 2)] {
         hospital.release(release, &follow_up(&["fu_days"], alive));
         hospital.prove(release);
@@ -266,7 +272,7 @@ fn a_duration_that_is_new_in_a_later_release_is_emptied() {
         ("exit_date", &["zq"]),
         ("fu_days", &["zq"]),
     ] {
-        let hospital = Hospital::new();
+        let hospital = Hospital::hiding_shifts();
         hospital.release("first", &follow_up(&[first], 14));
         hospital.release("second", &follow_up(later, 2));
         hospital.prove("second");
@@ -280,10 +286,10 @@ fn a_duration_that_is_new_in_a_later_release_is_emptied() {
 
 #[test]
 fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
-    let (hospital, later) = (Hospital::new(), follow_up(&["pulse", "exit_date"], 2));
+    let (hospital, later) = (Hospital::hiding_shifts(), follow_up(&["pulse", "exit_date"], 2));
     hospital.release("first", &follow_up(&["exit_date"], 14));
     let release = |name: &str, options: RunOptions| {
-        let released = hospital.try_release(name, &later, plan(PLAN), options).unwrap();
+        let released = hospital.try_release(name, &later, plan(hospital.1), options).unwrap();
         let is_asked = warnings(&released, Warning::QUESTION).contains("exits.pulse");
         (is_asked, hospital.rows(&format!("{name}/exits.csv"), &[2]).len())
     };
@@ -291,7 +297,7 @@ fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
     assert_eq!(release("again", hospital.options()), (true, 1));
 
     let inputs = hospital.write("review", &later);
-    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let run = Run::new(plan(hospital.1), hospital.options()).unwrap();
     let request = run.request(&inputs, Language::En).unwrap();
     let questions = medveil_run::questions(&request, &runs::job(&AtomicBool::new(false))).unwrap();
     let mut options = hospital.options();
@@ -303,7 +309,7 @@ fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
 #[test]
 fn a_new_measurement_stays_while_many_patients_are_on_the_closing_day() {
     for closing in ["exit_date", "fu_days", "export_date"] {
-        let hospital = Hospital::new();
+        let hospital = Hospital::hiding_shifts();
         hospital.release("first", &follow_up(&[closing], 14));
         hospital.release("second", &follow_up(&["pulse", closing], 14));
         assert_eq!(hospital.rows("second/exits.csv", &[2]).len(), 8, "{closing}");

@@ -96,13 +96,41 @@ fn a_release_keeps_unknown_codes_and_measurements_and_passes_its_audit() {
 
 #[test]
 fn a_common_date_is_removed_and_an_audit_of_few_records_agrees() {
-    let world = study(CURRENT);
+    let world = study("hipaa-limited-data-set@4");
     let request = release(&world);
     let rows = world.released(request, 1);
     let followed: Vec<_> = rows.iter().filter(|row| !row[3].is_empty()).collect();
     assert_eq!((rows.len(), followed.len()), (60, 10));
     assert!(followed.iter().all(|row| row[2] == row[3]));
     assert!(passes(&world, request, 3).checked.run_again > 0);
+}
+
+#[test]
+fn a_registered_common_date_is_shifted_if_dates_count_as_known() {
+    let world = study(CURRENT);
+    let request = release(&world);
+    assert!(world.released(request, 1).iter().all(|row| !row[3].is_empty()));
+    passes(&world, request, 3);
+}
+
+#[test]
+fn truncated_dates_and_the_births_of_an_old_cohort_pass_an_audit() {
+    let mut people = "patient_id,birth_date\n".to_owned();
+    let mut visits = "patient_id,visit_date\n".to_owned();
+    for number in 1..=40_u8 {
+        let (who, day) =
+            (patient(number), format!("{:02}-{:02}", number % 12 + 1, number % 27 + 1));
+        people += &format!("{who},1930-{day}\n");
+        visits.extend((2001..2005).map(|year| format!("{who},{year}-{day}\n")));
+    }
+    let files = [("people.csv".to_owned(), people), ("visits.csv".to_owned(), visits)];
+    let plan = builtin::text("gbt-37964-enclave").unwrap();
+    let world = World::new(1).holding(files, plan).consenting(1..=40);
+    let request = release(&world);
+    assert_eq!(values(&world, request, "people.csv", "birth_date"), ["1930".to_owned()].into());
+    let days = values(&world, request, "visits.csv", "visit_date");
+    assert!(days.len() > 80 && days.iter().all(|day| ("2001-07".."2004-07").contains(&&**day)));
+    assert!(passes(&world, request, 30).checked.run_again > 10);
 }
 
 #[test]

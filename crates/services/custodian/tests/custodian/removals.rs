@@ -38,7 +38,7 @@ fn durations(open: u32) -> String {
 }
 
 fn hospital(table: String) -> World {
-    let plan = builtin::text("hipaa-limited-data-set").unwrap();
+    let plan = builtin::text("hipaa-limited-data-set@4").unwrap();
     let files = [("visits.csv".to_owned(), table)];
     let world = World::new(1).holding(files, plan).consenting(1..=PATIENTS);
     world.chain().adopt_newest_rules();
