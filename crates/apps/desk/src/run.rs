@@ -133,7 +133,8 @@ impl Run {
             Job::start(async move {
                 job.finished().await?;
                 backend.verify(&folder.aside()).await?;
-                library::spawn(move |_| Ok(medveil_run::confirm_trial(&key, &choices))).await?;
+                library::spawn(move |_| Ok(medveil_run::deliver_trial(&key, &choices).ok()))
+                    .await?;
                 Ok(list(&folder.aside().join("release")))
             })
         });

@@ -213,6 +213,12 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// controls=high,motive=low,prevalence=0.001 [default: the worst case]
     #[arg(long, value_name = "FACTS")]
     pub recipient: Option<Recipient>,
+    /// Who gets the release, for the report [default: from the study's record]
+    #[arg(long, value_name = "NAME")]
+    pub recipient_name: Option<String>,
+    /// What the release is for, for the report [default: from the study's record]
+    #[arg(long, value_name = "TEXT")]
+    pub purpose: Option<String>,
     /// Measure what an analysis loses, for the steward's report: target=COLUMN, associations,
     /// regression=OUTCOME~A+B or survival=TIME:EVENT=VALUE:GROUP; several may be given
     #[arg(long, value_name = "TASK")]

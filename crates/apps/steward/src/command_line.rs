@@ -9,6 +9,7 @@ use crate::args::{
     ReviewArgs, ScanArgs, SynthArgs, VerifyArgs,
 };
 use crate::command;
+use crate::command::deliveries::DeliveriesArgs;
 use crate::command::quickstart::QuickstartArgs;
 use crate::console::{Console, Lang};
 use crate::extension::{Extension, Standalone};
@@ -72,6 +73,11 @@ At a terminal, the first form asks line by line. The output shows patient data."
                             PLAN is a file or the name of a built-in plan (see `medveil plan \
                             list`).")]
     Deid(Box<DeidArgs<LinkArgs>>),
+    /// List the deliveries of studies, and what their recipients must delete
+    #[command(after_help = "Examples:
+  medveil deliveries --key hospital.key
+  medveil deliveries --key hospital.key --study heart --deletions 2 > delete.csv")]
+    Deliveries(DeliveriesArgs),
     /// Generalise one table to k-anonymity or another privacy model
     #[command(after_help = "Examples:
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
@@ -168,6 +174,7 @@ pub fn run<P: Program>(
         Command::Anonymize(args) => command::anonymize::run(&args, console),
         Command::Assess(args) => command::assess::run(&args, console),
         Command::Plan(args) => command::plan::run(&args, console),
+        Command::Deliveries(args) => command::deliveries::run(&args, console),
         Command::Key(args) => command::key::run(&args, console),
         Command::Reidentify(args) => command::reidentify::run(&args, console),
         Command::CleanText(args) => command::clean_text::run(&args, console),

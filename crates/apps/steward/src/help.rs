@@ -186,6 +186,8 @@ const TEXTS: &[Texts] = &[
             ("schema", "由 `medveil review` 确认的源数据字典；未指定时，发布的是草稿"),
             ("seed", "64 位十六进制数，用以改变噪声 [默认：由密钥与研究得出]"),
             ("earlier", "此前向同一接收方发布的文件夹（须用同一密钥生成）：一并检查，并沿用其选择"),
+            ("recipient_name", "接收方名称，写入报告 [默认：沿用研究记录]"),
+            ("purpose", "数据用途，写入报告 [默认：沿用研究记录]"),
             ("trial", "供工作台预览使用：将本次运行的选择写入此文件，而不写入研究记录"),
             ("known", "需在自由文本中查找的姓名、号码与地址清单，每行一个：员工"),
             ("patients", "患者对照表（CSV）：供 `lookup` 使用的受试者编号，或此前导出的对照表"),
@@ -326,6 +328,21 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
     (
         "plan actions",
         &[("about", "说明规则可用的各种处理方法"), ("name", "只说明这一种 [默认：全部]")],
+    ),
+    (
+        "deliveries",
+        &[
+            ("about", "列出各项研究的历次交付，以及接收方须删除的患者"),
+            (
+                "after",
+                "示例：\n  medveil deliveries --key hospital.key\
+                 \n  medveil deliveries --key hospital.key --study heart --deletions 2 \
+                 > delete.csv",
+            ),
+            ("key", "密钥文件；研究记录保存在其旁边"),
+            ("study", "只列出这项研究 [默认：该密钥下的全部研究]"),
+            ("deletions", "以 CSV 输出接收方在这一次交付时须删除的假名"),
+        ],
     ),
     ("key", &[("about", "生成密钥文件")]),
     (

@@ -17,6 +17,15 @@ pub(crate) struct ColumnInfo {
     pub(crate) is_detail: bool,
 }
 
+/// What a study's earlier deliveries tell about a patient with frozen labels.
+#[derive(Clone, Copy)]
+pub struct Arrival {
+    /// It is equal for patients who came in the same delivery.
+    pub intake: u32,
+    /// The factor by which the patient's class grows with those who have left.
+    pub cover: f64,
+}
+
 /// One patient's events.
 pub(crate) struct History<'a> {
     pub(crate) person: &'a Event,
@@ -25,6 +34,7 @@ pub(crate) struct History<'a> {
     pub(crate) first: usize,
     /// Whether the released record of another patient names this one.
     pub(crate) is_relative: bool,
+    pub(crate) arrival: Option<Arrival>,
 }
 
 pub(crate) struct Population<'a> {
@@ -46,7 +56,13 @@ impl<'a> Population<'a> {
         let (events, mut histories, mut first) = (sample.events(), Vec::new(), 0);
         for own in events.chunk_by(|a, b| a.patient == b.patient) {
             let (person, is_relative) = (&own[0], relatives.contains(own[0].patient));
-            histories.push(History { person, events: &own[1..], first: first + 1, is_relative });
+            histories.push(History {
+                person,
+                events: &own[1..],
+                first: first + 1,
+                is_relative,
+                arrival: None,
+            });
             first += own.len();
         }
         let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();

@@ -43,6 +43,7 @@ mod tests;
 mod usefulness;
 mod views;
 
+pub use history::Arrival;
 pub use layout::{Column, Grain, Layout, Role, Topic};
 pub use linker::{Breakdown, Guide, Linker, Omission, Place, TableSample};
 pub use reader::{Reader, Record};

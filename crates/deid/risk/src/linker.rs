@@ -18,7 +18,7 @@ use crate::echo::Clues;
 use crate::event::{ColumnId, State};
 use crate::headcount::Headcount;
 use crate::hints::Echoes;
-use crate::history::{ColumnInfo, Population};
+use crate::history::{Arrival, ColumnInfo, Population};
 use crate::layout::{Column, Grain, Layout, Role};
 use crate::patient_set::{PatientSet, Slots};
 use crate::reader::Reader;
@@ -77,6 +77,8 @@ pub struct Linker {
     table: Mutex<TableSample>,
     columns: Vec<ColumnInfo>,
     places: Vec<Place>,
+    /// By sampled patient; empty unless the study has earlier deliveries.
+    arrivals: HashMap<u64, Arrival>,
     linked: Sample,
     /// The patients whom the released records of others name.
     relatives: PatientSet,
@@ -187,6 +189,7 @@ impl Linker {
             table: Mutex::default(),
             columns: Vec::new(),
             places: Vec::new(),
+            arrivals: HashMap::default(),
             linked: Sample::default(),
             relatives: PatientSet::default(),
             released: Headcount::default(),
@@ -287,9 +290,15 @@ impl Linker {
         self.age_errors.get(&(file.to_owned(), column)).copied()
     }
 
+    /// Makes the searches those of a recipient who has all deliveries. It follows the last table.
+    pub fn add_deliveries(&mut self, arrival: impl Fn(u64) -> Option<Arrival>) {
+        let patients = self.guide.patients.keys();
+        self.arrivals = patients.filter_map(|id| Some((*id, arrival(*id)?))).collect();
+    }
+
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
-        let population = Population::new(&self.linked, &self.columns, &self.relatives);
+        let population = self.population();
         let mut usefulness = usefulness::figures(&population);
         if self.compares_survival {
             usefulness.extend(usefulness::survival(&population.histories));
@@ -302,7 +311,7 @@ impl Linker {
 
     /// Searches with the plan's own assumption; `None` unless that finds more than `limit`.
     pub fn breakdown(&self, limit: f64) -> Option<Breakdown> {
-        let population = Population::new(&self.linked, &self.columns, &self.relatives);
+        let population = self.population();
         let clues = Clues::find(&population);
         let search = Search::new(
             &population,
@@ -359,6 +368,14 @@ impl Linker {
 
     fn shifts(&self, population: &Population<'_>) -> Vec<Shifts> {
         if self.relies_on_shift { Shifts::of_all(population) } else { Shifts::known(population) }
+    }
+
+    fn population(&self) -> Population<'_> {
+        let mut population = Population::new(&self.linked, &self.columns, &self.relatives);
+        for history in &mut population.histories {
+            history.arrival = self.arrivals.get(&history.person.patient).copied();
+        }
+        population
     }
 
     fn table(&self) -> MutexGuard<'_, TableSample> {

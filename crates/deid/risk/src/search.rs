@@ -55,6 +55,8 @@ struct Candidate {
     weight: f64,
     /// Its weight among the searches for its patient; 0 if it is not looked for.
     sought: f64,
+    /// The factor by which patients who have left add to its matches.
+    cover: f64,
 }
 
 /// The results of the searches for one patient, weighted.
@@ -127,6 +129,9 @@ impl<'a> Search<'a> {
 
     /// All views, sorted by their labels and then by patient.
     fn candidates(&self, knowledge: (Knowledge, Pairing), clues: &[u64]) -> Vec<Candidate> {
+        // Patients who have left share only their labels with those who stay.
+        let has_cover = matches!(knowledge.0, Knowledge::Demographics | Knowledge::NamedColumns)
+            && !self.knows_unconfirmed;
         let mut all = Vec::new();
         let histories = self.population.histories.iter().enumerate();
         for (patient, history) in histories.filter(|(_, history)| history.is_released()) {
@@ -135,9 +140,11 @@ impl<'a> Search<'a> {
                 views.iter_mut().for_each(|view| *view = view.with_unconfirmed(history.person));
             }
             let weight = 1.0 / views.len() as f64;
+            let intake = history.arrival.map_or(0, |arrival| u64::from(arrival.intake));
+            let cover = history.arrival.filter(|_| has_cover).map_or(1.0, |arrival| arrival.cover);
             all.extend(views.into_iter().map(|View { key, day, visit }| {
-                let key = both(key, day.is_some().into());
-                Candidate { key, patient, day, visit, weight, sought: weight }
+                let key = both(key, intake << 1 | u64::from(day.is_some()));
+                Candidate { key, patient, day, visit, weight, sought: weight, cover }
             }));
         }
         all.sort_unstable_by_key(|one| (one.key, one.patient, one.day, one.visit));
@@ -243,7 +250,7 @@ impl<'a> Search<'a> {
                 belief.ties += 1.0;
             }
         }
-        belief
+        Belief { total: belief.total * target.cover, ties: belief.ties * target.cover, ..belief }
     }
 
     /// Patients with and without demographics are summed up apart. If the tables do not join, the

@@ -64,7 +64,7 @@ pub fn deidentify_and_deliver(
     let sources = crate::prepare::for_run(request, job)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
     let mut released = match &mut record {
-        Some(record) => record.release(request, sources, stage.path(), job)?,
+        Some(record) => record.release(request, sources, &stage, job)?,
         None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
     };
     if let Some(first) = released.report.files.first_mut() {
@@ -97,9 +97,9 @@ pub fn deidentify_and_deliver(
     crosswalk.map(identity::files::CrosswalkFile::save).transpose()?;
     deliver(&released.receipt, stage.path())
         .map_err(|reason| DatasetError::Undelivered { reason })?;
-    stage.publish()?;
-    if let Some(record) = record {
-        record.close(request, &mut released);
+    match record {
+        Some(record) => record.publish(request, stage, &mut released)?,
+        None => stage.publish()?,
     }
     Ok(released)
 }

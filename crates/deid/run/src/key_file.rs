@@ -39,7 +39,7 @@ pub fn read(path: &Path) -> Result<MasterKey, KeyFileError> {
     let mut bytes = Zeroizing::new(Vec::new());
     let read = File::open(path).and_then(|file| file.take(LARGEST).read_to_end(&mut bytes));
     read.map_err(KeyFileError::for_path(path))?;
-    MasterKey::read(&bytes).map_err(KeyFileError::for_path(path))
+    Ok(MasterKey::read(&bytes).map_err(KeyFileError::for_path(path))?.stored_in(path))
 }
 
 /// Reads a key file with its table of codes, which is created if it is missing. The table stays

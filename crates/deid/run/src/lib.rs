@@ -20,7 +20,8 @@
 //!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
 //! - `discovery.rs` lists inputs for other commands, with all that was skipped (`skipped.rs`).
-//! - `study_record` remembers a study's choices, so that its releases join.
+//! - `study_record` remembers a study's choices and deliveries, so that its releases join.
+//!   `succession` carries its patients' labels from one delivery to the next.
 //! - `studies` checks that released DICOM studies are whole, and groups them by patient.
 //! - `linked.rs` and `earlier.rs` follow patients over several tables and earlier releases.
 //!   `cluster.rs` finds the tables whose passes run on Spark.
@@ -79,6 +80,7 @@ mod stage;
 mod stream;
 mod studies;
 mod study_record;
+mod succession;
 mod tables;
 #[doc(hidden)]
 pub mod temporary;
@@ -136,7 +138,7 @@ pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
 #[doc(hidden)]
-pub use study_record::confirm_trial;
+pub use study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
 pub use terms::file_keys;
 #[doc(hidden)]
 pub use verify::verify_and_measure;

@@ -14,7 +14,7 @@ use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
 use medveil_deid_core::plan::{Plan, PlanError, builtin};
 use medveil_deid_core::rules::Rules;
-use medveil_deid_core::study::{MasterKey, RecordPlace, Study};
+use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
 use medveil_schema::Schema;
@@ -53,6 +53,10 @@ pub struct RunOptions {
     pub seed: Option<[u8; 32]>,
     /// Facts about the recipient, for the risk assessment.
     pub recipient: Recipient,
+    /// Who gets the release, for the report. The study's record keeps it for later deliveries.
+    pub recipient_name: Option<String>,
+    /// What the release is for. It is kept in the same way.
+    pub purpose: Option<String>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
     /// Collects the decisions of `clean-text`.
@@ -64,7 +68,7 @@ pub struct RunOptions {
     /// The folders of earlier releases to the same recipient.
     pub earlier: Vec<PathBuf>,
     /// Makes the run a trial. It follows the study's record, but leaves its own choices in this
-    /// file, for [`confirm_trial`](crate::confirm_trial).
+    /// file, for [`deliver_trial`](crate::deliver_trial).
     #[doc(hidden)]
     pub trial: Option<PathBuf>,
 }
@@ -148,6 +152,7 @@ impl Run {
             .with_workload(options.workload)
             .reviewing_images(options.review_images)
             .explaining(options.decisions);
+        study.set_handover(Handover::new(options.recipient_name, options.purpose));
         Ok(Run {
             plan,
             key,

@@ -1,12 +1,15 @@
 //! Writes a folder that appears as a whole or not at all.
 
+use std::ffi::OsString;
+use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_errors::{Coded, message, phrase};
+use serde::{Deserialize, Serialize};
 
 use crate::own_files;
-use crate::temporary::{PrivateFolder, uninterrupted};
+use crate::temporary::{self, PrivateFolder, uninterrupted};
 
 /// A folder that is written beside its destination. If it is dropped before [`Stage::publish`],
 /// nothing is left.
@@ -15,6 +18,15 @@ pub struct Stage {
     folder: PrivateFolder,
     destination: PathBuf,
     overwrite: bool,
+}
+
+/// The folders of a stage that is published in two steps. They outlive a killed run.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Placement {
+    ready: OsString,
+    /// Where the release that it replaces is put aside.
+    old: OsString,
+    destination: OsString,
 }
 
 /// The reasons why a release cannot be written.
@@ -152,11 +164,41 @@ impl Stage {
 
     /// Like [`Stage::publish`], for an extract of raw data, which no later run may overwrite.
     pub fn publish_raw_data(self) -> Result<(), StageError> {
-        uninterrupted(|| self.move_into_place()).map_err(|error| self.write_error(error))
+        uninterrupted(|| self.move_into_place(self.path())).map_err(|error| self.write_error(error))
     }
 
-    fn move_into_place(&self) -> io::Result<()> {
-        let (staged, destination) = (self.path(), &self.destination);
+    pub(crate) fn destination(&self) -> &Path {
+        &self.destination
+    }
+
+    pub(crate) fn placement(&self) -> Placement {
+        let [ready, old] = [READY, OLD].map(|name| self.folder.sibling(name).into());
+        Placement { ready, old, destination: self.destination.clone().into() }
+    }
+
+    /// Completes the folder, and waits until it is on the disk.
+    pub(crate) fn sync(&self) -> Result<(), StageError> {
+        let synced = own_files::record(self.path()).and_then(|()| sync_tree(self.path()));
+        synced.map_err(|error| self.write_error(error))
+    }
+
+    /// Moves the folder to where only [`Placement::clean_up`] removes it.
+    pub(crate) fn make_ready(&self) -> Result<(), StageError> {
+        let rename = |()| std::fs::rename(self.path(), self.folder.sibling(READY));
+        self.synced(make_listable(self.path()).and_then(rename))
+    }
+
+    pub(crate) fn publish_ready(&self) -> Result<(), StageError> {
+        self.synced(self.move_into_place(&self.folder.sibling(READY)))
+    }
+
+    fn synced(&self, renamed: io::Result<()>) -> Result<(), StageError> {
+        self.destination.parent().into_iter().for_each(sync_folder);
+        renamed.map_err(|error| self.write_error(error))
+    }
+
+    fn move_into_place(&self, staged: &Path) -> io::Result<()> {
+        let destination = &self.destination;
         make_listable(staged)?;
         if !self.overwrite && destination.exists() {
             std::fs::remove_dir(destination)?;
@@ -167,7 +209,7 @@ impl Stage {
         // Files may have been added during the run.
         check_replaceable(destination)?;
         // The old folder is moved back if the new one cannot take its place.
-        let aside = self.folder.sibling("old");
+        let aside = self.folder.sibling(OLD);
         std::fs::rename(destination, &aside)?;
         if let Err(error) = std::fs::rename(staged, destination) {
             let _ = std::fs::rename(&aside, destination);
@@ -179,6 +221,56 @@ impl Stage {
     fn write_error(&self, error: io::Error) -> StageError {
         StageError::Write { path: self.destination.display().to_string(), error }
     }
+}
+
+impl Placement {
+    /// Whether the release has not reached its destination.
+    pub(crate) fn is_waiting(&self) -> io::Result<bool> {
+        Path::new(&self.ready).try_exists()
+    }
+
+    /// Removes a release that is still waiting, or else the one that it has replaced.
+    pub(crate) fn clean_up(&self) -> io::Result<()> {
+        let [ready, old, destination] = [&self.ready, &self.old, &self.destination].map(Path::new);
+        if ready.exists() && old.exists() && !destination.exists() {
+            std::fs::rename(old, destination)?;
+        }
+        // The paths come from a file, so no other folder may be removed by them.
+        let left = [old, ready].into_iter().filter(|path| temporary::is_sibling(path));
+        left.filter(|path| path.exists()).try_for_each(std::fs::remove_dir_all)
+    }
+}
+
+/// Waits until a folder's entries are on the disk, on the file systems that offer this.
+pub(crate) fn sync_folder(folder: &Path) {
+    let _ = File::open(folder).and_then(|folder| folder.sync_all());
+}
+
+fn sync_tree(root: &Path) -> io::Result<()> {
+    // A file system commits simultaneous requests together, which matters for many images.
+    const THREADS: usize = 32;
+    let (mut entries, mut listed) = (vec![(root.to_owned(), true)], 0);
+    while let Some((path, is_folder)) = entries.get(listed) {
+        listed += 1;
+        for entry in is_folder.then(|| path.read_dir()).transpose()?.into_iter().flatten() {
+            let entry = entry?;
+            entries.push((entry.path(), entry.file_type()?.is_dir()));
+        }
+    }
+    let sync = |entries: &[(PathBuf, bool)]| -> io::Result<()> {
+        for (path, is_folder) in entries {
+            match is_folder {
+                true => sync_folder(path),
+                false => File::options().write(true).open(path)?.sync_all()?,
+            }
+        }
+        Ok(())
+    };
+    std::thread::scope(|scope| {
+        let parts = entries.chunks(entries.len().div_ceil(THREADS).max(THREADS));
+        let threads: Vec<_> = parts.map(|part| scope.spawn(move || sync(part))).collect();
+        threads.into_iter().try_for_each(|thread| thread.join().expect("syncing does not panic"))
+    })
 }
 
 /// Refuses a folder with other files than Medveil's. Their names may identify patients, so the
@@ -209,6 +301,9 @@ fn make_listable(folder: &Path) -> io::Result<()> {
 fn make_listable(_: &Path) -> io::Result<()> {
     Ok(())
 }
+
+const READY: &str = "ready";
+const OLD: &str = "old";
 
 #[cfg(test)]
 mod tests {

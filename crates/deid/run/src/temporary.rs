@@ -84,6 +84,11 @@ pub fn remove_all(exit: impl FnOnce()) {
     exit();
 }
 
+/// Whether a path is named as a [sibling](PrivateFolder::sibling) is.
+pub(crate) fn is_sibling(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX))
+}
+
 /// Runs a step that must not be cut in half by [`remove_all`].
 pub(crate) fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
     let _open = open_folders();

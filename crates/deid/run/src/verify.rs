@@ -23,7 +23,7 @@ use crate::formats::Format;
 use crate::request::{Request, Settled};
 use crate::source::{Source, names, parts, released};
 use crate::withhold::release_readable;
-use crate::{cluster, prepare};
+use crate::{cluster, prepare, study_record};
 
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -149,6 +149,8 @@ pub fn verify_and_measure(
                 )],
             );
         } else {
+            let (study, has_register) =
+                study_record::for_repetition(study, (folder, &receipt), rerun.key, job);
             let request = Request {
                 inputs: rerun.inputs,
                 plan: &plan,
@@ -161,10 +163,12 @@ pub fn verify_and_measure(
                 language: Language::En,
                 settled: &Settled::of_receipt(&receipt),
             };
-            let outcome = repeat(&request, &receipt, folder, job).map(|(checks, measured)| {
-                conclusion = measured.filter(|_| checks.holds());
-                checks
-            });
+            let outcome = repeat(&request, (&receipt, has_register), folder, job).map(
+                |(checks, measured)| {
+                    conclusion = measured.filter(|_| checks.holds());
+                    checks
+                },
+            );
             let is_same = outcome.as_ref().is_ok_and(Verification::holds);
             if is_same || repeats(&receipt.engine) || job.check().is_err() {
                 result.checks.append(&mut outcome?.checks);
@@ -450,13 +454,17 @@ fn side_differences(
 /// Repeats the run. If the receipt leaves open how its tables were read, either way may prove it.
 fn repeat(
     request: &Request<'_>,
-    receipt: &Receipt,
+    (receipt, has_register): (&Receipt, bool),
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<(Verification, Option<Conclusion>), DatasetError> {
     let attempt = |as_stored| {
         let mut result = Verification { checks: Vec::new(), repeated_by: None };
-        let conclusion = run_again(request, as_stored, receipt, folder, job, &mut result)?;
+        let conclusion =
+            run_again(request, as_stored, (receipt, has_register), folder, job, &mut result)?;
+        if !has_register {
+            note_own_labels(&mut result);
+        }
         Ok((result, conclusion))
     };
     let holds = |(result, _): &(Verification, _)| result.holds();
@@ -468,11 +476,26 @@ fn repeat(
     attempt(true).ok().filter(holds).map_or(first, Ok)
 }
 
+/// Says that a later delivery was repeated with its own labels, for lack of the study's record.
+fn note_own_labels(result: &mut Verification) {
+    let advice = message!(
+        "study.record",
+        "they may not be enough; put the key's `.studies` folder beside it, and verify again",
+        "仅凭这些标签可能无法重现；请将 `.studies` 文件夹放回密钥旁，再重新核验"
+    );
+    let what = phrase!(
+        "without the study's record, the frozen labels are taken from the release",
+        "缺少研究记录，已固定的标签取自发布包本身"
+    );
+    let differences = Vec::from_iter((!result.holds()).then_some(advice));
+    result.add(what, differences);
+}
+
 /// Runs the plan again and compares inputs, outputs and counts.
 fn run_again(
     request: &Request<'_>,
     as_stored: bool,
-    receipt: &Receipt,
+    (receipt, has_register): (&Receipt, bool),
     folder: &Path,
     job: &Job<'_>,
     result: &mut Verification,
@@ -509,9 +532,12 @@ fn run_again(
     }
     for (then, now) in receipt.files.iter().zip(&now.files) {
         compare_file(receipt, (then, now), (folder, again.path()), result);
-        if is_inside(&then.path) {
+        if is_inside(&then.path) && has_register {
             compare_counts(receipt, (then, now), result);
         }
+    }
+    if !has_register {
+        return Ok(None);
     }
     compare_joined_figures(request, receipt, now, result);
     Ok(Document::new(&released.report, request.study).conclusion)

@@ -33,9 +33,11 @@ use medveil_deid_core::study::{NoiseKey, Record, Study};
 use medveil_risk::Linker;
 
 use crate::bind::{Binding, Fate};
-use crate::execute::{Rows, Transformed, Value, by_name, transform};
+use crate::execute::{Rows, Transformed, Value, by_name, people, transform};
 use crate::linkage::column;
+use crate::local::{Labelling, patient_key};
 use crate::reader::Reader;
+use crate::register::{Roll, RollCall, SharedLabels};
 use crate::repeated::{ChangedNumbers, Journaled, Repeated};
 
 /// The inputs of a run for one table.
@@ -132,6 +134,11 @@ pub struct Alike {
     linker: Option<Linker>,
     /// The number of tasks of a cluster that recode locally, if there are several.
     pub(super) shards: usize,
+    /// The newcomers whom this delivery holds back, sorted.
+    waiting: Vec<u64>,
+    /// The labels of the study, if they are frozen.
+    pub(super) frozen: Option<SharedLabels>,
+    roll_call: Option<RollCall>,
 }
 
 /// The facts about the people of a run, on their way between the machines of a cluster.
@@ -141,6 +148,7 @@ pub(super) struct Facts {
     noised: Option<Groups>,
     last_noisy_rank: Vec<(u64, u64)>,
     changed: ChangedNumbers,
+    waiting: Vec<u64>,
 }
 
 impl Alike {
@@ -152,6 +160,7 @@ impl Alike {
             oldest: self.oldest.keys().copied().collect(),
             noised,
             changed: self.changed.clone(),
+            waiting: self.waiting.clone(),
             last_noisy_rank: self.last_noisy_rank.iter().map(|(who, last)| (*who, *last)).collect(),
         }
     }
@@ -164,6 +173,7 @@ impl Alike {
         }
         self.last_noisy_rank.extend(facts.last_noisy_rank);
         self.changed.merge(facts.changed);
+        self.waiting.extend(facts.waiting);
     }
 
     /// Makes an empty collection. `contributions` is the highest number of records with noise that
@@ -183,6 +193,28 @@ impl Alike {
     #[doc(hidden)]
     pub fn set_shards(&mut self, shards: usize) {
         self.shards = shards;
+    }
+
+    /// Makes the tables follow the recoding of a study's delivery.
+    #[doc(hidden)]
+    pub fn follow(&mut self, labelling: &Labelling) {
+        self.waiting.clone_from(&labelling.waiting);
+        self.frozen = Some(labelling.labels.clone());
+    }
+
+    /// Lets the tables that are observed or released from now on list their patients.
+    #[doc(hidden)]
+    pub fn begin_roll(&mut self) {
+        self.roll_call = Some(RollCall::default());
+    }
+
+    #[doc(hidden)]
+    pub fn take_roll(&mut self) -> Roll {
+        self.roll_call.take().map(RollCall::finish).unwrap_or_default()
+    }
+
+    pub(super) fn roll_call(&self) -> Option<&RollCall> {
+        self.roll_call.as_ref()
     }
 
     #[doc(hidden)]
@@ -257,6 +289,11 @@ impl Alike {
         first: u64,
         done: &mut Transformed,
     ) {
+        if !self.waiting.is_empty() {
+            for (dropped, patient) in done.dropped.iter_mut().zip(people(binding, rows)) {
+                *dropped |= self.waiting.binary_search(&patient_key(patient)).is_ok();
+            }
+        }
         let people = [&self.oldest, &self.gone].iter().any(|known| !known.is_empty())
             || !self.last_noisy_rank.is_empty();
         let repeated = self.changed.of_file(terms.beside.file);

@@ -19,6 +19,7 @@
 //! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
+//! | `register` | the patients and the frozen labels of a study's deliveries |
 //! | `knowledge`, `linking` | what a recipient knows of each column; feeds the measure of risk |
 //! | `copy`, `trial`, `sample` | copies cells; samples records for a workload; samples columns |
 //! | `alike`, `repeated`, `linkage`, `contributions` | several tables in one run |
@@ -50,6 +51,8 @@ mod parquet;
 mod reader;
 mod reading;
 mod recode;
+#[doc(hidden)]
+pub mod register;
 mod release;
 mod repeated;
 mod sample;
@@ -83,9 +86,9 @@ pub use crate::generalise::Generalisation;
 #[doc(hidden)]
 pub use crate::high_ages::HighAges;
 pub use crate::linkage::{Tie, fingerprint_in};
-#[doc(hidden)]
-pub use crate::local::Tightening;
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
+#[doc(hidden)]
+pub use crate::local::{Labelling, Tightening};
 pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::description::ParquetDescription;

@@ -101,7 +101,7 @@ impl Tie {
 }
 
 /// Whether an action gives equal results for equal values, so that records can be joined by them.
-fn links(action: &str) -> bool {
+pub(super) fn links(action: &str) -> bool {
     let change = Change::of(action);
     change == Change::Kept || change.is_token()
 }

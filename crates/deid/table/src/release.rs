@@ -13,7 +13,7 @@ use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline::{self, Width};
 use medveil_deid_core::study::Record;
 
-use crate::alike::{Terms, left_out};
+use crate::alike::{Alike, Terms, left_out};
 use crate::bind::Binding;
 use crate::contributions::{self, Contributions};
 use crate::execute::{self, Rows, Transformed};
@@ -22,6 +22,7 @@ use crate::linkage::{Follow, Tie, patient_columns};
 use crate::linking::Linking;
 use crate::modelled::{Copies, CopyTest};
 use crate::outcome::TableOutcome;
+use crate::repeated::Journaled;
 use crate::trial::sample_block;
 
 /// The number of rows that feed the utility figures of a large table.
@@ -155,6 +156,9 @@ impl<'a> Executor<'a> {
         if let Some(chosen) = self.chosen {
             chosen.apply(binding, rows, &mut done, first, first_row)?;
         }
+        if let Some(journal) = Journaled::new(self.terms, first) {
+            journal.frozen_labels(binding, rows, &mut done);
+        }
         amend(&mut done);
         done.count_null_marks(binding, rows);
         let figures = self.measure(input, &records, &done);
@@ -173,6 +177,9 @@ impl<'a> Executor<'a> {
         let part = execute::assess(&self.spec, &self.followed, binding, rows, known, first);
         if let Some(linking) = &self.linking {
             linking.add(binding, rows, known, first);
+        }
+        if let Some(roll_call) = beside.alike.and_then(Alike::roll_call) {
+            roll_call.add(binding, rows, known);
         }
         if let Some(trial) = study.workload() {
             sample_block(trial, binding, rows, done, first);

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::tally::{FingerprintMap, under};
+use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::text;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
@@ -22,8 +23,9 @@ use medveil_schema::Journal;
 
 use crate::alike::{Alike, Terms, Visitor, is_kept, visit};
 use crate::bind::Binding;
-use crate::execute::{Rows, Transformed, Value};
+use crate::execute::{Rows, Transformed, Value, people};
 use crate::reader::Reader;
+use crate::register::FROZEN_LABEL;
 
 /// A column that repeats the numbers of other columns.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -234,6 +236,34 @@ impl<'a> Journaled<'a> {
                 .iter()
                 .map(|(row, new)| (*row, Some(&**new).filter(|new| !new.is_empty())));
             done.amend(column, &cells.collect::<Vec<_>>());
+        }
+    }
+
+    /// Records or replays the labels of corrected patients. They need not cover the present values,
+    /// so an auditor would take them for forged.
+    pub(super) fn frozen_labels(self, binding: &Binding, rows: &impl Rows, done: &mut Transformed) {
+        let mut corrected = Vec::new();
+        if let Some(labels) = self.terms.beside.alike.and_then(|alike| alike.frozen.as_ref()) {
+            let members = people(binding, rows).into_iter().map(|patient| labels.member(patient));
+            corrected.extend(
+                (0..).zip(members).filter_map(|(row, own)| own?.is_corrected.then_some(row)),
+            );
+        }
+        for &at in &binding.quasi_identifiers {
+            let name = format!("{}{FROZEN_LABEL}", binding.columns[at].finding.name);
+            // These need no statement, and none may excuse a raw value.
+            let counts = |row, label: &str| !["", SUPPRESSED, rows.text(row, at)].contains(&label);
+            for &row in &corrected {
+                let label = Some(done.released(binding, rows, row, at));
+                self.substitute(&name, row, label.filter(|label| counts(row, label)));
+            }
+            if self.journal.replayed_columns(self.terms.beside.file).any(|other| other == name) {
+                let stated = |row: usize| {
+                    let label = self.substitute(&name, row, None)?;
+                    counts(row, &label).then(|| (row, label.into()))
+                };
+                done.overwrite(rows, at, (0..rows.rows()).filter_map(stated));
+            }
         }
     }
 

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
@@ -38,6 +39,8 @@ pub(crate) struct Facts {
     pub(crate) omitted: Vec<(String, Message)>,
     /// For each file, the records of the source that it has.
     pub(crate) selected: BTreeMap<String, Arc<RecordSet>>,
+    /// The labels of the project's earlier deliveries, if they are frozen.
+    pub(crate) register: Option<Sealed>,
 }
 
 impl Models {

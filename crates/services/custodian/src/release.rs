@@ -43,6 +43,7 @@ use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
 use crate::project::continuation::mark_patient_index;
+use crate::project::register::frozen_class_size;
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -319,7 +320,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let mut made = run(&dataset, &patients, &purpose, identifiers, &folder, &self.settings)?;
+        let k = frozen_class_size(&plan).filter(|_| !is_preview);
+        let register = k.map(|k| self.register_before((id, version), progress, k)).transpose()?;
+        let mut made =
+            run(&dataset, &patients, &purpose, identifiers, register, &folder, &self.settings)?;
         (made.private.known, made.private.amendments) = (known, amendments);
         made.private.pins = pins;
         make_private(&folder)?;
@@ -328,6 +332,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let study = (keys.first_release(id), cohort.dataset_version);
             self.store.set_removals((id, version), study, &removals)?;
             self.write_private(id, version, &made.private)?;
+        }
+        if let Some((k, register)) = k.zip(made.register.as_ref()) {
+            self.store.set_frozen_labels((id, version), k, register)?;
         }
         self.interrupt.at(Point::Made)?;
         if made.records == 0 {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::{Assessment, Measurement};
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
@@ -18,6 +19,7 @@ use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
 use medveil_schema::{Identifiers, Lookups};
+use medveil_table::register::FROZEN_LABEL;
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
 
@@ -79,7 +81,6 @@ impl Private {
 }
 
 /// The result of a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RunResult {
     pub(crate) root: Digest,
     /// The number of patients that remain after the plan.
@@ -92,6 +93,14 @@ pub(crate) struct RunResult {
     pub(crate) utility_ppm: u32,
     pub(crate) epsilon: u64,
     pub(crate) private: Private,
+    /// For the next delivery, if labels are frozen.
+    pub(crate) register: Option<Sealed>,
+}
+
+/// What the pipeline leaves with its study.
+pub(crate) struct Findings {
+    measurement: Option<Measurement>,
+    register: Option<Sealed>,
 }
 
 /// The patients of a dataset's records, and those of them who are released.
@@ -139,6 +148,7 @@ pub(crate) fn run(
     patients: &Patients<'_>,
     purpose: &Purpose<'_>,
     identifiers: Option<Arc<Identifiers>>,
+    register: Option<Sealed>,
     out: &Path,
     settings: &Settings,
 ) -> Result<RunResult, JobError> {
@@ -146,8 +156,9 @@ pub(crate) fn run(
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
-    let facts = Facts { identifiers: identifiers.clone(), ..facts };
-    let (released, measurement) = deidentify(work.path(), &settled, facts, purpose, out, settings)?;
+    let facts = Facts { identifiers: identifiers.clone(), register, ..facts };
+    let (released, Findings { measurement, register }) =
+        deidentify(work.path(), &settled, facts, purpose, out, settings)?;
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
     check_read_back(&released, out)?;
     check_selected_numbers(&lookups, purpose.scope)?;
@@ -172,6 +183,7 @@ pub(crate) fn run(
         let fault = format!("{} of {given} records would be left out", result.suppressed);
         return Err(Reason::PlanRefused { fault }.into());
     }
+    result.register = register;
     result.patients = released_patients(dataset, patients.of, &result.private);
     Ok(result)
 }
@@ -282,7 +294,8 @@ fn check_selected_numbers(lookups: &Lookups, scope: Scope<'_>) -> Result<(), Rea
     let read = scope.schema.iter();
     let read = read.filter(|file| selection.decides_by(file) || selection.filters_rows(file));
     for file in read {
-        if let Some((path, column)) = lookups.substituted().find(|(path, _)| *path == file.path) {
+        let mut numbers = lookups.substituted().filter(|(_, name)| !name.ends_with(FROZEN_LABEL));
+        if let Some((path, column)) = numbers.find(|(path, _)| *path == file.path) {
             let fault = format!(
                 "{path}: `{column}` repeats numbers that the plan changes in another table, and \
                  the selection reads this one; give the column a rule"
@@ -345,15 +358,16 @@ fn released_patients(dataset: &Dataset, patients: &RecordPatients, private: &Pri
 pub(crate) fn deidentify(
     input: &Path,
     settled: &BTreeMap<String, Settled>,
-    facts: Facts,
+    mut facts: Facts,
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
-) -> Result<(Released, Option<Measurement>), Reason> {
+) -> Result<(Released, Findings), Reason> {
     let Purpose { release, version, plan, models, scope, keys, codes, time_ms, handover } =
         *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
+    let register = facts.register.take();
     let extract = models.extract(|file| settled.contains_key(file), facts);
     let extract = extract.with_comments_withheld(!scope.covers_notes());
     let inputs = [PathBuf::from(input)];
@@ -364,6 +378,7 @@ pub(crate) fn deidentify(
         study: &keys
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
+            .with_register(register)
             .with_extract(extract.with_withheld(scope.withheld()).with_waived(scope.waived(plan))),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
@@ -389,7 +404,8 @@ pub(crate) fn deidentify(
         }
         other => Reason::PlanFailed { fault: other.to_string() },
     })?;
-    Ok((released, request.study.measurement()))
+    let register = request.study.delivered().map(|delivered| delivered.register.clone());
+    Ok((released, Findings { measurement: request.study.measurement(), register }))
 }
 
 /// Gives the reasons in English, the language of the log.
@@ -488,6 +504,7 @@ fn measure(
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,
         epsilon: loss_of(released),
         private,
+        register: None,
     }
 }
 

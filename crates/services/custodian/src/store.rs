@@ -212,6 +212,7 @@ impl Store {
         db.execute_batch(crate::care::TABLES)?;
         db.execute_batch(crate::exports::TABLES)?;
         db.execute_batch(crate::persons::TABLES)?;
+        db.execute_batch(crate::project::register::TABLE)?;
         db.execute_batch(crate::project::removals::TABLE)?;
         db.execute_batch(crate::recovery::TABLES)?;
         db.execute_batch(crate::register::TABLES)?;

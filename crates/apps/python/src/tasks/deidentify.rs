@@ -130,6 +130,7 @@ impl Run for Deidentify {
                 "files": released.figures.files, "risk": released.figures.risk,
                 "utility": released.figures.utility, "grading": document.grading,
                 "lost_columns": document.lost_columns, "workload": document.workload,
+                "delivery": study.delivery(),
                 "verdict": released.report.verdict,
                 "conclusion": document.conclusion,
                 "draft": document.draft, "manifest": document.manifest,

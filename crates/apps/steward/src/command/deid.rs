@@ -135,6 +135,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "plan_version": plan.head.version,
             "plan_sha256": hex(&receipt.plan_sha256),
             "study": study.id(),
+            "delivery": study.delivery(),
             "day": receipt.day,
             "files": figures.files,
             "output_root": hex(&receipt.output_root),
@@ -267,6 +268,8 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
     options.require_reviewed = args.require_reviewed;
     options.seed = args.seed.as_ref().map(|seed| seed.0);
     options.recipient = args.recipient.unwrap_or_default();
+    options.recipient_name.clone_from(&args.recipient_name);
+    options.purpose.clone_from(&args.purpose);
     options.workload.clone_from(&args.workload);
     options.decisions = args.explain.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
     options.review_images = true;

@@ -19,6 +19,7 @@ pub mod assess;
 pub mod clean_text;
 pub mod deid;
 #[cfg(feature = "desk")]
+pub mod deliveries;
 pub mod desk;
 mod explanation;
 pub mod extract_summary;

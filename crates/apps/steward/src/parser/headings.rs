@@ -24,7 +24,7 @@ const COMMANDS: &[Group] = &[
     Group::new(
         "De-identification",
         "去标识化",
-        "scan review deid verify plan key assess anonymize clean-text reidentify pacs",
+        "scan review deid deliveries verify plan key assess anonymize clean-text reidentify pacs",
     ),
     Group::new("Data sharing", "数据共享", "dataset contract request project release omop vault"),
     Group::new("Patients", "患者", "patient consent care vitals"),
@@ -51,7 +51,8 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new(
         "Risk and utility",
         "风险与可用性",
-        "require_confirmed require_reviewed need earlier recipient workload seed",
+        "require_confirmed require_reviewed need earlier recipient recipient_name purpose \
+         workload seed",
     ),
     Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
     Group::new("Other output", "其他输出", "stdout refused_report steward_report trial"),

@@ -38,8 +38,9 @@ impl<'a> Check<'a> {
         let request = &schema.request();
         let report = new_report(request, reports, &details.unused_rules);
         let recoding = recoding.as_ref();
-        let Compared { loss, linked, earlier } =
+        let Compared { loss, linked, mut earlier } =
             compare_patients(schema, &report, release.patients, release.earlier, recoding)?;
+        release.succession.finish(request, earlier.as_mut(), schema.job)?;
         let report = match loss {
             Some(loss) => report.of_persons(loss),
             None => report,

@@ -48,6 +48,7 @@ pub(crate) fn run(
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
     request.study.set_measurement(None);
+    request.study.set_delivered(None);
     let inputs = Inputs::new(request, sources, record, job)?;
     let profile = Profile::new(inputs)?;
     let schema = Schema::new(profile)?;

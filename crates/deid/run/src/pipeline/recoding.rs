@@ -15,6 +15,7 @@ use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::recoding::{PatientTable, Recoded, replay};
+use crate::succession::Succession;
 
 /// After so many rehearsals the run gives up, and is refused.
 const MOST_REHEARSALS: usize = 24;
@@ -28,6 +29,7 @@ pub(super) struct Recoding<'a> {
     pub(super) of_formats: BTreeMap<&'static str, Recoded>,
     /// Whether a rehearsal was saved, which could still tighten the recoding.
     pub(super) is_unrehearsed: bool,
+    pub(super) succession: Succession,
 }
 
 /// When a recoding is rehearsed.
@@ -41,8 +43,14 @@ pub(super) enum Rehearse {
 impl<'a> Recoding<'a> {
     pub(super) fn new(bound: BoundPlan<'a>, rehearse: Rehearse) -> Result<Self, DatasetError> {
         let recodes = bound.schema.request().plan.recodes_locally();
-        let mut recoding =
-            Recoding { bound, local: None, of_formats: BTreeMap::new(), is_unrehearsed: false };
+        let succession = Succession::new(&bound.schema.request())?;
+        let mut recoding = Recoding {
+            bound,
+            local: None,
+            of_formats: BTreeMap::new(),
+            is_unrehearsed: false,
+            succession,
+        };
         if recodes {
             recoding.local = Some(recoding.solve(rehearse)?);
         } else {
@@ -58,7 +66,9 @@ impl<'a> Recoding<'a> {
             let shards = self.first_try(&[]).shards();
             self.bound.tables.alike.set_shards(shards);
         }
+        self.succession.begin_observing(&mut self.bound.tables.alike);
         let mut tables = self.observe_tables()?;
+        self.succession.end_observing(&mut self.bound.tables.alike);
         let schema = self.bound.schema;
         let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
         let mut others = Vec::new();
@@ -95,7 +105,8 @@ impl<'a> Recoding<'a> {
         let must_rehearse =
             rehearse == Rehearse::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
-        let mut tightening = self.first_try(&tables);
+        let mut tightening =
+            self.succession.constrain(self.first_try(&tables), request.plan, &schema.sources.files);
         let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
             self.is_unrehearsed = limit.is_some();
             return self.recode(tables, &tightening);
@@ -138,8 +149,21 @@ impl<'a> Recoding<'a> {
         Tightening::for_demographics(privacy, linked, records)
     }
 
-    /// On a cluster, `tables` are empty, because the observations stay there.
     fn recode(
+        &mut self,
+        tables: Vec<Observations>,
+        tightening: &Tightening,
+    ) -> Result<LocalRecoding, DatasetError> {
+        let (schema, mut local) = (self.bound.schema, self.partition(tables, tightening)?);
+        if let Some(labelling) = local.take_labelling(tightening) {
+            self.bound.tables.alike.follow(&labelling);
+            self.succession.accept(labelling, &schema.request(), &schema.sources.files)?;
+        }
+        Ok(local)
+    }
+
+    /// On a cluster, `tables` are empty, because the observations stay there.
+    fn partition(
         &self,
         tables: Vec<Observations>,
         tightening: &Tightening,
@@ -173,7 +197,9 @@ impl<'a> Recoding<'a> {
             })?;
             tables.alike.end_table(&source.name);
         }
-        Ok(tables.alike.replace_linker(None).and_then(|linker| linker.breakdown(limit)))
+        let mut linker = tables.alike.replace_linker(None).expect("the rehearsal began with one");
+        self.succession.inform(&mut linker);
+        Ok(linker.breakdown(limit))
     }
 
     /// Collects what the rules release in the quasi-identifiers of each table.

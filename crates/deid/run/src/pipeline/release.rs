@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::path::Path;
 
-use medveil_deid_core::assess::{Assessment, Measurement};
+use medveil_deid_core::assess::{Assessment, Knowledge, Measurement};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Privacy};
@@ -29,6 +29,7 @@ use crate::records::{Changes, Task};
 use crate::request::Request;
 use crate::review::Review;
 use crate::source::Source;
+use crate::succession::Succession;
 use crate::terms::FileTerms;
 use crate::{intake, measurement, notes, tables};
 
@@ -45,6 +46,7 @@ pub(super) struct Release<'a> {
     pub(super) recoding: Option<LocalRecoding>,
     pub(super) earlier: EarlierReleases,
     pub(super) measurement: Measurement,
+    pub(super) succession: Succession,
     is_unrehearsed: bool,
 }
 
@@ -152,6 +154,7 @@ impl<'a> Writer<'a> {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
         recoding.bound.tables.alike.replace_linker(Some(Linker::new(plan, study)));
+        recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.alike);
         Writer {
             recoding,
             folder,
@@ -242,11 +245,13 @@ impl<'a> Writer<'a> {
     fn finish(self, listing: Listing) -> Release<'a> {
         let Writer { recoding, folder, columns, used_rules, joins, patients, mut details, .. } =
             self;
-        let Recoding { bound, local, of_formats, is_unrehearsed } = recoding;
+        let Recoding { bound, local, of_formats, is_unrehearsed, mut succession } = recoding;
         let BoundPlan { schema, formats, earlier, mut tables } = bound;
         let request = &schema.request();
         let (mut reports, files) = listing.finish();
-        let linker = tables.alike.replace_linker(None).expect("the writer began with one");
+        let mut linker = tables.alike.replace_linker(None).expect("the writer began with one");
+        succession.end_writing(&mut tables.alike);
+        succession.inform(&mut linker);
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
         let shifts = crate::shifts::warning(request.plan, &schema.extract, &reports);
         if let Some(first) = reports.first_mut() {
@@ -260,6 +265,7 @@ impl<'a> Writer<'a> {
         let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();
         formats.add_warnings(&mut reports);
         let mut others = formats.finish();
+        let of_tables = measurement.grade(Knowledge::Demographics).copied();
         for (name, patients) in &mut others {
             let is_blank = of_formats.get(name).is_some_and(|recoded| recoded.is_blank);
             if is_blank && patients.assessment.identified.is_empty() {
@@ -274,6 +280,10 @@ impl<'a> Writer<'a> {
                 reports.push(report);
             }
         }
+        if of_formats.values().any(|recoded| !recoded.is_blank) {
+            succession.regrade_formats(&mut measurement, of_tables);
+        }
+        succession.count_former_patients(&mut reports);
         details.unused_rules = idle_rules(request.plan, Vec::from_iter(columns), &others);
         details.unused_rules.retain(|rule| !used_rules.contains(rule));
         let recoding = local;
@@ -288,6 +298,7 @@ impl<'a> Writer<'a> {
             recoding,
             earlier,
             measurement,
+            succession,
             is_unrehearsed,
         }
     }

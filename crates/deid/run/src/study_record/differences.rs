@@ -222,10 +222,14 @@ pub(super) fn of_earlier_releases(receipt: &Receipt) -> Vec<Message> {
 }
 
 /// Tells that a built-in plan has a later version, or that the rules have changed.
-pub(super) fn of_plan_version(record: &Record, choices: &Choices) -> Option<Message> {
+pub(super) fn of_plan_version(
+    record: &Record,
+    choices: &Choices,
+    is_frozen: bool,
+) -> Option<Message> {
     let UsedPlan { name: plan, version, rules, .. } = &choices.plan;
     let mut used = record.plans.iter().filter(|old| old.name == *plan);
-    if let Some(old) = used.clone().find(|old| old.rules != *rules) {
+    if let Some(old) = used.clone().find(|old| old.rules != *rules && !is_frozen) {
         let old = old.version;
         return Some(phrase!(
             "the study also has releases under version {old} of this plan, whose ages and other \
@@ -240,9 +244,11 @@ pub(super) fn of_plan_version(record: &Record, choices: &Choices) -> Option<Mess
     (newest > *version).then(|| {
         phrase!(
             "the study stays on {plan}@{version}, so that its releases join; to get the \
-             corrections of leaks and losses, name {plan}@{newest}",
+             corrections of leaks and losses, run once with --plan {plan}@{newest} --earlier \
+             LAST_RELEASE",
             "为使各次发布能够关联，本研究沿用 {plan}@{version}；\
-             如需采用对泄露和损失的修正，请指定 {plan}@{newest}"
+             如需采用对泄露和损失的修正，请用 --plan {plan}@{newest} --earlier 上次的发布包 \
+             运行一次"
         )
     })
 }

@@ -1,33 +1,34 @@
 //! The file of a study's record. The records of `hospital.key` are in `hospital.key.studies`.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::input;
-use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_errors::{io_error, phrase};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::choices::Choices;
 use super::record::Record;
+use crate::error::DatasetError;
 use crate::key_file;
+use crate::stage::sync_folder;
 
 pub(super) struct RecordFile {
     path: PathBuf,
-    study: String,
+    study: Study,
     key_commitment: String,
-    /// The record can release a column, so only the key holder may write it.
-    authenticator: Prf,
 }
 
 /// What is in a record's place.
 pub(super) enum Found {
     Nothing,
-    Record(Record),
+    Record(Box<Record>),
     /// The record of another key or study.
     Foreign,
     Damaged,
@@ -35,28 +36,48 @@ pub(super) enum Found {
     Newer,
 }
 
+/// Another run has kept its turn for five seconds.
+pub(super) struct Busy;
+
 impl RecordFile {
     /// `None` if the key is not in a regular file, but for example in a pipe.
     pub(super) fn new(key_path: &Path, key: &MasterKey, study: &str) -> Option<RecordFile> {
-        // All links to one key share its records.
-        let mut folder =
-            key_path.canonicalize().ok().filter(|path| path.is_file())?.into_os_string();
-        folder.push(FOLDER_SUFFIX);
         // The digest tells apart names that a file system takes for equal, or cannot store.
         let is_safe = |letter: &char| letter.is_alphanumeric() || *letter == '-';
         let readable: String = study.chars().filter(is_safe).take(40).collect();
         let name = format!("{readable}_{}.json", hex(&Sha256::digest(study)[..8]));
         Some(RecordFile {
-            path: Path::new(&folder).join(name),
-            study: study.to_owned(),
+            path: folder_of(key_path)?.join(name),
+            study: Study::new(key, study, Suite::International, None),
             key_commitment: hex(&key.commitment()),
-            authenticator: Study::new(key, study, Suite::International, None)
-                .prf(&["study-record"]),
         })
+    }
+
+    /// The studies that the files beside a key name.
+    pub(super) fn studies(key_path: &Path) -> BTreeSet<String> {
+        let entries = folder_of(key_path).and_then(|folder| folder.read_dir().ok());
+        let paths = entries.into_iter().flatten().flatten().map(|entry| entry.path());
+        let is_record = |path: &PathBuf| {
+            path.is_file() && path.extension().is_some_and(|it| it == "json" || it == "next")
+        };
+        let study = |path: PathBuf| Some(read_json(&path)?["study"].as_str()?.to_owned());
+        paths.filter(is_record).filter_map(study).collect()
     }
 
     pub(super) fn path(&self) -> &Path {
         &self.path
+    }
+
+    pub(super) fn sibling(&self, extension: &str) -> PathBuf {
+        self.path.with_extension(extension)
+    }
+
+    pub(super) fn study(&self) -> &Study {
+        &self.study
+    }
+
+    pub(super) fn error(&self, error: io::Error) -> DatasetError {
+        DatasetError::File { file: self.path.display().to_string(), error }
     }
 
     pub(super) fn read(&self) -> Found {
@@ -70,73 +91,86 @@ impl RecordFile {
     }
 
     fn parse(&self) -> Option<Found> {
-        let bytes = fs::read(&self.path).ok()?;
-        let mut file: Value = serde_json::from_str(&input::decode(&bytes).ok()?).ok()?;
+        let mut file = read_json(&self.path)?;
         let version: u32 = file["format"].as_str()?.strip_prefix(FORMAT)?.parse().ok()?;
         if version > VERSION {
             return Some(Found::Newer);
         }
         let mac = file.as_object_mut()?.remove("mac")?;
-        let is_own = file["study"].as_str()? == self.study
+        let is_own = file["study"].as_str()? == self.study.id()
             && file["key_commitment"].as_str()? == self.key_commitment;
         // A record in which only these two fields are damaged is still this study's.
-        file["study"] = self.study.as_str().into();
+        file["study"] = self.study.id().into();
         file["key_commitment"] = self.key_commitment.as_str().into();
         if mac == self.mac(&mut file) {
-            return Record::deserialize(&file["choices"]).ok().map(Found::Record);
+            let history = Option::deserialize(&file["history"]).ok()?.unwrap_or_default();
+            let record = Record { history, ..Record::deserialize(&file["choices"]).ok()? };
+            return Some(Found::Record(Box::new(record)));
         }
         (!is_own).then_some(Found::Foreign)
     }
 
-    /// Adds a release and the earlier ones that it names. Returns the record without the former.
-    pub(super) fn add(&self, earlier: &[Choices], choices: &Choices) -> io::Result<Record> {
-        let lock = self.lock();
-        let stored = match self.read() {
-            Found::Record(record) => record,
+    /// The record to add to. An unusable one is set aside, so the caller must hold the lock.
+    pub(super) fn read_to_replace(&self) -> io::Result<Record> {
+        match self.read() {
+            Found::Record(record) => Ok(*record),
+            Found::Nothing => Ok(Record::default()),
+            Found::Foreign | Found::Damaged => self.set_aside().map(|()| Record::default()),
             Found::Newer => {
-                return Err(io_error(phrase!(
-                    "it is from a later version",
-                    "该记录由更新的版本生成"
-                )));
+                Err(io_error(phrase!("it is from a later version", "该记录由更新的版本生成")))
             }
-            Found::Foreign | Found::Damaged if lock.is_ok() => {
-                self.set_aside().map(|()| Record::default())?
-            }
-            _ => Record::default(),
-        };
-        let mut before = stored.clone();
-        before.add_earlier(earlier);
-        let mut after = before.clone();
-        after.add(choices);
-        match lock.and_then(|_lock| self.write(&after)) {
-            // A record that has all choices already may lie in a read-only folder.
-            Err(error) if !after.has_choices_of(&stored) => Err(error),
-            _ => Ok(before),
         }
+    }
+
+    /// `None` if it is missing.
+    pub(super) fn read_register(&self, id: &str) -> Option<Sealed> {
+        // The id may come from a receipt.
+        let is_id = id.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let bytes = is_id.then(|| fs::read(self.registers().join(id)).ok())??;
+        Some(Sealed::from_bytes(bytes)).filter(|register| register.id() == id)
+    }
+
+    pub(super) fn write_register(&self, register: &Sealed) -> io::Result<()> {
+        let id = register.id();
+        if id.is_empty() || self.read_register(&id).as_ref() == Some(register) {
+            return Ok(());
+        }
+        fs::create_dir_all(self.registers())?;
+        write_synced(&self.registers().join(id), register.as_bytes())
+    }
+
+    /// Removes all other registers, unless a record that was set aside may need them.
+    pub(super) fn keep_registers(&self, ids: &BTreeSet<&str>) {
+        let all = fs::read_dir(self.registers()).ok().filter(|_| !self.sibling("old1").exists());
+        for entry in all.into_iter().flatten().flatten() {
+            if !ids.contains(&*entry.file_name().to_string_lossy()) {
+                let _ = fs::remove_file(entry.path());
+            }
+        }
+    }
+
+    fn registers(&self) -> PathBuf {
+        self.sibling("registers")
     }
 
     /// Lets runs that end together record their choices one after the other. It locks the key file,
     /// so that a run that fails later has created nothing.
-    pub(super) fn wait_for_turn(&self) -> Option<File> {
+    pub(super) fn wait_for_turn(&self) -> Result<Option<File>, Busy> {
         // Elsewhere, a lock would keep other runs from reading the key.
-        let key = self.path.parent().filter(|_| cfg!(unix))?.with_extension("");
-        let key = File::open(key).ok()?;
+        let key = self.path.parent().filter(|_| cfg!(unix)).map(|folder| folder.with_extension(""));
+        let Some(key) = key.and_then(|key| File::open(key).ok()) else { return Ok(None) };
         // The wait is bounded, because the other run may be writing to a pipe that waits for us.
         for _ in 0..500 {
             match key.try_lock() {
                 Err(TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(10)),
-                result => return result.ok().map(|()| key),
+                result => return Ok(result.ok().map(|()| key)),
             }
         }
-        None
-    }
-
-    pub(super) fn check_writable(&self) -> io::Result<()> {
-        self.lock().map(drop)
+        Err(Busy)
     }
 
     /// Without the lock, one of two simultaneous runs could undo the other's update.
-    fn lock(&self) -> io::Result<File> {
+    pub(super) fn lock(&self) -> io::Result<File> {
         let path = self.path.with_file_name("lock");
         fs::create_dir_all(path.parent().unwrap_or(&path))?;
         let file = OpenOptions::new().append(true).create(true).open(path)?;
@@ -150,24 +184,25 @@ impl RecordFile {
         fs::rename(&self.path, free.unwrap_or_default())
     }
 
-    fn write(&self, record: &Record) -> io::Result<()> {
+    /// Writes a record to this file's path or a sibling.
+    pub(super) fn write(&self, record: &Record, path: &Path) -> io::Result<()> {
+        // Earlier programs would drop the registers, and can still continue a study without any.
+        let version = if record.history.registers().is_empty() { 1 } else { VERSION };
         let mut content = json!({
-            "format": format!("{FORMAT}{VERSION}"),
-            "study": self.study,
+            "format": format!("{FORMAT}{version}"),
+            "study": self.study.id(),
             "key_commitment": self.key_commitment,
             "choices": record,
+            "history": record.history,
         });
         content["mac"] = self.mac(&mut content).into();
-        let new = self.path.with_extension("new");
-        let mut file = File::create(&new)?;
-        file.write_all(format!("{content:#}\n").as_bytes())?;
-        file.sync_all()?;
-        fs::rename(new, &self.path)
+        write_synced(path, format!("{content:#}\n").as_bytes())
     }
 
+    /// The record can release a column, so only the key holder may write it.
     fn mac(&self, content: &mut Value) -> String {
         content.sort_all_objects();
-        hex(&self.authenticator.tag(&[content.to_string().as_bytes()]))
+        hex(&self.study.prf(&["study-record"]).tag(&[content.to_string().as_bytes()]))
     }
 }
 
@@ -178,10 +213,33 @@ pub(crate) fn is_folder_of_records(path: &Path) -> bool {
         && key_file::holds_secret(&path.with_extension(""))
 }
 
+/// Replaces a file as a whole, and waits until it is on the disk.
+pub(super) fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let new = path.with_extension("new");
+    let mut file = File::create(&new)?;
+    file.write_all(bytes)?;
+    file.sync_all()?;
+    fs::rename(new, path)?;
+    // The folder itself may be new.
+    path.ancestors().skip(1).take(2).for_each(sync_folder);
+    Ok(())
+}
+
+/// All links to one key share its records.
+fn folder_of(key_path: &Path) -> Option<PathBuf> {
+    let mut folder = key_path.canonicalize().ok().filter(|path| path.is_file())?.into_os_string();
+    folder.push(FOLDER_SUFFIX);
+    Some(folder.into())
+}
+
+fn read_json(path: &Path) -> Option<Value> {
+    serde_json::from_str(&input::decode(&fs::read(path).ok()?).ok()?).ok()
+}
+
 pub(super) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 const FOLDER_SUFFIX: &str = ".studies";
 const FORMAT: &str = "medveil-study-v";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;

@@ -2,51 +2,71 @@
 //!
 //! Pseudonyms and date shifts depend on the key and the study, but also on what a run infers from
 //! its input: the patient's key, the space of each key, and the links between numbers. The record
-//! keeps these alike from one release to the next. It holds no patient data and no secret.
+//! keeps these alike from one release to the next. It also lists the deliveries. What it holds of
+//! patients is sealed under the key.
 //!
 //! | module | job |
 //! |---|---|
 //! | `choices` | what one release has chosen, read from its receipt |
 //! | `record`, `file` | the choices of all releases, and their file beside the key |
+//! | `history`, `notices` | the deliveries, and what the steward is told of each |
+//! | `register` | finds the register of patients and labels that a run follows |
+//! | `commit` | publishes a release and its record in one step |
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
+mod commit;
 mod common_days;
 mod differences;
 mod digits;
 mod file;
+mod history;
 mod matching;
+mod notices;
 mod record;
+mod register;
 mod schema;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use medveil_deid_core::delivery::Labels;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::{COMMON_DAYS, Contradiction, Receipt};
 use medveil_deid_core::rules::Rules;
-use medveil_deid_core::study::{MasterKey, Study};
+use medveil_deid_core::study::{Handover, MasterKey, Study};
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::Warning;
 use medveil_schema::{Index, Indexer, Inference, Schema, Table};
 use serde_json::{Value, json};
 
 use self::choices::{Choices, DIGITS_KEY};
+use self::commit::Addition;
+pub use self::commit::{deliver_trial, trial_delivery};
 pub(crate) use self::common_days::finish_repeated;
 pub(crate) use self::file::is_folder_of_records;
-use self::file::{Found, RecordFile};
+use self::file::{Busy, Found, RecordFile, hex};
+use self::history::Entry;
+pub use self::history::{Delivery, StudyHistory};
 use self::record::Record;
+use self::register::Start;
+pub(crate) use self::register::for_repetition;
 use self::schema::{Followed, Follower};
 use crate::check::{Findings, Samples};
 use crate::error::DatasetError;
 use crate::request::{Released, Request};
 use crate::schema::Tables;
 use crate::source::{Source, Sources};
-use crate::{cluster, key_file, prepare, withhold};
+use crate::stage::Stage;
+use crate::succession::earlier::read_receipt;
+use crate::{key_file, prepare, spool, succession, withhold};
+
+/// A release with frozen labels waits ten minutes for its turn.
+const MOST_WAITS: u32 = 120;
 
 /// What one run knows of its study's earlier releases.
 pub(crate) struct StudyRecord {
@@ -59,6 +79,7 @@ pub(crate) struct StudyRecord {
     /// About the stored record, if it is unusable.
     warning: Option<Message>,
     followed: Mutex<Followed>,
+    start: Start,
     /// Held from the last look at the stored record until the release is recorded.
     turn: Option<File>,
 }
@@ -84,55 +105,140 @@ impl StudyRecord {
             None => (Record::default(), None),
         };
         record.add_earlier(&earlier);
+        let (given, kept) = (study.handover(), &record.history);
+        let recipient = given.recipient.or_else(|| kept.recipient.clone());
+        study
+            .set_handover(Handover::new(recipient, given.purpose.or_else(|| kept.purpose.clone())));
         Ok(Some(StudyRecord {
             file,
             earlier,
             record,
             warning,
             followed: Mutex::default(),
+            start: Start::default(),
             turn: None,
         }))
     }
 
-    /// Writes the release into the empty `folder`. If a simultaneous run has meanwhile recorded
-    /// other choices, the release is made once more, and follows those.
+    /// Writes the release into its stage. If a simultaneous run has meanwhile recorded a delivery,
+    /// the release is made once more, and follows that.
     pub(crate) fn release(
         &mut self,
         request: &Request<'_>,
         sources: Sources,
-        folder: &Path,
+        stage: &Stage,
         job: &Job<'_>,
     ) -> Result<Released, DatasetError> {
         // A cluster has already written its parts in their place.
-        let can_repeat = cluster::of(&sources.files).is_none()
-            && request.inputs.iter().all(|input| input.is_file() || input.is_dir());
-        let released = self.attempt(request, sources, folder, job)?;
-        self.turn = self.file.as_ref().and_then(RecordFile::wait_for_turn);
+        let is_kept =
+            |input: &PathBuf| input.is_file() || input.is_dir() || spool::given(input).is_some();
+        let can_repeat = sources.files.iter().all(|source| source.spread().is_none())
+            && request.inputs.iter().all(is_kept);
+        let mut released = self.deliver(request, (sources, can_repeat), stage.path(), job)?;
+        let has_labels = request.study.delivered().is_some_and(|own| own.has_labels);
+        self.turn = self.wait_for_turn(request, has_labels, job)?;
         let latest = StudyRecord::open(request).ok().flatten();
-        let Some(latest) = latest.filter(|latest| can_repeat && latest.record != self.record)
-        else {
-            return Ok(released);
-        };
-        let choices = self.choices(request, &released.receipt);
-        if differences::find(&latest.record, &choices) == differences::find(&self.record, &choices)
-        {
-            return Ok(released);
+        if let Some(latest) = latest.filter(|latest| latest.record != self.record) {
+            let choices = self.choices(request, &released.receipt);
+            let differences = |record: &Record| differences::find(record, &choices);
+            let is_affected = request.rules().freezes_labels
+                || differences(&latest.record) != differences(&self.record);
+            if is_affected && can_repeat {
+                *self = StudyRecord { turn: self.turn.take(), ..latest };
+                withhold::clear(stage.path())?;
+                let sources = prepare::for_run(request, job)?;
+                released = self.deliver(request, (sources, true), stage.path(), job)?;
+            } else if has_labels {
+                return Err(succession::stop(request, commit::overtaken()));
+            }
         }
-        *self = StudyRecord { turn: self.turn.take(), ..latest };
-        withhold::clear(folder)?;
-        self.attempt(request, prepare::for_run(request, job)?, folder, job)
+        if has_labels {
+            self.check_recordable(request, stage, &released.receipt)?;
+        }
+        Ok(released)
     }
 
-    fn attempt(
-        &self,
+    /// Makes the next delivery. A second run on the same export takes the place of the last one, if
+    /// that was a draft or is only repeated.
+    fn deliver(
+        &mut self,
         request: &Request<'_>,
-        sources: Sources,
+        (mut sources, can_repeat): (Sources, bool),
         folder: &Path,
         job: &Job<'_>,
     ) -> Result<Released, DatasetError> {
+        let may_be_replaced = |last: &&Entry| {
+            last.register.is_some()
+                && last.input_bytes == input_bytes(&sources)
+                && (last.delivery.draft || last.plan_sha256 == hex(&request.plan.digest()))
+                && self.earlier.iter().all(|named| named.release != last.delivery.release)
+        };
+        let last = self.record.history.entries.last().filter(may_be_replaced).cloned();
+        if let Some(last) = last.filter(|_| can_repeat && request.rules().freezes_labels) {
+            let released = self.attempt(request, (sources, true), folder, job)?;
+            let entry = self.entry(request, &released);
+            if entry.repeats(&last) || last.delivery.draft && entry.input_root == last.input_root {
+                return Ok(released);
+            }
+            withhold::clear(folder)?;
+            sources = prepare::for_run(request, job)?;
+        }
+        self.attempt(request, (sources, false), folder, job)
+    }
+
+    fn attempt(
+        &mut self,
+        request: &Request<'_>,
+        (sources, replaces): (Sources, bool),
+        folder: &Path,
+        job: &Job<'_>,
+    ) -> Result<Released, DatasetError> {
+        self.start = Start::new((&self.record, self.file.as_ref()), replaces, request, job)?;
+        self.start.input_bytes = input_bytes(&sources);
         let study = request.study.clone().following(self.record.precedent(request, &sources.files));
+        let study = study.with_register(Some(self.start.register.clone()));
         let request = Request { study: &study, ..*request };
         withhold::release_readable(&request, sources, Some(self), folder, job)
+    }
+
+    /// A release with frozen labels must not leave without its turn, so it waits longer.
+    fn wait_for_turn(
+        &self,
+        request: &Request<'_>,
+        has_labels: bool,
+        job: &Job<'_>,
+    ) -> Result<Option<File>, DatasetError> {
+        let Some(file) = &self.file else { return Ok(None) };
+        for _ in (0..MOST_WAITS).take_while(|waits| *waits == 0 || job.check().is_ok()) {
+            match file.wait_for_turn() {
+                Err(Busy) if has_labels => {}
+                turn => return Ok(turn.ok().flatten()),
+            }
+        }
+        let reason = message!(
+            "study.busy",
+            "another run with this key is still delivering its release; run again after it",
+            "使用同一密钥的另一次运行仍在交付；请待其结束后重新运行"
+        );
+        Err(succession::stop(request, reason))
+    }
+
+    /// Refuses frozen labels that would contradict the record, now or in the next delivery.
+    fn check_recordable(
+        &self,
+        request: &Request<'_>,
+        stage: &Stage,
+        receipt: &Receipt,
+    ) -> Result<(), DatasetError> {
+        let is_continued = self.start.id().has_labels && request.earlier.is_empty();
+        if let Some(file) = self.file.as_ref().filter(|_| is_continued) {
+            file.lock().map_err(|error| file.error(error))?;
+        }
+        let is_trial = request.study.record_place().is_some_and(|place| place.trial.is_some());
+        if is_trial || !succession::is_named(request) {
+            return Ok(());
+        }
+        self.start.check_neighbours(request, (stage.destination(), receipt))
     }
 
     /// The schema to release with, and what the check has found in it.
@@ -172,6 +278,7 @@ impl StudyRecord {
 
     /// Adds what `--earlier` and a repeated run need beyond the schema.
     pub(crate) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
+        self.start.add_to_receipt(utility, first);
         let followed = self.followed();
         if request.rules().checks_release && !followed.digits.is_empty() {
             utility[first][DIGITS_KEY] = json!(followed.digits);
@@ -181,26 +288,39 @@ impl StudyRecord {
         }
     }
 
-    /// Records a release that is in place, and adds the warnings for the steward.
-    pub(crate) fn close(self, request: &Request<'_>, released: &mut Released) {
-        let choices = self.choices(request, &released.receipt);
+    /// Puts a release in place and records it. Then adds the warnings for the steward.
+    pub(crate) fn publish(
+        self,
+        request: &Request<'_>,
+        stage: Stage,
+        released: &mut Released,
+    ) -> Result<(), DatasetError> {
+        let addition = self.addition(request, released);
+        let Addition { choices, entry, .. } = &addition;
+        let is_frozen = request.study.delivery().is_some_and(|own| own.labels == Labels::Frozen);
         let mut notices = Vec::from_iter(self.warning.clone());
-        notices.extend(differences::of_plan_version(&self.record, &choices));
+        notices.extend(notices::warnings(&addition, &self.record.history, request));
+        notices.extend(differences::of_plan_version(&self.record, choices, is_frozen));
         let mut notes = std::mem::take(&mut self.followed().notes);
-        notes.extend(differences::of_unstated_rules(&self.record, request.plan, &choices));
-        let mut found = differences::find(&self.record, &choices);
-        match self.save(request, &choices) {
-            Ok(Some(latest)) if latest != self.record => {
-                let mut more = differences::find(&latest, &choices);
+        notes.extend(differences::of_unstated_rules(&self.record, request.plan, choices));
+        notes.extend(notices::summary(entry, request));
+        let mut found = differences::find(&self.record, choices);
+        match self.file_to_add_to(request, &addition) {
+            Ok(Some(file)) => {
+                let mut more = differences::find(&addition.commit(file, Some(&stage))?, choices);
                 more.retain(|difference| !found.contains(difference));
                 found.append(&mut more);
             }
-            Ok(_) => {}
-            Err(reason) => notices.push(phrase!(
-                "the study's choices were not recorded ({reason}); name this release with \
-                 --earlier in the next run, so that the two join",
-                "未能保存研究记录（{reason}）；下次运行时请用 --earlier 指定本发布包，以便两者关联"
-            )),
+            Ok(None) => stage.publish()?,
+            Err(reason) => {
+                stage.publish()?;
+                notices.push(phrase!(
+                    "the study's choices were not recorded ({reason}); name all its releases with \
+                     --earlier in the next run, so that they join and keep their labels",
+                    "未能保存研究记录（{reason}）；下次运行时请用 --earlier 指定历次发布包，\
+                     以便相互关联并沿用标签"
+                ));
+            }
         }
         found.extend(differences::of_zeros(&self.followed().misspelt));
         found.extend(differences::of_earlier_releases(&released.receipt));
@@ -209,30 +329,64 @@ impl StudyRecord {
             (Warning::STUDY_RECORD, notices),
             (Warning::STUDY_FOLLOWED, notes),
         ];
-        let Some(first) = released.report.files.first_mut() else { return };
+        let Some(first) = released.report.files.first_mut() else { return Ok(()) };
         for (code, messages) in all {
             let warn = |text: Message| Warning { code, words: text.into() };
             first.warnings.extend(messages.into_iter().map(warn));
         }
+        Ok(())
     }
 
-    /// Returns the record as it was just before this release, if that was read again.
-    fn save(&self, request: &Request<'_>, choices: &Choices) -> Result<Option<Record>, Message> {
+    /// `None` if there is nothing to record. A trial leaves its addition in its own file.
+    fn file_to_add_to(
+        &self,
+        request: &Request<'_>,
+        addition: &Addition,
+    ) -> Result<Option<&RecordFile>, Message> {
         let Some(place) = request.study.record_place() else { return Ok(None) };
         let Some(file) = &self.file else {
             return Err(phrase!("the key is not in a regular file", "密钥不在普通文件中"));
         };
-        let saved = match &place.trial {
-            Some(trial) if trial.exists() && read_trial(trial).is_none() => {
+        let is_writable = file.lock().map(drop);
+        let is_known = || {
+            let mut after = self.record.clone();
+            after.add(&addition.choices);
+            self.earlier.is_empty() && after.has_choices_of(&self.record)
+        };
+        let found = match &place.trial {
+            Some(trial) if trial.exists() && Addition::read(trial).is_err() => {
                 Err(std::io::ErrorKind::AlreadyExists.into())
             }
-            Some(trial) => file.check_writable().and_then(|()| {
-                let pending = (request.study.id(), &self.earlier, choices);
-                std::fs::write(trial, serde_json::to_vec(&pending)?).map(|()| None)
-            }),
-            None => file.add(&self.earlier, choices).map(Some),
+            Some(trial) => {
+                std::fs::write(trial, json!(addition).to_string()).and(is_writable).map(|()| None)
+            }
+            // A record that has all choices already may lie in a read-only folder.
+            None if is_writable.is_err() && addition.entry.register.is_none() && is_known() => {
+                Ok(None)
+            }
+            None => is_writable.map(|()| Some(file)),
         };
-        saved.map_err(|error| phrase!("{}: {error}", "{}：{error}", file.path().display()))
+        found.map_err(|error| phrase!("{}: {error}", "{}：{error}", file.path().display()))
+    }
+
+    fn addition(&self, request: &Request<'_>, released: &Released) -> Addition {
+        let Handover { recipient, purpose, .. } = request.study.handover();
+        let left = request.study.delivered().map(|own| own.register.clone());
+        Addition {
+            study: request.study.id().to_owned(),
+            earlier: self.earlier.clone(),
+            choices: self.choices(request, &released.receipt),
+            recipient,
+            purpose,
+            entry: self.entry(request, released),
+            registers: [self.start.register.clone()].into_iter().chain(left).collect(),
+            after: self.record.history.last_release().map(str::to_owned),
+            replaces: self.start.replaces,
+        }
+    }
+
+    fn entry(&self, request: &Request<'_>, released: &Released) -> Entry {
+        Entry::new(request, released, (&self.record.history, &self.start))
     }
 
     fn choices(&self, request: &Request<'_>, receipt: &Receipt) -> Choices {
@@ -254,18 +408,8 @@ impl StudyRecord {
     }
 }
 
-/// Adds the choices of a [trial](crate::RunOptions::trial) to the record beside its key, once its
-/// release is delivered. If the record cannot be written, the trial has already warned of that.
-#[doc(hidden)]
-pub fn confirm_trial(key_path: &Path, trial: &Path) -> Option<()> {
-    let (study, earlier, choices) = read_trial(trial)?;
-    let file = RecordFile::new(key_path, &key_file::read(key_path).ok()?, &study)?;
-    file.add(&earlier, &choices).ok().map(drop)
-}
-
-/// A trial's study, the earlier releases that it named, and its own choices.
-fn read_trial(path: &Path) -> Option<(String, Vec<Choices>, Choices)> {
-    serde_json::from_slice(&std::fs::read(path).ok()?).ok()
+fn input_bytes(sources: &Sources) -> u64 {
+    sources.files.iter().map(|source| source.size).sum()
 }
 
 /// The highest version of a plan that a study has used: in the `earlier` releases, or else by its
@@ -293,8 +437,9 @@ fn stored_record(
     can_rebuild: bool,
 ) -> Result<(Record, Option<Message>), DatasetError> {
     let path = file.path().display().to_string();
+    commit::recover(file).map_err(|error| file.error(error))?;
     let error = match file.read() {
-        Found::Record(record) => return Ok((record, None)),
+        Found::Record(record) => return Ok((*record, None)),
         Found::Nothing => return Ok((Record::default(), None)),
         Found::Foreign => {
             let warning = phrase!(
@@ -329,10 +474,8 @@ fn stored_record(
 }
 
 fn receipts(folders: &[PathBuf], study: &str) -> impl Iterator<Item = Receipt> {
-    let read = |folder: &PathBuf| {
-        Receipt::parse(&std::fs::read_to_string(folder.join("receipt.json")).ok()?).ok()
-    };
-    folders.iter().filter_map(read).filter(move |receipt| receipt.study == study)
+    let all = folders.iter().filter_map(|folder| read_receipt(folder));
+    all.filter(move |receipt| receipt.study == study)
 }
 
 fn is_authentic(receipt: &Receipt, key: &MasterKey) -> bool {

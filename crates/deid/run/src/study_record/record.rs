@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::choices::{Choices, FORMATS, UsedPlan, conflict, is_protected, origin, patient_column};
 use super::digits::Digits;
+use super::history::History;
 use super::matching::{Match, Matches, Naming};
 use crate::request::Request;
 use crate::source::Source;
@@ -20,6 +21,9 @@ use crate::source_dictionary::{headers, is_blank, updated};
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) releases: BTreeSet<String>,
+    /// It is stored beside the choices.
+    #[serde(skip)]
+    pub(super) history: History,
     pub(super) plans: Vec<UsedPlan>,
     pub(super) formats: Vec<Origin>,
     /// The formats that have supplied the canonical ids of a release.

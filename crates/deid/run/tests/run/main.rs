@@ -5,6 +5,7 @@
 mod check;
 mod common;
 mod confirmation;
+mod deliveries;
 mod differences;
 mod extracts;
 mod fhir_content;

@@ -21,13 +21,13 @@ use crate::common::runs;
 const PLAN: &str = "hipaa-limited-data-set";
 
 /// A file's name and text.
-type Input = (&'static str, String);
+pub(crate) type Input = (&'static str, String);
 
 /// A folder with a key, and a plan. The release `NAME` is made of `NAME.in`.
-struct Hospital(tempfile::TempDir, &'static str);
+pub(crate) struct Hospital(tempfile::TempDir, &'static str);
 
 impl Hospital {
-    fn new() -> Hospital {
+    pub(crate) fn new() -> Hospital {
         let hospital = Hospital(tempfile::tempdir().unwrap(), PLAN);
         hospital.set_key(7);
         hospital
@@ -43,30 +43,30 @@ impl Hospital {
         fs::write(self.path("key"), text.as_bytes()).unwrap();
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
-    fn options(&self) -> RunOptions {
+    pub(crate) fn options(&self) -> RunOptions {
         let mut options = RunOptions::default();
         (options.key, options.study) = (Some(self.path("key")), Some("heart".into()));
         options
     }
 
-    fn after(&self, release: &str) -> RunOptions {
+    pub(crate) fn after(&self, release: &str) -> RunOptions {
         let mut options = self.options();
         options.earlier.push(self.path(release));
         options
     }
 
-    fn write(&self, name: &str, files: &[Input]) -> [PathBuf; 1] {
+    pub(crate) fn write(&self, name: &str, files: &[Input]) -> [PathBuf; 1] {
         let folder = self.path(&format!("{name}.in"));
         fs::create_dir_all(&folder).unwrap();
         files.iter().for_each(|(file, text)| fs::write(folder.join(file), text).unwrap());
         [folder]
     }
 
-    fn try_release(
+    pub(crate) fn try_release(
         &self,
         name: &str,
         files: &[Input],
@@ -88,13 +88,13 @@ impl Hospital {
     }
 
     /// Repeats a release without the record.
-    fn prove(&self, name: &str) {
+    pub(crate) fn prove(&self, name: &str) {
         let inputs = [self.path(&format!("{name}.in"))];
         runs::prove(&inputs, &self.path(name), &runs::job(&AtomicBool::new(false)));
     }
 
     /// The distinct rows of a released file, reduced to these columns.
-    fn rows(&self, file: &str, columns: &[usize]) -> BTreeSet<Vec<String>> {
+    pub(crate) fn rows(&self, file: &str, columns: &[usize]) -> BTreeSet<Vec<String>> {
         let cells = |line: &str| {
             let cells: Vec<&str> = line.split(',').collect();
             columns.iter().map(|at| cells[*at].to_owned()).collect()
@@ -107,22 +107,22 @@ impl Hospital {
         text.split('\r').filter(|line| line.starts_with("PID")).map(str::to_owned).collect()
     }
 
-    fn record(&self) -> PathBuf {
+    pub(crate) fn record(&self) -> PathBuf {
         let files = self.path("key.studies").read_dir().unwrap();
         let mut paths = files.map(|entry| entry.unwrap().path());
         paths.find(|path| path.extension().is_some_and(|ending| ending == "json")).unwrap()
     }
 
-    fn forget(&self) {
+    pub(crate) fn forget(&self) {
         fs::remove_dir_all(self.path("key.studies")).unwrap();
     }
 }
 
-fn plan(name: &str) -> Plan {
+pub(crate) fn plan(name: &str) -> Plan {
     Plan::from_toml(builtin::text(name).unwrap()).unwrap()
 }
 
-fn warnings(released: &Released, code: &str) -> String {
+pub(crate) fn warnings(released: &Released, code: &str) -> String {
     released.report.warnings(code).map(|(_, warning)| warning.words.en.clone()).collect()
 }
 
@@ -465,7 +465,7 @@ fn a_damaged_record_is_refused_until_it_is_rebuilt() {
     fs::write(&path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
     assert_eq!(hospital.release("saved-by-an-editor", &files), "");
     for damaged in
-        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v1", "-v2")]
+        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v2", "-v3")]
     {
         fs::write(&path, damaged).unwrap();
         let error =
@@ -510,7 +510,7 @@ fn failed_runs_and_trials_record_nothing() {
         let file = if name == "b" { labs() } else { patients("patients.csv") };
         assert_eq!(hospital.release_with(name, &[file], options), "");
     }
-    medveil_run::confirm_trial(&hospital.path("key"), &hospital.path("trial")).unwrap();
+    medveil_run::deliver_trial(&hospital.path("key"), &hospital.path("trial")).unwrap();
     assert!(hospital.release("d", &[labs()]).contains("`patient_id` did"));
 }
 

@@ -28,6 +28,8 @@ pub(super) struct Attribute {
     /// Whether some patient's rows disagree.
     pub(super) varies: bool,
     pub(super) entries: Entries,
+    /// The sorted positions of its columns in the study's register, if its labels are frozen.
+    pub(super) positions: Vec<u32>,
 }
 
 /// The weight of a needed column, relative to the heaviest of the others.
@@ -185,18 +187,36 @@ impl Input<'_> {
         let observed: Vec<&Observed> = columns.iter().map(|place| self.column(*place)).collect();
         let (kind, mut scale) = (observed[0].kind(), Scale::new(&observed, settings)?);
         let (values, varies) = self.patient_values(&columns, &scale);
+        let mut positions: Vec<u32> = observed.iter().filter_map(|own| own.position).collect();
+        positions.sort_unstable();
+        let is_frozen = || {
+            let classes = settings.frozen().into_iter().flat_map(|earlier| &earlier.classes);
+            classes.flat_map(|class| &class.labels).any(|(at, _)| positions.contains(at))
+        };
         // Without dates, the ages are a patient's only timeline, and must stay apart.
         let is_timeline = kind == Some(Kind::Age)
             && varies
-            && !columns.iter().any(|(table, _)| self.tables[*table].is_dated);
+            && !columns.iter().any(|(table, _)| self.tables[*table].is_dated)
+            && !is_frozen();
         let of_patient = is_demographic(observed[0]) && !is_timeline;
         let entries = if of_patient {
             Entries::for_patients(values, &mut scale)
         } else {
+            positions.clear();
             Entries::for_events(&columns, self.tables, self.lists, self.cohort, &mut scale)
         };
         let (weight, is_needed) = (0.0, false);
-        Ok(Attribute { columns, kind, scale, weight, is_needed, of_patient, varies, entries })
+        Ok(Attribute {
+            columns,
+            kind,
+            scale,
+            weight,
+            is_needed,
+            of_patient,
+            varies,
+            entries,
+            positions,
+        })
     }
 
     /// Each released cell as its event and its node.

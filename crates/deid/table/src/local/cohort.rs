@@ -35,7 +35,7 @@ struct Entry {
 const COUNTS: u64 = 1 << 63;
 
 /// The key of a patient with this fingerprint.
-pub(super) fn key(patient: u64) -> u64 {
+pub(crate) fn key(patient: u64) -> u64 {
     patient | COUNTS
 }
 
@@ -78,6 +78,11 @@ impl Cohort {
     /// The number of persons.
     pub(super) fn count(&self) -> usize {
         self.persons.chunk_by(u32::eq).count()
+    }
+
+    /// Whether a patient stands for more than an empty patient cell.
+    pub(super) fn is_named(&self, patient: usize) -> bool {
+        self.keys[patient] & COUNTS != 0
     }
 
     /// The event and the number of each released record of a table, in ascending order.

@@ -57,6 +57,12 @@ impl<'a> Column<'a> {
         }
     }
 
+    /// Gives a record the label of an earlier delivery.
+    pub(super) fn freeze(&mut self, row: usize, label: &'a str) {
+        let is_hidden = label.is_empty() || label == SUPPRESSED;
+        self.cells[row] = (self.code(label), if is_hidden { 1.0 } else { self.cells[row].1 });
+    }
+
     pub(super) fn is_changed(&self) -> bool {
         self.cells.iter().zip(&self.observed.codes).any(|(cell, code)| cell.0 != *code)
     }

@@ -123,12 +123,18 @@ pub(super) fn table(
             columns.push(column);
         }
     }
-    let classes = table.enforce(&mut columns);
+    let frozen = problem.settings.frozen();
+    let classes = match frozen {
+        Some(_) => table.enforce_among_newcomers(&mut columns),
+        None => table.enforce(&mut columns),
+    };
+    // Patients who have left still count.
+    let least = frozen.map_or(0, |_| problem.settings.least_class());
     let same_person = |a: &u32, b: &u32| {
         table.person(table.rows[*a as usize]) == table.person(table.rows[*b as usize])
     };
     let sizes: Vec<usize> =
-        classes.iter().map(|class| class.chunk_by(same_person).count()).collect();
+        classes.iter().map(|class| class.chunk_by(same_person).count().max(least)).collect();
     let growth = table.growth(&classes);
     for (column, leader) in observed.columns.iter().zip(&problem.leaders[at]) {
         let leader = leader.map(|leader| observed.columns[leader].at);
@@ -297,6 +303,26 @@ impl<'a> Table<'a> {
             visit.iter().zip(codes).for_each(|(row, code)| column.cells[*row as usize].0 = code);
         }
         Some(column).filter(Column::is_changed)
+    }
+
+    /// Like [`enforce`](Self::enforce), but returning patients get their frozen labels.
+    fn enforce_among_newcomers(&self, columns: &mut [Column<'a>]) -> Vec<Vec<u32>> {
+        let Problem { cohort, returning, .. } = self.problem;
+        let patient = |row: &u32| cohort.patient(self.at, *row as usize);
+        let (known, rows): (Vec<u32>, Vec<u32>) =
+            self.rows.iter().partition(|row| returning.class(patient(row)).is_some());
+        let keys: Vec<bool> = columns.iter().map(|column| column.is_key).collect();
+        Table { rows, ..*self }.enforce(columns);
+        for (column, is_key) in columns.iter_mut().zip(keys) {
+            column.is_key |= is_key && !known.is_empty();
+            let Some(attribute) = column.attribute else { continue };
+            for row in &known {
+                if let Some(label) = returning.label(attribute, column.observed, patient(row)) {
+                    column.freeze(*row as usize, label);
+                }
+            }
+        }
+        self.classes(columns)
     }
 
     /// Suppresses cells until every class of the table is acceptable: first those of events, then

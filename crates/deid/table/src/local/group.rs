@@ -8,6 +8,7 @@ use medveil_deid_core::job::Job;
 use medveil_words::Words;
 
 use super::finish::{self, Finished};
+use super::frozen::Labelling;
 use super::observe::Observations;
 use super::solve::Problem;
 use super::{Settings, need};
@@ -22,6 +23,7 @@ pub(super) struct Solved {
     pub(super) joined: Option<Joined>,
     pub(super) refusals: Vec<Words>,
     pub(super) patients: usize,
+    pub(super) labelling: Option<Labelling>,
 }
 
 pub(super) fn solve(
@@ -29,15 +31,17 @@ pub(super) fn solve(
     settings: &Settings<'_>,
     job: &Job<'_>,
 ) -> Result<Solved, TableError> {
+    let (least, earlier) = (settings.least_class(), settings.tightening.frozen.as_deref());
+    let labelling = earlier.map(|earlier| Labelling::begin(&mut tables, earlier, least));
     tables.retain(Observations::takes_part);
     let is_needless = |table: &Observations| settings.is_measured && table.columns.is_empty();
     if tables.iter().all(is_needless) {
         let patients = tables.iter().map(Observations::patient_count).max().unwrap_or(0);
-        return Ok(Solved { patients, ..Solved::default() });
+        return Ok(Solved { patients, labelling, ..Solved::default() });
     }
     let problem = Problem::new(tables, settings)?;
-    let (least, patients) = (settings.least_class(), problem.cohort.count());
-    let mut solved = Solved { patients, ..Solved::default() };
+    let patients = problem.cohort.count() - problem.returning.count();
+    let mut solved = Solved { patients, labelling, ..Solved::default() };
     let (mut k, mut last) = (settings.tightening.class_size(least).min(patients).max(least), None);
     loop {
         let requirement = problem.requirement(k)?;
@@ -62,6 +66,9 @@ pub(super) fn solve(
     match last {
         None => solved.refusals.push(need::unsatisfiable(patients, least)),
         Some((requirement, solution)) => {
+            if let Some(labelling) = &mut solved.labelling {
+                labelling.record(&problem, &solution, &solved.tables);
+            }
             solved.refusals = need::advice(&problem, &requirement, &solution);
             solved.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
         }

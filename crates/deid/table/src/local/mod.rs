@@ -25,6 +25,7 @@
 //! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
 //! | `group`, `public` | recode some tables together; cut the links of a public release |
 //! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
+//! | `frozen` | keeps the labels of a study's earlier deliveries |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
@@ -38,6 +39,7 @@ mod dates;
 mod echoes;
 mod entries;
 mod finish;
+mod frozen;
 mod group;
 mod icd9;
 mod labels;
@@ -73,7 +75,9 @@ use medveil_deid_core::study::Study;
 use medveil_words::Words;
 
 pub use self::check::LabelCheck;
+pub(crate) use self::cohort::key as patient_key;
 use self::finish::{DATES_REMOVED, Finished};
+pub use self::frozen::Labelling;
 pub(super) use self::labels::Labels;
 pub use self::lists::may_omit_rows;
 use self::observe::Header;
@@ -84,6 +88,7 @@ use self::timeline::Timelines;
 use crate::alike::Terms;
 use crate::generalise::{Generalisation, asked};
 use crate::reader::Reader;
+use crate::register::FrozenLabels;
 
 /// A search over all records may take this many times the run's memory, as a query may.
 const MEMORY_FACTOR: usize = 16;
@@ -98,11 +103,12 @@ pub struct LocalRecoding {
     joined: Option<Joined>,
     #[borsh(serialize_with = "write_words", deserialize_with = "read_words")]
     refusals: Vec<Words>,
-    /// The class size of the plan's models, and the number of patients.
+    /// The class size of the plan's models, and the number of patients who are recoded.
     least_class: usize,
     patients: usize,
     /// Whether any table has shifted dates that are not recoded.
     has_dates: bool,
+    labelling: Option<Labelling>,
 }
 
 /// What the plan and the run say about the recoding.
@@ -143,6 +149,11 @@ impl<'a> Settings<'a> {
             knows_everything: false,
             tightening,
         }
+    }
+
+    /// The labels of earlier deliveries, if there are any.
+    fn frozen(&self) -> Option<&'a FrozenLabels> {
+        self.tightening.frozen.as_deref().filter(|labels| !labels.is_empty())
     }
 
     fn least_class(&self) -> usize {
@@ -213,6 +224,7 @@ impl LocalRecoding {
             refusals: [refusals, solved.refusals].concat(),
             least_class: settings.least_class(),
             patients: solved.patients,
+            labelling: solved.labelling,
             ..LocalRecoding::default()
         };
         for (file, headers) in headers {
@@ -235,6 +247,24 @@ impl LocalRecoding {
             }
         }
         Ok(recoding)
+    }
+
+    /// The k of a plan whose labels can be frozen. Those of visits cannot be, nor those that must
+    /// hide sensitive values, because later records change both.
+    #[doc(hidden)]
+    pub fn frozen_class_size(plan: &Plan) -> Option<u64> {
+        use Knowledge::{Demographics, NamedColumns};
+        let privacy = plan.privacy.as_ref().filter(|_| plan.recodes_locally())?;
+        let models: Vec<Model> = asked(privacy)?.into_iter().map(|(_, model)| model).collect();
+        let is_lasting = matches!(Knowledge::assumed_by(plan), Demographics | NamedColumns);
+        (is_lasting && !models.iter().any(Model::is_sensitive))
+            .then(|| Requirement::class_size(&models) as u64)
+    }
+
+    /// Takes the labels of the study after this delivery, if `tightening` has frozen them.
+    #[doc(hidden)]
+    pub fn take_labelling(&mut self, tightening: &Tightening) -> Option<Labelling> {
+        Some(self.labelling.take()?.complete(tightening.frozen.as_deref()?))
     }
 
     /// The recoding of one table; `None` if nothing in it is recoded.

@@ -22,11 +22,12 @@ use super::echoes::Echoes;
 use super::lists::may_omit_rows;
 use super::spill::Spilled;
 use super::stay::Stay;
-use crate::alike::{Grain, Terms, Visitor, ids, left_out, visit};
+use crate::alike::{Alike, Grain, Terms, Visitor, ids, left_out, visit};
 use crate::bind::Binding;
 use crate::execute::{Rows, people, transform_some};
 use crate::generalise::protected;
 use crate::reader::Reader;
+use crate::register::pseudonym_column;
 
 /// The quasi-identifiers of every record of a table, for [`LocalRecoding`](super::LocalRecoding).
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -89,6 +90,9 @@ pub(super) struct Observed {
     pub(super) values: Vec<String>,
     /// The value of each record.
     pub(super) codes: Vec<u32>,
+    /// Its position among the columns of the study's register, if its labels can be frozen.
+    #[borsh(skip)]
+    pub(super) position: Option<u32>,
     #[borsh(skip)]
     index: HashMap<String, u32>,
 }
@@ -302,6 +306,7 @@ impl Observed {
             is_day_first: false,
             values: Vec::new(),
             codes: Vec::new(),
+            position: None,
             index: HashMap::default(),
         }
     }
@@ -485,9 +490,12 @@ impl Visitor for Observer<'_> {
             self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
         });
         let after_birth = self.after_birth(binding, &columns);
+        let roll_call = terms.beside.alike.and_then(Alike::roll_call);
+        let pseudonyms = roll_call.and_then(|_| pseudonym_column(binding));
         let is_wanted = |at: usize| {
             date.is_some_and(|(date, _)| date == at)
                 || after_birth.contains(&at)
+                || pseudonyms == Some(at)
                 || columns.iter().any(|column| column.at == at)
                 || stay.as_ref().is_some_and(|stay| stay.reads(at))
                 || binding.oldest.iter().any(|(age, _)| *age == at)
@@ -548,6 +556,9 @@ impl Visitor for Observer<'_> {
         let visits = if self.is_measured { binding.visit } else { first_visit() };
         let visits = visits.filter(|_| self.knows_visit()).map(|at| ids(binding, at, rows));
         let (patients, visits) = (people(binding, rows), visits.unwrap_or_default());
+        if let Some(roll_call) = roll_call {
+            roll_call.add(binding, rows, (&patients, &done));
+        }
         Ok(Observations { columns, patients, visits, ..part })
     }
 }

@@ -17,7 +17,7 @@ use medveil_deid_core::search::{SearchResult, Searched};
 use super::labels::{ColumnLabels, Labels, UNCHANGED};
 use super::observe::Observations;
 use super::spill::{SpillFile, StoredCodes};
-use super::{LocalRecoding, Settings};
+use super::{Labelling, LocalRecoding, Settings};
 use crate::generalise::{Chosen, Generalisation};
 
 /// The number of records with demographics that a shard has at most, on average.
@@ -144,6 +144,8 @@ impl LocalRecoding {
             self.tables.insert(file, Generalisation::local(all, SearchResult::Found(figures)));
         }
         self.joined = self.joined.take().into_iter().chain(shard.joined).reduce(add_classes);
+        let labellings = self.labelling.take().into_iter().chain(shard.labelling);
+        self.labelling = labellings.reduce(Labelling::absorb);
         // A refusal has figures of its shard, so one is enough.
         if self.refusals.is_empty() {
             self.refusals = shard.refusals;

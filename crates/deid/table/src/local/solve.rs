@@ -10,6 +10,7 @@ use medveil_deid_core::kind::Kind;
 
 use super::attributes::{self, Attribute};
 use super::cohort::Cohort;
+use super::frozen::Returning;
 use super::lists::List;
 use super::observe::{Observations, Role};
 use super::sensitive::Protected;
@@ -24,6 +25,7 @@ pub(super) struct Problem<'a> {
     /// By table.
     pub(super) lists: Vec<Option<List>>,
     pub(super) cohort: Cohort,
+    pub(super) returning: Returning<'a>,
     pub(super) attributes: Vec<Attribute>,
     pub(super) protected: Vec<Protected>,
     /// By patient; empty unless a birth date is recoded.
@@ -76,7 +78,18 @@ impl<'a> Problem<'a> {
         } else {
             Vec::new()
         };
-        Ok(Problem { settings, tables, leaders, lists, cohort, attributes, protected, first_days })
+        let returning = Returning::new(&cohort, settings.frozen());
+        Ok(Problem {
+            settings,
+            tables,
+            leaders,
+            lists,
+            cohort,
+            returning,
+            attributes,
+            protected,
+            first_days,
+        })
     }
 
     /// The plan's models, with classes of `k` persons.
@@ -111,7 +124,12 @@ impl<'a> Problem<'a> {
         let (mut of_patients, mut of_events) = (Vec::new(), Vec::new());
         for (at, attribute) in wanted() {
             let Attribute { scale, weight, .. } = attribute;
-            if let Some(values) = attribute.by_patient(cohort) {
+            if let Some(mut values) = attribute.by_patient(cohort) {
+                for (patient, node) in (0..).zip(&mut values) {
+                    if self.returning.has_label(attribute, patient) {
+                        *node = Domain::ABSENT;
+                    }
+                }
                 patients.add(&scale.domain, *weight, values);
                 of_patients.push(at);
             } else {
@@ -134,17 +152,32 @@ impl<'a> Problem<'a> {
         let mut by_patient =
             Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
         let mut by_event = Partitioner::new(&events, requirement);
-        let mut classes = Vec::new();
-        for class in strata.into_iter().flat_map(|stratum| by_patient.classes(stratum)) {
+        let (mut classes, least) = (Vec::new(), self.settings.least_class());
+        let is_absent = |node: u32| node == Domain::ABSENT;
+        let strata = strata.into_iter().chain(self.returning.groups());
+        for class in strata.flat_map(|stratum| by_patient.classes(stratum)) {
             let own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
+            let is_returning = self.returning.class(class[0] as usize).is_some();
             for (number, at) in of_patients.iter().enumerate() {
                 let attribute = &self.attributes[*at];
                 let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
                 let owners = if attribute.of_patient { &class } else { &own };
-                let limit = self.latest_birth(attribute, &class);
-                solution.recoded[*at].label(attribute, nodes, owners, 0, limit);
+                let recoded = &mut solution.recoded[*at];
+                if is_returning && attribute.of_patient && nodes.clone().all(is_absent) {
+                    // Only the loss counts. The tables get the frozen text.
+                    let nodes = class.iter().map(|patient| attribute.main(*patient));
+                    recoded.label(attribute, nodes, owners, 0, None);
+                } else if !is_returning || class.len() >= least {
+                    recoded.label(
+                        attribute,
+                        nodes,
+                        owners,
+                        0,
+                        self.latest_birth(attribute, &class),
+                    );
+                }
             }
-            solution.add_class(cohort, &own);
+            solution.add_class(cohort, &own, if is_returning { least } else { 0 });
             // Events of different sorts, such as visits and deaths, do not hide each other.
             let mut sorts: BTreeMap<Option<usize>, Vec<u32>> = BTreeMap::new();
             for event in own {
@@ -158,7 +191,7 @@ impl<'a> Problem<'a> {
                     let nodes = class.iter().map(|event| events.values(number)[*event as usize]);
                     solution.recoded[*at].label(&self.attributes[*at], nodes, &class, 0, None);
                 }
-                solution.add_class(cohort, &class);
+                solution.add_class(cohort, &class, 0);
                 classes.push(class);
             }
         }
@@ -295,7 +328,7 @@ impl<'a> Problem<'a> {
         self.protected.iter().map(codes).collect()
     }
 
-    /// Groups the patients by the tables that show their attributes, and by whether they have
+    /// Groups the new patients by the tables that show their attributes, and by whether they have
     /// events: only those can hide each other. Groups that are too small join the largest without
     /// counting towards its k. Returns the person that each patient counts as, and the groups.
     fn strata(&self, requirement: &Requirement) -> Option<(Vec<u32>, Vec<Vec<u32>>)> {
@@ -318,7 +351,9 @@ impl<'a> Problem<'a> {
         }
         let mut groups: BTreeMap<(u64, bool), Vec<u32>> = BTreeMap::new();
         for (patient, (_, tables, events)) in (0..).zip(seen) {
-            groups.entry((tables, events)).or_default().push(patient);
+            if self.returning.class(patient as usize).is_none() {
+                groups.entry((tables, events)).or_default().push(patient);
+            }
         }
         let units = Units::new(persons.clone(), self.sensitive_by_patient());
         let (mut strata, small): (Vec<_>, Vec<_>) =
@@ -326,7 +361,10 @@ impl<'a> Problem<'a> {
         let mut small = small.concat();
         let Some(largest) = strata.iter_mut().max_by_key(|stratum| stratum.len()) else {
             small.sort_unstable();
-            return requirement.accepts(&units, &small).then(|| (persons, vec![small]));
+            let stratum = requirement.accepts(&units, &small).then_some(small);
+            // A later delivery may have only a few records without a patient, which get no labels.
+            let is_solved = stratum.is_some() || self.settings.frozen().is_some();
+            return is_solved.then(|| (persons, Vec::from_iter(stratum)));
         };
         // Person 0 may stand for many patients, which must stay adjacent.
         for patient in small.iter().filter(|patient| self.cohort.persons[**patient as usize] > 0) {
@@ -358,11 +396,12 @@ impl Solution {
         }
     }
 
-    fn add_class(&mut self, cohort: &Cohort, events: &[u32]) {
+    /// With the patients who have left, the class has at least `least` persons.
+    fn add_class(&mut self, cohort: &Cohort, events: &[u32], least: usize) {
         events.iter().for_each(|event| self.classes[*event as usize] = self.sizes.len() as u32);
         let same_person =
             |a: &u32, b: &u32| cohort.person_of_event(*a) == cohort.person_of_event(*b);
-        self.sizes.push(events.chunk_by(same_person).count() as u64);
+        self.sizes.push(events.chunk_by(same_person).count().max(least) as u64);
     }
 
     /// The figures of the classes over all tables.

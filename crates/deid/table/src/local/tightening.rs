@@ -19,6 +19,7 @@ use medveil_risk::{Breakdown, Omission, Place};
 
 use super::{LocalRecoding, shards};
 use crate::generalise::asked;
+use crate::register::SharedLabels;
 
 /// Before dates go, classes grow to at most this multiple of the plan's k.
 const MOST_GROWTH: usize = 24;
@@ -46,6 +47,8 @@ pub struct Tightening {
     pub(super) shards: usize,
     pub(super) left_out: BTreeSet<Place>,
     pub(super) removes_dates: bool,
+    /// The labels of the study's earlier deliveries, if labels are frozen.
+    pub(super) frozen: Option<SharedLabels>,
 }
 
 impl Tightening {
@@ -61,6 +64,14 @@ impl Tightening {
             shards: if is_whole { 1 } else { records.div_ceil(shards::RECORDS) as usize },
             ..Tightening::default()
         }
+    }
+
+    /// Keeps the `earlier` labels, and recodes only newcomers. They need no margin of their own,
+    /// since the earlier patients have one.
+    #[must_use]
+    pub fn keeping(self, earlier: SharedLabels) -> Self {
+        let has_margin = self.has_margin && earlier.is_empty();
+        Tightening { has_margin, frozen: Some(earlier), ..self }
     }
 
     pub(crate) fn of_one_shard(&self) -> Self {

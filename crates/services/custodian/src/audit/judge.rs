@@ -21,6 +21,7 @@ use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
 use medveil_schema::{Identifiers, table_name};
 use medveil_table::Order;
+use medveil_table::register::FROZEN_LABEL;
 use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree, names};
@@ -45,6 +46,7 @@ use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
 use crate::project::continuation;
+use crate::project::register::frozen_class_size;
 use crate::run::Purpose;
 use crate::selection::Selection;
 use crate::source::{place, root};
@@ -353,10 +355,12 @@ impl Audit<'_> {
             }
         }
         let Attachments { amendments, lookups, .. } = &self.attachments;
+        let has_frozen_labels = lookups.substituted().any(|(_, name)| name.ends_with(FROZEN_LABEL));
         let is_allowed = |plan: &Plan| {
             amendments.are_allowed(&schema, plan)
                 && (lookups.is_empty() || Rules::of_plan(plan).checks_release)
                 && (lookups.recoded_formats().next().is_none() || plan.recodes_locally())
+                && (!has_frozen_labels || frozen_class_size(plan).is_some())
         };
         if plan.as_ref().is_some_and(|plan| !is_allowed(plan)) {
             wrong.push((Verdict::OtherPlan, Fault::Plan));

@@ -18,6 +18,7 @@ mod copy;
 mod deletions;
 mod note;
 mod pseudonyms;
+pub(crate) mod register;
 pub(crate) mod removals;
 
 use std::collections::BTreeSet;

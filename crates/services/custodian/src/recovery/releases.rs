@@ -18,6 +18,7 @@ use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::progress::{Cohort, Progress};
 use crate::project::continuation::predecessor;
+use crate::project::register::frozen_class_size;
 use crate::reason::Reason;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
@@ -145,10 +146,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // A backup may hold an attempt that was never posted.
         remove_files()?;
         self.adopt_copy(*dataset, figures.dataset_version)?;
-        if !self.store.is_posted(id, number)? {
+        let is_known = self.store.is_posted(id, number)?;
+        if !is_known {
+            self.store.remove_frozen_labels((id, number))?;
             self.rebuild_members(id, posted, grant)?;
         }
-        if is_destroyed || !self.may_be_opened(id, number)? {
+        let is_needed = !is_destroyed && self.may_be_opened(id, number)?;
+        // Later deliveries can only be rebuilt with the labels of this one.
+        let lacks_labels = !is_known
+            && self.agreed_plan(grant).is_ok_and(|plan| frozen_class_size(&plan).is_some());
+        if !is_needed && !lacks_labels {
             return Ok(());
         }
         let progress = Progress::new(*request, *dataset);
@@ -162,6 +169,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let error = match self.make(id, number, &again, cohort, grant) {
             Ok(made) if (made.root, made.seed) == (figures.root, figures.seed) => {
+                if !is_needed {
+                    return Ok(remove_files()?);
+                }
                 self.write_note((id, number), &progress, grant, figures)?;
                 return self.describe(id, number);
             }
@@ -169,7 +179,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Err(error) => error,
         };
         remove_files()?;
+        if !is_known {
+            self.store.remove_frozen_labels((id, number))?;
+        }
         if matches!(error, JobError::Reason(_)) {
+            if !is_needed {
+                return Ok(());
+            }
             // Only the latest version can be challenged, so the next one makes up for the loss.
             self.store.add(JobKind::Release, id.0, number + 1, progress.to_text())?;
         }

@@ -212,6 +212,51 @@ fn twelve_monthly_deliveries_hold_exactly_the_patients_and_results_that_belong_i
 }
 
 #[test]
+fn labels_stay_through_newcomers_withdrawals_corrections_and_a_restore() {
+    let export = |patients: u8, corrected: u8| {
+        let row = |number: u8| {
+            let sex = ["F", "M"][usize::from(number + u8::from(number == corrected)) % 2];
+            let year = 1950 + u32::from(number).pow(2) % 47;
+            format!("{},{sex},{year}-03-{:02}\n", patient(number), 1 + number % 28)
+        };
+        format!("patient_id,sex,birth_date\n{}", (1..=patients).map(row).collect::<String>())
+    };
+    let (files, plan) =
+        ([("visits.csv".to_owned(), export(44, 0))], builtin::text("research-cohort"));
+    let world = World::new(1).holding(files, plan.unwrap()).consenting(1..=66);
+    world.chain().adopt_newest_rules();
+    let project = world.granted();
+    let (mut labels, mut number) = (BTreeMap::new(), 0);
+    let mut deliver = |patients: usize| {
+        world.keeper().turn().unwrap();
+        number += 1;
+        let rows = world.released(project, number);
+        assert_eq!(rows.len(), patients);
+        for row in rows {
+            assert_eq!(
+                labels.entry(row[0].clone()).or_insert((number, row[1..].to_vec())).1,
+                row[1..]
+            );
+        }
+    };
+    deliver(44);
+    let backup = world.home.path().join("backup.tar");
+    bundle::pack(&world.settings().folder, &backup).unwrap();
+    write_source(&world, &export(66, 7));
+    order(&world, project);
+    deliver(66);
+    (1..=6).for_each(|patient| world.withdraw(patient));
+    deliver(60);
+    lose_folder(&world);
+    bundle::unpack(&backup, &world.settings().folder).unwrap();
+    assert_eq!(audited(&world, project, 66).verdict, Verdict::Passed);
+    world.withdraw(60);
+    deliver(59);
+    assert!(labels.values().all(|own| labels.values().filter(|other| *other == own).count() >= 5));
+    assert!(labels.values().all(|(_, own)| own[0] != "*" && !own[1].is_empty()));
+}
+
+#[test]
 fn a_corrected_row_counts_for_the_patient_of_its_visit() {
     let rows = |row: fn(u8) -> String| (1..=24).map(row).collect::<String>();
     let visits =

@@ -1,0 +1,120 @@
+//! `medveil deliveries`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use medveil_deid_core::delivery::DeliveryCounts;
+use medveil_errors::message;
+use medveil_run::{Delivery, StudyHistory};
+use serde_json::json;
+
+use crate::console::{Console, printable};
+use crate::failure::Failure;
+
+/// `medveil deliveries`.
+#[derive(Args, Debug)]
+pub struct DeliveriesArgs {
+    /// The key file, beside which the records of its studies are kept
+    #[arg(long, value_name = "FILE")]
+    key: PathBuf,
+    /// Only this study [default: all studies of the key]
+    #[arg(long, value_name = "ID")]
+    study: Option<String>,
+    /// Print as CSV the pseudonyms that the recipient must delete with this delivery
+    #[arg(long, value_name = "NUMBER", requires = "study", conflicts_with = "json")]
+    deletions: Option<u32>,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+/// Lists the deliveries of a key's studies, or prints a deletion list.
+pub fn run(args: &DeliveriesArgs, console: &Console) -> Result<(), Failure> {
+    let studies = match &args.study {
+        None => StudyHistory::list(&args.key)?,
+        Some(study) => vec![StudyHistory::read(&args.key, study)?.ok_or_else(|| {
+            Failure::invalid(message!(
+                "study.unknown",
+                "the key has no record of the study `{}`",
+                "该密钥下没有研究 `{}` 的记录",
+                printable(study)
+            ))
+        })?],
+    };
+    if let Some(number) = args.deletions {
+        return print_deletions(&studies[0], number, console);
+    }
+    if args.json {
+        return console.json(&json!({ "studies": studies }));
+    }
+    if studies.is_empty() {
+        console.note(console.text("the key has no studies", "该密钥下没有研究"));
+    }
+    studies.iter().try_for_each(|study| print_study(study, console))
+}
+
+fn print_deletions(study: &StudyHistory, number: u32, console: &Console) -> Result<(), Failure> {
+    let delivery = study.deliveries.iter().find(|delivery| delivery.number == number);
+    let delivery = delivery.ok_or_else(|| {
+        Failure::invalid(message!(
+            "study.unknown",
+            "the study's record has no delivery {number}",
+            "研究记录中没有第 {number} 次交付"
+        ))
+    })?;
+    if delivery.counts.is_none_or(|counts| counts.gone > delivery.deletions.len() as u64) {
+        console.warn(console.text(
+            "the list is incomplete: the recipient must replace the earlier delivery as a whole",
+            "清单并不完整：接收方须整体替换此前的交付",
+        ));
+    }
+    console.print(delivery.deletion_list().trim_end())
+}
+
+fn print_study(study: &StudyHistory, console: &Console) -> Result<(), Failure> {
+    console.print(printable(&study.study))?;
+    for (label, value) in [
+        (console.text("recipient: ", "接收方："), &study.recipient),
+        (console.text("purpose: ", "用途："), &study.purpose),
+    ] {
+        if let Some(value) = value {
+            console.print(format_args!("  {label}{}", printable(value)))?;
+        }
+    }
+    study.deliveries.iter().try_for_each(|delivery| print_delivery(delivery, console))
+}
+
+fn print_delivery(delivery: &Delivery, console: &Console) -> Result<(), Failure> {
+    let Delivery { number, time, plan, .. } = delivery;
+    let draft = if delivery.draft { console.text("  draft", "  草稿") } else { "" };
+    console.print(format_args!("  {number:<3}{time}  {}{draft}", printable(plan)))?;
+    if let Some(DeliveryCounts { patients, added, waiting, gone, corrected, .. }) = delivery.counts
+    {
+        console.print(console.say(
+            format!(
+                "     patients: {patients}, added: {added}, waiting: {waiting}, gone: {gone}, \
+                 corrected: {corrected}"
+            ),
+            format!(
+                "     患者 {patients} 名，新增 {added} 名，暂缓 {waiting} 名，退出 {gone} 名，\
+                 更正 {corrected} 名"
+            ),
+        ))?;
+    }
+    if let Some((risk, knows)) = delivery.risk.zip(delivery.knows) {
+        let (percent, knows) = (100.0 * risk, medveil_report::knowledge(knows));
+        console.print(console.say(
+            format!("     found: {percent:.1} %, knowing {}", knows.en),
+            format!("     可被找出：{percent:.1}%（已知{}）", knows.zh),
+        ))?;
+    }
+    for (label, columns) in [
+        (console.text("new columns: ", "新增列："), &delivery.added_columns),
+        (console.text("no longer delivered: ", "不再交付的列："), &delivery.removed_columns),
+    ] {
+        if !columns.is_empty() {
+            console.print(format_args!("     {label}{}", printable(&console.list(columns, 8))))?;
+        }
+    }
+    Ok(())
+}

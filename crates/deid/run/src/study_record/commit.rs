@@ -1,0 +1,181 @@
+//! Puts a release in place and adds it to its record, as one step.
+//!
+//! ```text
+//!  1  write NAME.move      which names the release's folders
+//!  2  sync the release, and rename it to its `ready` folder
+//!  3  write the registers, and the new record as NAME.next
+//!  4  rename `ready` to the destination                         <- the step has happened
+//!  5  rename NAME.next to NAME.json, and remove NAME.move
+//! ```
+//!
+//! Whoever finds `NAME.move` settles it: if `ready` still exists, all is undone, and otherwise
+//! finished. So it does not matter whether the release has been moved away since.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+use medveil_deid_core::delivery::Sealed;
+use medveil_errors::{Message, io_error, message};
+use serde::{Deserialize, Serialize};
+
+use super::choices::Choices;
+use super::file::{RecordFile, write_synced};
+use super::history::{Delivery, Entry, read_key};
+use super::record::Record;
+use crate::error::DatasetError;
+use crate::stage::{Placement, Stage, sync_folder};
+use crate::temporary::uninterrupted;
+
+/// All that a release adds to its record.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Addition {
+    pub(super) study: String,
+    /// The choices of the releases that `--earlier` names, and its own.
+    pub(super) earlier: Vec<Choices>,
+    pub(super) choices: Choices,
+    pub(super) recipient: Option<String>,
+    pub(super) purpose: Option<String>,
+    pub(super) entry: Entry,
+    pub(super) registers: Vec<Sealed>,
+    /// The record's last release when the run began.
+    pub(super) after: Option<String>,
+    pub(super) replaces: bool,
+}
+
+impl Addition {
+    /// The addition that a [trial](crate::RunOptions::trial) has left in a file.
+    pub(super) fn read(path: &Path) -> io::Result<Addition> {
+        Ok(serde_json::from_slice(&fs::read(path)?)?)
+    }
+
+    /// Records the release, and publishes it unless it is a trial's. Returns the record before.
+    pub(super) fn commit(
+        &self,
+        file: &RecordFile,
+        stage: Option<&Stage>,
+    ) -> Result<Record, DatasetError> {
+        let _lock = file.lock().map_err(|error| file.error(error))?;
+        let mut before = settle(file)
+            .and_then(|()| file.read_to_replace())
+            .map_err(|error| file.error(error))?;
+        if stage.is_none() && before.releases.contains(&self.choices.release) {
+            return Ok(before);
+        }
+        let is_next = before.history.last_release() == self.after.as_deref();
+        let has_labels = before.history.entries.iter().chain([&self.entry]).any(Entry::has_labels);
+        if !is_next && (has_labels || stage.is_none()) {
+            return Err(file.error(io_error(overtaken())));
+        }
+        before.add_earlier(&self.earlier);
+        let after = self.added_to(before.clone(), is_next);
+        let write = |path: &Path| {
+            self.registers.iter().try_for_each(|register| file.write_register(register))?;
+            file.write(&after, path)
+        };
+        match stage {
+            None => write(file.path()).map_err(|error| file.error(error))?,
+            Some(stage) => publish(file, stage, &write)?,
+        }
+        file.keep_registers(&after.history.registers());
+        Ok(before)
+    }
+
+    fn added_to(&self, mut record: Record, is_next: bool) -> Record {
+        record.add(&self.choices);
+        let (history, mut entry) = (&mut record.history, self.entry.clone());
+        history.recipient = self.recipient.clone().or(history.recipient.take());
+        history.purpose = self.purpose.clone().or(history.purpose.take());
+        if !is_next {
+            // Its counts compare it with another delivery than the one before.
+            let last = history.entries.last().map_or(0, |last| last.delivery.number);
+            (entry.delivery.number, entry.delivery.counts) = (last + 1, None);
+        } else if self.replaces {
+            history.entries.pop();
+        }
+        history.entries.push(entry);
+        record
+    }
+}
+
+/// Adds a [trial](crate::RunOptions::trial) to the record beside its key, before its release is
+/// handed over.
+///
+/// # Errors
+/// The study has had another delivery since the trial, or its record cannot be written.
+pub fn deliver_trial(key_file: &Path, trial: &Path) -> Result<(), DatasetError> {
+    let (addition, file) = open_trial(key_file, trial)?;
+    // The trial has warned that the record is read-only, and has no labels to lose.
+    if !addition.entry.follows.has_labels && file.lock().is_err() {
+        return Ok(());
+    }
+    addition.commit(&file, None).map(drop)
+}
+
+/// The delivery that [`deliver_trial`] would record.
+pub fn trial_delivery(key_file: &Path, trial: &Path) -> Option<Delivery> {
+    open_trial(key_file, trial).ok().map(|(addition, file)| addition.entry.open(&file))
+}
+
+/// Finishes or undoes the step of a run that was killed.
+pub(super) fn recover(file: &RecordFile) -> io::Result<()> {
+    if !file.sibling(MOVE).exists() {
+        return Ok(());
+    }
+    let _lock = file.lock()?;
+    settle(file)
+}
+
+pub(super) fn overtaken() -> Message {
+    message!(
+        "study.busy",
+        "another run has made a delivery of this study meanwhile; run again, so that this one \
+         follows it",
+        "其间另一次运行已生成本研究的交付；请重新运行，以便本次交付与其衔接"
+    )
+}
+
+fn open_trial(key_file: &Path, trial: &Path) -> Result<(Addition, RecordFile), DatasetError> {
+    let failed =
+        |path: &Path, error| DatasetError::File { file: path.display().to_string(), error };
+    let addition = Addition::read(trial).map_err(|error| failed(trial, error))?;
+    let file = RecordFile::new(key_file, &read_key(key_file)?, &addition.study);
+    Ok((addition, file.ok_or_else(|| failed(key_file, ErrorKind::NotFound.into()))?))
+}
+
+fn publish(
+    file: &RecordFile,
+    stage: &Stage,
+    write_record: &dyn Fn(&Path) -> io::Result<()>,
+) -> Result<(), DatasetError> {
+    let failed = |error: io::Error| file.error(error);
+    let steps = || -> Result<(), DatasetError> {
+        let placement = serde_json::json!(stage.placement()).to_string();
+        write_synced(&file.sibling(MOVE), placement.as_bytes()).map_err(failed)?;
+        stage.make_ready()?;
+        write_record(&file.sibling(NEXT)).map_err(failed)?;
+        Ok(stage.publish_ready()?)
+    };
+    stage.sync()?;
+    uninterrupted(|| steps().and(settle(file).map_err(failed)))
+}
+
+/// The caller holds the lock. Each part can be repeated, should this be killed as well.
+fn settle(file: &RecordFile) -> io::Result<()> {
+    let (note, next) = (file.sibling(MOVE), file.sibling(NEXT));
+    if !note.exists() {
+        return Ok(());
+    }
+    let placement: Placement = serde_json::from_slice(&fs::read(&note)?)?;
+    match (next.exists(), placement.is_waiting()?) {
+        (true, true) => fs::remove_file(&next)?,
+        (true, false) => fs::rename(&next, file.path())?,
+        (false, _) => {}
+    }
+    note.parent().into_iter().for_each(sync_folder);
+    placement.clean_up()?;
+    fs::remove_file(note)
+}
+
+const MOVE: &str = "move";
+const NEXT: &str = "next";

@@ -1,0 +1,191 @@
+//! Finds the register of patients that a run must follow.
+
+use std::path::Path;
+
+use medveil_deid_core::delivery::Sealed;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::rules::Rules;
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_errors::message;
+use medveil_table::LocalRecoding;
+use medveil_table::register::Register;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::file::RecordFile;
+use super::is_authentic;
+use super::record::Record;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::succession::earlier::{self, read_receipt};
+use crate::succession::{lost_register, stop};
+
+/// Names a stored register. An empty id stands for that of a new study.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct RegisterId {
+    pub(super) id: String,
+    pub(super) has_labels: bool,
+}
+
+/// The state of its study from which a run starts.
+#[derive(Default)]
+pub(super) struct Start {
+    pub(super) register: Sealed,
+    has_labels: bool,
+    /// The number of deliveries before the run's.
+    pub(super) deliveries: u32,
+    /// Whether the run takes the place of the last delivery.
+    pub(super) replaces: bool,
+    pub(super) input_bytes: u64,
+}
+
+impl RegisterId {
+    pub(super) fn new(register: &Sealed, has_labels: bool) -> RegisterId {
+        RegisterId { id: register.id(), has_labels }
+    }
+}
+
+impl Start {
+    /// The state after the record's last delivery, or before it if the run `replaces` that.
+    pub(super) fn new(
+        (record, file): (&Record, Option<&RecordFile>),
+        replaces: bool,
+        request: &Request<'_>,
+        job: &Job<'_>,
+    ) -> Result<Start, DatasetError> {
+        let entries = &record.history.entries;
+        let (id, deliveries) = match entries.last() {
+            Some(last) if replaces => (Some(&last.follows), last.delivery.number - 1),
+            Some(last) => {
+                (entries.iter().rev().find_map(|own| own.register.as_ref()), last.delivery.number)
+            }
+            None => (None, record.releases.len() as u32),
+        };
+        let start = Start { deliveries, replaces, ..Start::default() };
+        if !request.rules().freezes_labels {
+            return Ok(start);
+        }
+        let sealed = id.and_then(|id| file?.read_register(&id.id)).unwrap_or_default();
+        let opened: Option<Register> = sealed.open(request.study);
+        let is_intact = opened.is_some();
+        let mut register = opened.unwrap_or_default();
+        let (imported, highest) = import(&mut register, request, job);
+        let has_labels = !register.labels.is_empty();
+        if !has_labels && id.is_some_and(|id| id.has_labels) {
+            return Err(lost_register(request));
+        }
+        if is_intact && imported == 0 && register.deliveries == deliveries {
+            return Ok(Start { register: sealed, has_labels, ..start });
+        }
+        let deliveries = deliveries.max(highest);
+        register.has_other_labels |= register.deliveries + imported < deliveries;
+        register.deliveries = deliveries;
+        Ok(Start {
+            register: Sealed::new(request.study, &register),
+            has_labels,
+            deliveries,
+            ..start
+        })
+    }
+
+    pub(super) fn id(&self) -> RegisterId {
+        RegisterId::new(&self.register, self.has_labels)
+    }
+
+    /// Notes in a receipt's entries which register a repeated run needs, if any.
+    pub(super) fn add_to_receipt(&self, utility: &mut Value, first: &str) {
+        if self.has_labels {
+            let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
+            utility[first][DELIVERY] = entry;
+        }
+    }
+
+    /// Refuses a release if a later delivery than the record knows lies beside `out`. Nothing else
+    /// tells a lost record from a new study.
+    pub(super) fn check_neighbours(
+        &self,
+        request: &Request<'_>,
+        (out, own): (&Path, &Receipt),
+    ) -> Result<(), DatasetError> {
+        let is_unknown = |other: Receipt| {
+            other.study == own.study
+                && other.input_root != own.input_root
+                && number(&other).is_some_and(|number| number > self.deliveries)
+                && is_authentic(&other, request.key)
+        };
+        let entries = out.parent().and_then(|parent| parent.read_dir().ok());
+        let folders = entries.into_iter().flatten().flatten().map(|entry| entry.path());
+        let unknown = folders.filter(|folder| read_receipt(folder).is_some_and(is_unknown));
+        let Some(folder) = unknown.min() else { return Ok(()) };
+        let reason = message!(
+            "study.record",
+            "the study's record is lost or outdated: it lacks the delivery in {}, whose labels \
+             must not change; restore the key's `.studies` folder, or name all deliveries with \
+             --earlier",
+            "研究记录已丢失或过时：其中没有 {} 这次交付，而患者的标签不得改变；\
+             请从备份恢复密钥旁的 `.studies` 文件夹，或用 --earlier 指定历次交付",
+            folder.display()
+        );
+        Err(stop(request, reason))
+    }
+}
+
+/// The study for repeating the release in `folder`, with the register that it has followed. If the
+/// record beside the key lacks that, the release's own labels stand in, and the result has `false`.
+pub(crate) fn for_repetition(
+    study: Study,
+    (folder, receipt): (&Path, &Receipt),
+    key: &MasterKey,
+    job: &Job<'_>,
+) -> (Study, bool) {
+    let Some(id) = entry(receipt)["follows"].as_str() else { return (study, true) };
+    let file = key.file().and_then(|path| RecordFile::new(path, key, &receipt.study));
+    if let Some(register) = file.and_then(|file| file.read_register(id)) {
+        return (study.with_register(Some(register)), true);
+    }
+    let mut register = Register::default();
+    register.import(&earlier::read(folder, receipt, job), class_size(receipt));
+    let register = Sealed::new(&study, &register);
+    (study.with_register(Some(register)), false)
+}
+
+/// Adds the releases of `--earlier` that the register lacks. Returns how many they are, and the
+/// highest of their numbers.
+fn import(register: &mut Register, request: &Request<'_>, job: &Job<'_>) -> (u32, u32) {
+    let is_empty = register.roll.is_empty() && register.labels.is_empty();
+    let mut releases = Vec::new();
+    for folder in request.earlier {
+        let Some(receipt) = read_receipt(folder) else { continue };
+        let is_own = receipt.study == request.study.id() && is_authentic(&receipt, request.key);
+        if is_own && (is_empty || number(&receipt) > Some(register.deliveries)) {
+            releases.push((number(&receipt), folder, receipt));
+        }
+    }
+    releases.sort_by_key(|(number, ..)| *number);
+    // Releases that were recoded afresh disagree, so only the last of them can be kept.
+    let afresh = releases.partition_point(|(number, ..)| number.is_none());
+    let releases = &releases[afresh.min(releases.len().saturating_sub(1))..];
+    for (_, folder, receipt) in releases {
+        register.import(&earlier::read(folder, receipt, job), class_size(receipt));
+    }
+    (releases.len() as u32, releases.last().and_then(|(number, ..)| *number).unwrap_or(0))
+}
+
+/// The number of a delivery whose labels are frozen.
+fn number(receipt: &Receipt) -> Option<u32> {
+    let plan = receipt.plan().ok().filter(|plan| Rules::of_plan(plan).freezes_labels)?;
+    LocalRecoding::frozen_class_size(&plan)?;
+    entry(receipt)["number"].as_u64().unwrap_or(1).try_into().ok()
+}
+
+fn class_size(receipt: &Receipt) -> Option<u64> {
+    LocalRecoding::frozen_class_size(&receipt.plan().ok()?)
+}
+
+fn entry(receipt: &Receipt) -> &Value {
+    receipt.files.first().map_or(&Value::Null, |file| &receipt.utility[&file.path][DELIVERY])
+}
+
+/// The key in the first file's part of a receipt's `utility`.
+const DELIVERY: &str = "delivery";

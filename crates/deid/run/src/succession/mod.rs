@@ -1,0 +1,302 @@
+//! Makes a run the next delivery of its study.
+//!
+//! The run opens the register that the last delivery has left, keeps its labels, and seals a new
+//! one. A steward's record and a custodian differ only in where they store it.
+
+pub(crate) mod earlier;
+
+use std::collections::BTreeSet;
+
+use medveil_deid_core::assess::{Breach, Earlier, Grade, Knowledge, Measurement};
+use medveil_deid_core::delivery::{Delivered, DeliveryCounts, Labels, Sealed};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::Plan;
+use medveil_errors::{Message, io_error, message, phrase};
+use medveil_report::FileReport;
+use medveil_risk::Linker;
+use medveil_table::register::{FrozenLabels, Register, Roll};
+use medveil_table::{Alike, Labelling, LocalRecoding, Tightening};
+
+use crate::cluster;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::source::Source;
+
+/// The step from one register to the next. For a run outside a study, it does nothing.
+#[derive(Default)]
+pub(crate) struct Succession {
+    is_delivery: bool,
+    before: Register,
+    /// `None` unless the run freezes labels.
+    labelling: Option<Labelling>,
+    roll: Roll,
+}
+
+impl Succession {
+    pub(crate) fn new(request: &Request<'_>) -> Result<Succession, DatasetError> {
+        let sealed = request.study.register();
+        if !request.rules().freezes_labels || sealed.is_none() && request.earlier.is_empty() {
+            return Ok(Succession::default());
+        }
+        let before = sealed.cloned().unwrap_or_default().open::<Register>(request.study);
+        let before = before.ok_or_else(|| lost_register(request))?;
+        let (k, frozen) =
+            (LocalRecoding::frozen_class_size(request.plan), before.labels.class_size);
+        if let Some(k) = k.filter(|k| *k > frozen && !before.labels.is_empty()) {
+            let reason = message!(
+                "study.patients",
+                "the study's labels are frozen for k = {frozen}, and the plan asks for k = {k}; \
+                 keep the study's plan, or begin another study",
+                "本研究的标签已按 k = {frozen} 固定，而方案要求 k = {k}；\
+                 请沿用原方案，或另建一项研究"
+            );
+            return Err(stop(request, reason));
+        }
+        Ok(Succession { is_delivery: true, before, ..Succession::default() })
+    }
+
+    /// Patients of imported releases are recognised by their pseudonyms, while tables are observed.
+    pub(crate) fn begin_observing(&self, alike: &mut Alike) {
+        if self.before.has_unidentified {
+            alike.begin_roll();
+        }
+    }
+
+    pub(crate) fn end_observing(&mut self, alike: &mut Alike) {
+        self.before.identify(&alike.take_roll());
+    }
+
+    /// Makes a recoding keep the study's labels, if those of the plan can be frozen.
+    pub(crate) fn constrain(
+        &self,
+        first: Tightening,
+        plan: &Plan,
+        sources: &[Source],
+    ) -> Tightening {
+        let is_too_large = self.before.labels.is_empty()
+            && cluster::of(sources).is_some()
+            && first.shards() > MOST_SHARDS_ON_CLUSTER;
+        if !self.is_delivery || is_too_large || LocalRecoding::frozen_class_size(plan).is_none() {
+            return first;
+        }
+        first.keeping(self.before.labels.clone())
+    }
+
+    /// Takes the labels of a recoding, unless its patients do not continue the study.
+    pub(crate) fn accept(
+        &mut self,
+        labelling: Labelling,
+        request: &Request<'_>,
+        sources: &[Source],
+    ) -> Result<(), DatasetError> {
+        let Labelling { returning, unrecognised, newcomers, .. } = labelling;
+        let (waiting, k) = (labelling.waiting.len(), labelling.labels.class_size);
+        // Runs without `--study` share the plan's name, however unrelated their data are.
+        let has_only_strangers =
+            returning == 0 && (waiting > 0 || newcomers > 0 && is_named(request));
+        // Only tables can drop a patient, and a custodian must release all whom it has selected.
+        let can_wait =
+            !request.is_partial() && sources.iter().all(|it| it.format.table().is_some());
+        let reason = if has_only_strangers && !self.before.labels.is_empty() {
+            nobody_found()
+        } else if unrecognised >= FEWEST_RENUMBERED.max(returning / 4) {
+            message!(
+                "study.patients",
+                "{unrecognised} of the study's {returning} patients differ from the last delivery \
+                 in several demographics, so they seem to be renumbered; export numbers and values \
+                 as before, or give other patients a --study of their own",
+                "本研究的 {returning} 名患者中有 {unrecognised} 名的多项人口学信息与上次交付不同，\
+                 疑似已重新编号；请按原有编号和写法导出，若为其他患者，请另行指定 --study"
+            )
+        } else if waiting > 0 && !can_wait {
+            message!(
+                "study.patients",
+                "too few patients are new to hide each other ({waiting}; k = {k}), and this run \
+                 cannot hold their records back; leave them out until more have come",
+                "新增患者过少，无法相互掩护（{waiting} 名，k = {k}），且本次运行无法暂缓其记录；\
+                 请先不导出这些患者，待人数足够后再交付"
+            )
+        } else {
+            self.labelling = Some(labelling);
+            return Ok(());
+        };
+        Err(stop(request, reason))
+    }
+
+    /// A custodian has a list of its patients, and needs no roll.
+    pub(crate) fn begin_writing(&self, request: &Request<'_>, alike: &mut Alike) {
+        if self.is_delivery && !request.is_partial() {
+            alike.begin_roll();
+        }
+    }
+
+    pub(crate) fn end_writing(&mut self, alike: &mut Alike) {
+        self.roll = alike.take_roll();
+    }
+
+    /// Makes the measure of the tables that of a recipient with all deliveries.
+    pub(crate) fn inform(&self, linker: &mut Linker) {
+        if let Some(labels) = self.continued_labels() {
+            linker.add_deliveries(labels.arrivals());
+        }
+    }
+
+    /// Does the same for the other formats, whose risk is that of their classes. `tables` is the
+    /// grade that `measurement` had without them.
+    pub(crate) fn regrade_formats(&self, measurement: &mut Measurement, tables: Option<Grade>) {
+        let Some(labels) = self.continued_labels() else { return };
+        let mut grades = measurement.grades.iter_mut();
+        let Some(grade) = grades.find(|grade| grade.knows == Knowledge::Demographics) else {
+            return;
+        };
+        let mut groups = Vec::from_iter(labels.groups().into_values());
+        groups.sort_unstable();
+        let found: f64 = groups.iter().map(|(present, all)| *present as f64 / *all as f64).sum();
+        let guess = found / groups.iter().map(|(present, _)| present).sum::<u64>().max(1) as f64;
+        let highest = 1.0 / labels.smallest_group() as f64;
+        let own = Grade { guess, interval: [guess; 2], certain: 0.0, highest, ..*grade };
+        *grade = tables.map_or(own, |tables| tables.or(own));
+    }
+
+    /// A file shows classes without the patients who have left. With them, each still meets k.
+    pub(crate) fn count_former_patients(&self, reports: &mut [FileReport]) {
+        let is_about_size = |breach: &Breach| {
+            use Breach::{AverageRisk, KAnonymity, MaxRisk};
+            matches!(breach, KAnonymity { .. } | MaxRisk { .. } | AverageRisk { .. })
+        };
+        for report in reports.iter_mut().filter(|_| self.continued_labels().is_some()) {
+            let Some(evaluation) = &mut report.evaluation else { continue };
+            // There is one reason for each breach.
+            let mut breaches = evaluation.breaches.iter();
+            report.reasons.retain(|_| !breaches.next().is_some_and(is_about_size));
+            evaluation.breaches.retain(|breach| !is_about_size(breach));
+            evaluation.acceptable = evaluation.breaches.is_empty();
+        }
+    }
+
+    /// Leaves the new register with the study, and completes the comparison with `--earlier`.
+    pub(crate) fn finish(
+        self,
+        request: &Request<'_>,
+        compared: Option<&mut Earlier>,
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        let Succession { is_delivery: true, mut before, labelling, mut roll } = self else {
+            return Ok(());
+        };
+        before.identify(&roll);
+        if let Some(Labelling { labels, .. }) =
+            labelling.as_ref().filter(|it| !it.labels.is_empty())
+        {
+            let seen = if roll.is_empty() { before.roll.continued(labels) } else { roll };
+            roll = seen.including(labels);
+        }
+        let is_frozen = labelling.as_ref().is_some_and(|labelling| !labelling.is_partial);
+        let labelling = labelling
+            .unwrap_or_else(|| Labelling { labels: before.labels.clone(), ..Labelling::default() });
+        let (mut counts, deletions) = differences(&before.roll, &roll, &labelling);
+        let mut after = Register {
+            deliveries: before.deliveries + 1,
+            has_other_labels: before.has_other_labels || !is_frozen,
+            has_unidentified: before.has_unidentified,
+            roll,
+            labels: labelling.labels,
+        };
+        counts.number = after.deliveries;
+        counts.labels = match (after.has_other_labels, recodes(request.plan)) {
+            (false, _) => Labels::Frozen,
+            (true, true) => Labels::Afresh,
+            (true, false) => Labels::NotRecoded,
+        };
+        if let Some(compared) = compared {
+            earlier::complete(compared, (&after, is_frozen), request, job)?;
+        }
+        if after.roll.is_empty() {
+            after.roll = before.roll;
+        }
+        request.study.set_delivered(Some(Delivered {
+            counts,
+            register: Sealed::new(request.study, &after),
+            has_labels: !after.labels.is_empty(),
+            deletions,
+            warnings: Vec::from_iter(labelling.is_refined.then(|| refined().into())),
+        }));
+        Ok(())
+    }
+
+    /// The labels after this delivery, if it has kept earlier ones.
+    fn continued_labels(&self) -> Option<&FrozenLabels> {
+        Some(&*self.labelling.as_ref()?.labels).filter(|_| !self.before.labels.is_empty())
+    }
+}
+
+/// Whether a patient's labels depend on the other patients.
+pub(crate) fn recodes(plan: &Plan) -> bool {
+    plan.privacy.as_ref().is_some_and(|privacy| privacy.asks() && privacy.searches())
+}
+
+pub(crate) fn is_named(request: &Request<'_>) -> bool {
+    request.study.id() != request.plan.head.name
+}
+
+/// The error of a run that cannot be its study's next delivery.
+pub(crate) fn stop(request: &Request<'_>, reason: Message) -> DatasetError {
+    let study = request.study.id().escape_debug().to_string();
+    let file = phrase!("study `{study}`", "研究 `{study}`").into();
+    DatasetError::File { file, error: io_error(reason) }
+}
+
+pub(crate) fn lost_register(request: &Request<'_>) -> DatasetError {
+    let reason = message!(
+        "study.record",
+        "the study's record has lost its register of patients, whose labels must not change; \
+         restore the key's `.studies` folder, or name all deliveries with --earlier",
+        "研究记录中的患者登记表已丢失或损坏，而患者的标签不得改变；\
+         请从备份恢复密钥旁的 `.studies` 文件夹，或用 --earlier 指定历次交付"
+    );
+    stop(request, reason)
+}
+
+fn nobody_found() -> Message {
+    message!(
+        "study.patients",
+        "no patient of an earlier release was found, so they seem to be renumbered; export all of \
+         the study's patients under their old numbers, or give other patients a --study of their \
+         own",
+        "找不到此前发布中的任何患者，疑似已重新编号；请按原有编号导出本研究的全部患者，\
+         若为其他患者，请另行指定 --study"
+    )
+}
+
+fn refined() -> Message {
+    phrase!(
+        "earlier patients have a demographic that they lacked so far; it was recoded within their \
+         frozen groups, which hides more of it than a first delivery would",
+        "此前已交付的患者新增了人口学信息；该信息只能在其已固定的等价类内重编码，\
+         损失会大于首次交付"
+    )
+}
+
+/// The patients who came and went, and the pseudonyms of the latter.
+fn differences(before: &Roll, now: &Roll, labelling: &Labelling) -> (DeliveryCounts, Vec<String>) {
+    let mut counts = DeliveryCounts::default();
+    if now.is_empty() {
+        return (counts, Vec::new());
+    }
+    let is_gone = |id: &u64| !now.contains(*id) && labelling.waiting.binary_search(id).is_err();
+    counts.patients = now.patients().count() as u64;
+    counts.added = now.patients().filter(|patient| !before.contains(*patient)).count() as u64;
+    counts.gone = before.patients().filter(is_gone).count() as u64;
+    (counts.waiting, counts.corrected) = (labelling.waiting.len() as u64, labelling.corrected);
+    let gone = before.pseudonyms().filter(|(patient, _)| is_gone(patient));
+    let mut deletions: BTreeSet<&str> = gone.map(|(_, name)| name).collect();
+    // A pseudonym stays if only the removed key behind it was corrected.
+    now.pseudonyms().for_each(|(_, pseudonym)| _ = deletions.remove(pseudonym));
+    (counts, deletions.into_iter().map(str::to_owned).collect())
+}
+
+/// The driver and every task of a cluster hold all labels, so a larger study does not freeze them.
+const MOST_SHARDS_ON_CLUSTER: usize = 8;
+
+/// Fewer patients with several changed demographics are taken for corrected.
+const FEWEST_RENUMBERED: u64 = 8;

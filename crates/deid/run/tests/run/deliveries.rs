@@ -1,0 +1,292 @@
+//! A patient keeps the same labels in all deliveries of a study, so together they still meet k.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use medveil_deid_core::delivery::Labels;
+use medveil_deid_core::detect::Language;
+use medveil_report::Warning;
+use medveil_run::{
+    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deliver_trial, key_file,
+    trial_delivery, verify,
+};
+use medveil_table::Job;
+
+use crate::common::runs;
+use crate::study_record::{Hospital, Input, plan, warnings};
+
+const PLAN: &str = "research-cohort";
+const K: usize = 5;
+
+fn sex(patient: u32) -> &'static str {
+    ["F", "M"][patient as usize % 2]
+}
+
+fn birth(patient: u32) -> u32 {
+    1950 + patient * patient % 47
+}
+
+fn table(
+    name: &'static str,
+    header: &str,
+    patients: impl Iterator<Item = u32>,
+    cells: impl Fn(u32) -> String,
+) -> Input {
+    let rows: Vec<_> = patients.map(|at| format!("P73{at:03},{}\n", cells(at))).collect();
+    (name, format!("patient_id,{header}\n{}", rows.concat()))
+}
+
+fn demographics(patient: u32) -> String {
+    format!("{},{}-03-{:02}", sex(patient), birth(patient), 1 + patient % 28)
+}
+
+fn export(patients: impl Iterator<Item = u32> + Clone) -> [Input; 2] {
+    let visit = |at| format!("2024-{:02}-{:02}", 1 + at % 11, 1 + at % 27);
+    [
+        table("patients.csv", "sex,birth_date", patients.clone(), demographics),
+        table("visits.csv", "visit_date", patients, visit),
+    ]
+}
+
+impl Hospital {
+    fn deliver_with(&self, name: &str, files: &[Input], options: RunOptions) -> Released {
+        self.try_release(name, files, plan(PLAN), options).unwrap()
+    }
+
+    fn deliver(&self, name: &str, files: &[Input]) -> Released {
+        self.deliver_with(name, files, self.options())
+    }
+
+    fn refusal(&self, files: &[Input]) -> String {
+        let result = self.try_release("refused", files, plan(PLAN), self.options());
+        assert!(!self.path("refused").exists());
+        result.err().unwrap().to_string()
+    }
+
+    fn history(&self) -> StudyHistory {
+        StudyHistory::read(&self.path("key"), "heart").unwrap().unwrap()
+    }
+
+    fn last(&self) -> Delivery {
+        self.history().deliveries.pop().unwrap()
+    }
+
+    /// Patients, added, waiting, gone and corrected.
+    fn counts(&self) -> [u64; 5] {
+        let counts = self.last().counts.unwrap();
+        [counts.patients, counts.added, counts.waiting, counts.gone, counts.corrected]
+    }
+
+    /// Checks the overlay of these releases, and returns the share that a best guess finds in it.
+    fn overlay(&self, releases: &[&str]) -> f64 {
+        let mut first = BTreeMap::new();
+        for release in releases {
+            for row in self.rows(&format!("{release}/patients.csv"), &[0, 1, 2]) {
+                let (_, labels) =
+                    first.entry(row[0].clone()).or_insert((release, row[1..].to_vec()));
+                assert_eq!(*labels, row[1..], "{release}");
+            }
+        }
+        let size = |own| first.values().filter(|other| *other == own).count();
+        assert!(first.values().all(|own| size(own) >= K));
+        let last = self.rows(&format!("{}/patients.csv", releases[releases.len() - 1]), &[0]);
+        last.iter().map(|row| 1.0 / size(&first[&row[0]]) as f64).sum::<f64>() / last.len() as f64
+    }
+
+    fn prove_with_record(&self, name: &str) {
+        let key = &key_file::read(&self.path("key")).unwrap();
+        let inputs = &[self.path(&format!("{name}.in"))];
+        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+        let receipt = self.path(name).join("receipt.json");
+        let found = verify(&receipt, Some(&rerun), &runs::job(&AtomicBool::new(false))).unwrap();
+        assert!(found.holds(), "{found:?}");
+        assert!(found.checks.iter().any(|check| check.what.contains("the recoding is")));
+    }
+}
+
+#[test]
+fn labels_stay_while_patients_come_wait_leave_and_are_corrected() {
+    let hospital = Hospital::new();
+    hospital.deliver("a", &export(0..60));
+    hospital.deliver("b", &export(0..61));
+    assert_eq!(hospital.counts(), [60, 0, 1, 0, 0]);
+    assert_eq!(hospital.rows("b/visits.csv", &[0]), hospital.rows("a/visits.csv", &[0]));
+
+    let mut files = export(3..85);
+    files[0].1 = files[0].1.replace("P73010,F", "P73010,M");
+    hospital.deliver("c", &files);
+    assert_eq!(hospital.counts(), [82, 25, 0, 3, 1]);
+    let gone = &hospital.rows("b/patients.csv", &[0]) - &hospital.rows("c/patients.csv", &[0]);
+    assert_eq!(hospital.last().deletions, Vec::from_iter(gone.into_iter().flatten()));
+
+    let few = hospital.deliver("d", &export((0..85).step_by(7)));
+    assert!(warnings(&few, Warning::STUDY_RECORD).contains("check that the export is complete"));
+    let found = hospital.overlay(&["a", "b", "c", "d"]);
+    let stated = few.report.files[0].assessment.as_ref().unwrap().found.as_ref().unwrap().guess;
+    assert!((stated - found).abs() < 1e-9, "{stated} and {found}");
+    assert_eq!(hospital.last().counts.unwrap().labels, Labels::Frozen);
+    hospital.prove_with_record("b");
+    hospital.prove_with_record("c");
+    hospital.forget();
+    hospital.prove("c");
+}
+
+#[test]
+fn the_record_keeps_recipient_and_purpose_and_shows_no_patient() {
+    let hospital = Hospital::new();
+    let mut options = hospital.options();
+    (options.recipient_name, options.purpose) = (Some("North".into()), Some("Survival".into()));
+    hospital.deliver_with("a", &export(0..30), options);
+    hospital.deliver("b", &export(2..30)[..1]);
+    let history = StudyHistory::list(&hospital.path("key")).unwrap().remove(0);
+    assert_eq!([history.recipient.unwrap(), history.purpose.unwrap()], ["North", "Survival"]);
+    assert_eq!(history.deliveries[1].removed_columns, ["visits.patient_id", "visits.visit_date"]);
+    let registers = hospital.record().with_extension("registers").read_dir().unwrap();
+    for path in registers.map(|entry| entry.unwrap().path()).chain([hospital.record()]) {
+        let text = String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned();
+        assert!(!text.contains("P7300"));
+        assert!(hospital.rows("a/patients.csv", &[0]).iter().all(|row| !text.contains(&row[0])));
+    }
+}
+
+#[test]
+fn a_column_that_is_added_later_is_recoded_within_each_group() {
+    let hospital = Hospital::new();
+    hospital.deliver("a", &export(0..80));
+    let status = |at: u32| if sex(at) == "F" || at % 7 == 3 { "married" } else { "single" };
+    let cells = |at| format!("{},{}", demographics(at), status(at));
+    hospital.deliver("b", &[table("patients.csv", "gender,dob,marital_status", 0..80, cells)]);
+    hospital.overlay(&["a", "b"]);
+    let rows = hospital.rows("b/patients.csv", &[0, 1, 2, 3]);
+    assert!(rows.iter().all(|own| rows.iter().filter(|other| other[1..] == own[1..]).count() >= K));
+    assert!(rows.iter().filter(|row| row[3] == "married").count() >= 40);
+}
+
+#[test]
+fn renumbered_patients_stop_the_run() {
+    let hospital = Hospital::new();
+    hospital.deliver("a", &export(0..40));
+    assert!(hospital.refusal(&export(100..145)).contains("no patient of an earlier release"));
+    let shifted = table("patients.csv", "sex,birth_date", 0..41, |at| demographics(at + 1));
+    assert!(hospital.refusal(&[shifted]).contains("seem to be renumbered"));
+    assert_eq!(hospital.last().number, 1);
+}
+
+#[test]
+fn a_lost_record_stops_the_run_until_the_deliveries_rebuild_it() {
+    let hospital = Hospital::new();
+    hospital.deliver("a", &export(0..40));
+    hospital.deliver("b", &export(2..52));
+    fs::remove_dir_all(hospital.record().with_extension("registers")).unwrap();
+    assert!(hospital.refusal(&export(4..64)).contains("has lost its register"));
+    hospital.forget();
+    assert!(hospital.refusal(&export(4..64)).contains("record is lost or outdated"));
+    let mut options = hospital.after("b");
+    options.earlier.push(hospital.path("a"));
+    hospital.deliver_with("c", &export(4..64), options);
+    assert_eq!((hospital.last().number, hospital.counts()), (3, [60, 12, 0, 2, 0]));
+    hospital.deliver("d", &export(0..64));
+    assert_eq!(hospital.counts(), [64, 4, 0, 0, 0]);
+    hospital.overlay(&["a", "b", "c", "d"]);
+}
+
+#[test]
+fn an_older_study_is_warned_and_moves_over_with_its_last_labels() {
+    let hospital = Hospital::new();
+    hospital
+        .try_release("a", &export(0..40), plan("research-cohort@4"), hospital.options())
+        .unwrap();
+    let followed = hospital.options().earlier_version(&plan(PLAN)).unwrap();
+    let second = hospital.try_release("b", &export(0..52), followed, hospital.options()).unwrap();
+    let warned = warnings(&second, Warning::STUDY_RECORD);
+    assert!(warned.contains("can break k") && warned.contains("@5 --earlier"), "{warned}");
+    hospital.deliver_with("c", &export(1..64), hospital.after("b"));
+    assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
+    hospital.deliver("d", &export(1..76));
+    hospital.overlay(&["b", "c", "d"]);
+    // The first release still has other labels.
+    assert_eq!(hospital.last().counts.unwrap().labels, Labels::Afresh);
+    hospital.prove_with_record("c");
+}
+
+#[test]
+fn a_draft_is_replaced_only_by_a_run_on_the_same_export() {
+    let (hospital, mut files) = (Hospital::new(), export(0..40));
+    hospital.deliver("draft", &files);
+    let mut options = hospital.options();
+    options.need.push("sex".into());
+    let again = hospital.deliver_with("a", &files, options);
+    assert!(warnings(&again, Warning::STUDY_RECORD).contains("must not get both"));
+    files[0].1 = files[0].1.replace("P73010,F", "P73010,M");
+    hospital.deliver("b", &files);
+    assert_eq!(hospital.last().number, 2);
+    hospital.overlay(&["a", "b"]);
+}
+
+#[test]
+fn of_two_runs_at_once_the_later_follows_the_earlier_and_a_stale_trial_fails() {
+    let hospital = Hospital::new();
+    let (key, trial, mut options) =
+        (hospital.path("key"), hospital.path("trial"), hospital.options());
+    options.trial = Some(trial.clone());
+    hospital.deliver_with("desk/preview", &export(0..45), options);
+    assert_eq!(trial_delivery(&key, &trial).unwrap().counts.unwrap().added, 45);
+
+    let (is_overtaken, cancelled) = (AtomicBool::new(false), AtomicBool::new(false));
+    let overtake = |_| {
+        if !is_overtaken.swap(true, Ordering::Relaxed) {
+            hospital.deliver("a", &export(0..40));
+        }
+    };
+    let inputs = hospital.write("b", &export(0..52));
+    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let job = Job { progress: &overtake, ..runs::job(&cancelled) };
+    deidentify(&run.request(&inputs, Language::En).unwrap(), &hospital.path("b"), false, &job)
+        .unwrap();
+    hospital.overlay(&["a", "b"]);
+    assert!(deliver_trial(&key, &trial).unwrap_err().to_string().contains("another run"));
+}
+
+#[test]
+fn a_killed_run_is_undone_before_its_release_is_in_place_and_finished_after() {
+    for (is_in_place, deliveries) in [(false, 1), (true, 2)] {
+        let hospital = Hospital::new();
+        hospital.deliver("a", &export(0..20));
+        let (record, before) = (hospital.record(), fs::read(hospital.record()).unwrap());
+        hospital.deliver("b", &export(0..30));
+        // The files as they are while `b` overwrites `a`.
+        let [ready, old, out] =
+            [".medveil-1.ready", ".medveil-1.old", "a"].map(|it| hospital.path(it));
+        let note = [("ready", &ready), ("old", &old), ("destination", &out)];
+        let note = BTreeMap::from(note.map(|(name, path)| (name, path.as_os_str())));
+        fs::write(record.with_extension("move"), serde_json::to_vec(&note).unwrap()).unwrap();
+        fs::rename(&record, record.with_extension("next")).unwrap();
+        fs::write(&record, before).unwrap();
+        fs::rename(&out, &old).unwrap();
+        fs::rename(hospital.path("b"), if is_in_place { &out } else { &ready }).unwrap();
+
+        assert_eq!(hospital.history().deliveries.len(), deliveries);
+        assert_eq!(hospital.rows("a/patients.csv", &[0]).len() as u64, hospital.counts()[0]);
+        assert!(!ready.exists() && !old.exists() && !record.with_extension("move").exists());
+    }
+}
+
+#[test]
+fn resources_keep_their_labels_too() {
+    let resources = |patients: std::ops::Range<u32>| {
+        let patient = |at: u32| {
+            let gender = if sex(at) == "F" { "female" } else { "male" };
+            let rest = format!(r#""gender":"{gender}","birthDate":"{}-03-04""#, birth(at));
+            format!("{{\"resourceType\":\"Patient\",\"id\":\"p73{at:03}\",{rest}}}\n")
+        };
+        [("Patient.ndjson", patients.map(patient).collect::<String>())]
+    };
+    let hospital = Hospital::new();
+    hospital.deliver("a", &resources(0..40));
+    assert!(hospital.refusal(&resources(0..41)).contains("too few patients are new"));
+    hospital.deliver("b", &resources(12..52));
+    let read = |name: &str| fs::read_to_string(hospital.path(name).join("Patient.ndjson")).unwrap();
+    assert_eq!(read("b").lines().filter(|line| read("a").contains(line)).count(), 28);
+    assert_eq!(hospital.counts(), [40, 12, 0, 12, 0]);
+}

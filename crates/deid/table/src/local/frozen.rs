@@ -1,0 +1,302 @@
+//! Keeps a patient's labels the same in all deliveries of a study.
+//!
+//! Two recodings of one cohort cut across each other, and their overlay leaves patients alone. So a
+//! group of patients is formed once. Newcomers are recoded among themselves, because the recipient
+//! sees in which delivery they came: in an older group, each would stand out. A column that is
+//! added later is recoded within each group.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::{HashMap, HashSet};
+use medveil_anonymity::fingerprint::{SEED, both, push, spread};
+use medveil_anonymity::partition::Domain;
+use medveil_deid_core::kind::Kind;
+
+use super::attributes::Attribute;
+use super::cohort::{Cohort, key};
+use super::finish::Finished;
+use super::observe::{Observations, Observed};
+use super::solve::{Problem, Solution};
+use crate::register::{Class, Digests, FrozenLabels, LabelColumn, Member, SharedLabels};
+
+/// What the recoding of a delivery has found, and the labels that it has given.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub struct Labelling {
+    pub labels: SharedLabels,
+    /// The newcomers who are too few to hide each other, sorted.
+    pub waiting: Vec<u64>,
+    pub newcomers: u64,
+    pub returning: u64,
+    /// The returning patients with a changed value, and those with several.
+    pub corrected: u64,
+    pub unrecognised: u64,
+    /// Whether returning patients got labels for a new fact.
+    pub is_refined: bool,
+    /// Whether some labels belong to no patient, and so cannot be frozen.
+    pub is_partial: bool,
+}
+
+/// The patients of a cohort whom earlier deliveries have labelled.
+#[derive(Default)]
+pub(super) struct Returning<'a> {
+    /// By patient; empty in a first delivery.
+    entries: Vec<Option<(&'a Member, &'a Class)>>,
+}
+
+impl Labelling {
+    /// Finds the columns of the tables among the `earlier` labels. Newcomers who are fewer than `k`
+    /// are taken out of the tables.
+    pub(super) fn begin(tables: &mut [Observations], earlier: &FrozenLabels, k: usize) -> Self {
+        let mut labelling = Labelling::default();
+        let labels = labelling.labels.to_mut();
+        labels.class_size = k as u64;
+        labels.columns = locate_columns(tables, earlier);
+        if earlier.is_empty() {
+            return labelling;
+        }
+        let mut newcomers = HashSet::default();
+        for table in tables.iter().filter(|table| table.columns.iter().any(is_frozen)) {
+            let patients = table.rows().filter_map(|row| table.patient(row));
+            newcomers.extend(patients.filter(|patient| earlier.member(*patient).is_none()));
+        }
+        if newcomers.len() < k {
+            for table in tables {
+                let rows = table.released.iter_mut().zip(&table.patients);
+                rows.for_each(|(released, patient)| *released &= !newcomers.contains(patient));
+            }
+            labelling.waiting = newcomers.into_iter().map(key).collect();
+        }
+        labelling
+    }
+
+    /// Notes the labels that the `finished` tables give to each patient.
+    pub(super) fn record(
+        &mut self,
+        problem: &Problem<'_>,
+        solution: &Solution,
+        finished: &BTreeMap<String, Finished>,
+    ) {
+        let (cohort, columns) = (&problem.cohort, self.frozen_columns(problem));
+        let intake = problem.settings.frozen().map_or(0, FrozenLabels::next_intake);
+        let mut rows = Vec::new();
+        for (at, table) in
+            problem.tables.iter().enumerate().filter(|(at, _)| !columns[*at].is_empty())
+        {
+            rows.extend(table.rows().map(|row| (cohort.patient(at, row), at, row)));
+        }
+        rows.retain(|(patient, ..)| cohort.is_named(*patient));
+        rows.sort_unstable();
+        rows.dedup_by_key(|(patient, table, _)| (*patient, *table));
+        let mut classes = HashMap::default();
+        for own in rows.chunk_by(|a, b| a.0 == b.0) {
+            let patient = own[0].0;
+            let earlier = problem.returning.class(patient);
+            let known = earlier.into_iter().flat_map(|class| &class.labels);
+            let mut labels = Vec::from_iter(known.map(|(at, text)| (*at, text.as_str())));
+            for &(_, table, row) in own {
+                let given = finished.get(&problem.tables[table].file);
+                labels.extend(columns[table].iter().map(|(position, column)| {
+                    let label = given.and_then(|given| given.labels.get(row, column.at));
+                    (*position, label.unwrap_or(column.text(row)))
+                }));
+            }
+            // The sort is stable, so an earlier label stays.
+            labels.sort_by_key(|(position, _)| *position);
+            labels.dedup_by_key(|(position, _)| *position);
+            let (intake, group) = match earlier {
+                Some(class) => (class.intake, class.group),
+                None => (intake, new_group(problem, solution, patient, intake)),
+            };
+            let member = self.compare(problem, patient);
+            let frozen = self.labels.to_mut();
+            let class = classes.entry((group, labels)).or_insert_with_key(|(_, labels)| {
+                let labels = labels.iter().map(|(at, text)| (*at, (*text).to_owned())).collect();
+                frozen.classes.push(Class { intake, group, labels });
+                frozen.classes.len() as u32 - 1
+            });
+            frozen.members.push(Member { class: *class, ..member });
+        }
+    }
+
+    /// Adds the patients of another shard.
+    pub(super) fn absorb(mut self, mut shard: Labelling) -> Labelling {
+        let FrozenLabels { classes, members, .. } = std::mem::take(shard.labels.to_mut());
+        self.labels.to_mut().append(classes, members.into_iter());
+        self.waiting.append(&mut shard.waiting);
+        self.newcomers += shard.newcomers;
+        self.returning += shard.returning;
+        self.corrected += shard.corrected;
+        self.unrecognised += shard.unrecognised;
+        self.is_refined |= shard.is_refined;
+        self.is_partial |= shard.is_partial;
+        self
+    }
+
+    /// Adds the patients who have left. The recipient has had them, so they still hide the others.
+    pub(super) fn complete(mut self, earlier: &FrozenLabels) -> Labelling {
+        let labels = self.labels.to_mut();
+        labels.members.sort_by_key(|member| member.patient);
+        let absent = earlier.members.iter().filter(|own| labels.member(own.patient).is_none());
+        let absent = Vec::from_iter(absent.map(|member| Member { is_present: false, ..*member }));
+        labels.append(earlier.classes.clone(), absent.into_iter());
+        labels.tidy();
+        labels.is_refined = earlier.is_refined || self.is_refined;
+        self.waiting.sort_unstable();
+        self
+    }
+
+    /// By table: the columns whose labels are frozen, each with its position in the register.
+    fn frozen_columns<'a>(&mut self, problem: &'a Problem<'_>) -> Vec<Vec<(u32, &'a Observed)>> {
+        let mut columns = vec![Vec::new(); problem.tables.len()];
+        for attribute in &problem.attributes {
+            for &(table, column) in &attribute.columns {
+                let column = &problem.tables[table].columns[column];
+                match column.position.filter(|_| attribute.of_patient) {
+                    Some(position) => columns[table].push((position, column)),
+                    None => self.is_partial |= !is_blank(column),
+                }
+            }
+        }
+        columns
+    }
+
+    /// Counts a patient as new, returning or corrected, and returns the entry without its class.
+    fn compare(&mut self, problem: &Problem<'_>, patient: usize) -> Member {
+        let mut member = Member {
+            patient: problem.cohort.keys[patient],
+            digests: digests(problem, patient as u32),
+            is_present: true,
+            ..Member::default()
+        };
+        let Some((before, _)) = problem.returning.entry(patient) else {
+            self.newcomers += 1;
+            return member;
+        };
+        let mut changes = 0;
+        for (now, before) in member.digests.iter_mut().zip(before.digests) {
+            *now = if *now == 0 { before } else { *now };
+            changes += u64::from(before != 0 && before != *now);
+        }
+        self.returning += 1;
+        self.corrected += u64::from(changes > 0);
+        self.unrecognised += u64::from(changes > 1);
+        let is_new = |attribute: &Attribute| {
+            !attribute.positions.is_empty()
+                && attribute.main(patient as u32) != Domain::ABSENT
+                && !problem.returning.has_label(attribute, patient as u32)
+        };
+        self.is_refined |= problem.attributes.iter().any(is_new);
+        Member { is_corrected: before.is_corrected || changes > 0, ..member }
+    }
+}
+
+impl<'a> Returning<'a> {
+    pub(super) fn new(cohort: &Cohort, earlier: Option<&'a FrozenLabels>) -> Self {
+        let Some(earlier) = earlier else { return Returning::default() };
+        let entry = |key: &u64| earlier.member(*key).map(|member| (member, earlier.class(member)));
+        Returning { entries: cohort.keys.iter().map(entry).collect() }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.entries.iter().flatten().count()
+    }
+
+    pub(super) fn class(&self, patient: usize) -> Option<&'a Class> {
+        self.entry(patient).map(|(_, class)| class)
+    }
+
+    /// Their groups, without the patients who have left.
+    pub(super) fn groups(&self) -> Vec<Vec<u32>> {
+        let mut groups: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
+        for (patient, entry) in (0..).zip(&self.entries) {
+            if let Some((_, class)) = entry {
+                groups.entry(class.group).or_default().push(patient);
+            }
+        }
+        groups.into_values().collect()
+    }
+
+    pub(super) fn has_label(&self, attribute: &Attribute, patient: u32) -> bool {
+        self.class(patient as usize).is_some_and(|class| any_label(class, attribute).is_some())
+    }
+
+    /// The frozen label of a cell. A patient who is new to a table brings that of another.
+    pub(super) fn label(
+        &self,
+        attribute: &Attribute,
+        column: &Observed,
+        patient: usize,
+    ) -> Option<&'a str> {
+        let class = self.class(patient).filter(|_| attribute.of_patient)?;
+        class.label(column.position?).or_else(|| any_label(class, attribute))
+    }
+
+    fn entry(&self, patient: usize) -> Option<(&'a Member, &'a Class)> {
+        self.entries.get(patient).copied().flatten()
+    }
+}
+
+/// Shows no patients.
+impl fmt::Debug for Labelling {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Labelling").finish_non_exhaustive()
+    }
+}
+
+/// Tells each column its position among the columns of the register, and returns those.
+fn locate_columns(tables: &mut [Observations], earlier: &FrozenLabels) -> Vec<LabelColumn> {
+    let mut export = Vec::new();
+    for Observations { file, columns, .. } in &*tables {
+        export.extend(columns.iter().map(|own| LabelColumn::new(file, &own.name, own.kind())));
+    }
+    let mut known = earlier.columns.clone();
+    let mut positions = LabelColumn::locate(&mut known, &export).into_iter();
+    for Observations { columns, patients, .. } in tables {
+        for column in columns {
+            // A column that is emptied by now must not get its labels back.
+            column.position =
+                positions.next().filter(|_| !patients.is_empty() && !is_blank(column));
+        }
+    }
+    known
+}
+
+fn is_frozen(column: &Observed) -> bool {
+    column.position.is_some()
+}
+
+fn is_blank(column: &Observed) -> bool {
+    column.values.iter().all(String::is_empty)
+}
+
+fn any_label<'a>(class: &'a Class, attribute: &Attribute) -> Option<&'a str> {
+    let is_own = |position: &u32| attribute.positions.binary_search(position).is_ok();
+    class.labels.iter().find(|(position, _)| is_own(position)).map(|(_, text)| text.as_str())
+}
+
+/// The fingerprint of a newcomer's labels.
+fn new_group(problem: &Problem<'_>, solution: &Solution, patient: usize, intake: u32) -> u64 {
+    let attributes = problem.attributes.iter().zip(&solution.recoded);
+    let labels = attributes.filter(|(attribute, _)| attribute.of_patient);
+    let labels = labels.map(|(_, recoded)| &*recoded.labels[recoded.items[patient] as usize].0);
+    labels.fold(both(SEED, intake.into()), push)
+}
+
+fn digests(problem: &Problem<'_>, patient: u32) -> Digests {
+    let has_birth = problem.attributes.iter().any(|own| own.kind == Some(Kind::BirthDate));
+    let mut digests = Digests::default();
+    for attribute in &problem.attributes {
+        let Some(position) = attribute.positions.first() else { continue };
+        let node = attribute.main(patient);
+        let text = attribute.scale.text(node);
+        // Ages and the class of the oldest change with time, which is no correction.
+        let is_passing = has_birth && attribute.kind == Some(Kind::Age) || text.starts_with("<=");
+        if node != Domain::ABSENT && !is_passing {
+            let slot = *position as usize % digests.len();
+            digests[slot] = (digests[slot] ^ spread(push(SEED, text)) as u16).max(1);
+        }
+    }
+    digests
+}

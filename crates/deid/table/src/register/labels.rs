@@ -1,0 +1,216 @@
+//! The frozen labels of everybody whom a study has delivered.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::sync::Arc;
+use std::{fmt, io};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::HashMap;
+use medveil_deid_core::kind::Kind;
+use medveil_risk::Arrival;
+use medveil_schema::{header_key, table_name};
+
+use crate::local::patient_key;
+
+#[derive(Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct FrozenLabels {
+    /// The k that every group meets.
+    pub class_size: u64,
+    /// Whether a column was added later, and may have split groups.
+    pub(crate) is_refined: bool,
+    pub(crate) columns: Vec<LabelColumn>,
+    pub(crate) classes: Vec<Class>,
+    /// Sorted by patient.
+    pub(crate) members: Vec<Member>,
+}
+
+/// Frozen labels that are cheap to clone.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SharedLabels(Arc<FrozenLabels>);
+
+/// A column with labels, as the last export had it.
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct LabelColumn {
+    table: String,
+    name: String,
+    /// Its kind, if a patient has only one fact of that kind.
+    fact: Option<String>,
+}
+
+/// The labels that some patients share.
+#[derive(Clone, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Class {
+    /// Numbers the deliveries that have added patients, from 0.
+    pub(crate) intake: u32,
+    /// The patients who hide each other. They form several classes if they are in different tables.
+    pub(crate) group: u64,
+    /// Sorted by column.
+    pub(crate) labels: Vec<(u32, String)>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Member {
+    pub(crate) patient: u64,
+    pub(crate) class: u32,
+    pub(crate) digests: Digests,
+    /// Whether the source has ever changed, so that a label may no longer cover its value.
+    pub(crate) is_corrected: bool,
+    /// Whether the last delivery has the patient.
+    pub(crate) is_present: bool,
+}
+
+/// Short hashes of a patient's latest values, which show corrections. An unknown one is 0.
+pub(crate) type Digests = [u16; 9];
+
+impl FrozenLabels {
+    pub fn is_empty(&self) -> bool {
+        self.members.is_empty()
+    }
+
+    pub(crate) fn member(&self, patient: u64) -> Option<&Member> {
+        let at = self.members.binary_search_by_key(&patient_key(patient), |own| own.patient);
+        at.ok().map(|at| &self.members[at])
+    }
+
+    pub(crate) fn class(&self, member: &Member) -> &Class {
+        &self.classes[member.class as usize]
+    }
+
+    /// The intake of the next newcomers.
+    pub(crate) fn next_intake(&self) -> u32 {
+        self.classes.iter().map(|class| class.intake + 1).max().unwrap_or(0)
+    }
+
+    /// By group: the patients in the last delivery, and those in any.
+    pub fn groups(&self) -> HashMap<u64, (u64, u64)> {
+        let mut groups: HashMap<u64, (u64, u64)> = HashMap::default();
+        for member in &self.members {
+            let (present, all) = groups.entry(self.class(member).group).or_default();
+            (*present, *all) = (*present + u64::from(member.is_present), *all + 1);
+        }
+        groups
+    }
+
+    /// The fewest patients who hide each other, including those who have left.
+    pub fn smallest_group(&self) -> u64 {
+        let smallest = self.groups().into_values().map(|(_, all)| all).min();
+        smallest.filter(|_| !self.is_refined).unwrap_or(0).max(self.class_size)
+    }
+
+    /// Tells what a recipient with all deliveries knows about a patient.
+    pub fn arrivals(&self) -> impl Fn(u64) -> Option<Arrival> {
+        let groups = self.groups();
+        move |patient| {
+            let class = self.class(self.member(patient).filter(|member| member.is_present)?);
+            let (present, all) = groups[&class.group];
+            Some(Arrival { intake: class.intake, cover: all as f64 / present as f64 })
+        }
+    }
+
+    /// Adds other patients, whose labels have the same columns. [`tidy`](Self::tidy) must follow.
+    pub(crate) fn append(&mut self, classes: Vec<Class>, members: impl Iterator<Item = Member>) {
+        let first = self.classes.len() as u32;
+        self.members.extend(members.map(|member| Member { class: first + member.class, ..member }));
+        self.classes.extend(classes);
+    }
+
+    /// Sorts the patients, keeps the first entry of each, and stores each class once.
+    pub(crate) fn tidy(&mut self) {
+        self.members.sort_by_key(|member| member.patient);
+        self.members.dedup_by_key(|member| member.patient);
+        let all = std::mem::take(&mut self.classes);
+        let (mut renumbered, mut numbers) = (vec![None; all.len()], HashMap::default());
+        for member in &mut self.members {
+            let class = &all[member.class as usize];
+            member.class = *renumbered[member.class as usize].get_or_insert_with(|| {
+                *numbers.entry(class).or_insert_with(|| {
+                    self.classes.push(class.clone());
+                    self.classes.len() as u32 - 1
+                })
+            });
+        }
+    }
+}
+
+impl LabelColumn {
+    pub fn new(file: &str, name: &str, kind: Option<Kind>) -> LabelColumn {
+        let fact = kind.filter(|kind| matches!(kind, Kind::Sex | Kind::BirthDate));
+        LabelColumn {
+            table: table_name(file).to_owned(),
+            name: header_key(name),
+            fact: fact.map(|kind| kind.name().to_owned()),
+        }
+    }
+
+    /// The positions of an export's columns among the `known` ones, to which new ones are added.
+    /// Tables and columns may have been renamed.
+    pub(crate) fn locate(known: &mut Vec<LabelColumn>, export: &[LabelColumn]) -> Vec<u32> {
+        type Key = fn(&LabelColumn) -> Option<[&str; 2]>;
+        let keys: [Key; 3] = [
+            |column| Some([column.table.as_str(), column.name.as_str()]),
+            |column| Some(["", column.name.as_str()]),
+            |column| Some(["", column.fact.as_deref()?]),
+        ];
+        let (mut found, mut is_taken) = (vec![None; export.len()], vec![false; known.len()]);
+        for key in keys {
+            let mut free: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+            for at in (0..known.len()).rev().filter(|at| !is_taken[*at]) {
+                free.entry(key(&known[at])).or_default().push(at);
+            }
+            free.remove(&None);
+            for (column, found) in export.iter().zip(&mut found).filter(|(_, at)| at.is_none()) {
+                *found = free.get_mut(&key(column)).and_then(Vec::pop);
+                found.iter().for_each(|at| is_taken[*at] = true);
+            }
+        }
+        let place = |(column, found): (&LabelColumn, Option<usize>)| {
+            match found {
+                Some(at) => known[at] = column.clone(),
+                None => known.push(column.clone()),
+            }
+            found.unwrap_or(known.len() - 1) as u32
+        };
+        export.iter().zip(found).map(place).collect()
+    }
+}
+
+impl Class {
+    pub(crate) fn label(&self, column: u32) -> Option<&str> {
+        let at = self.labels.binary_search_by_key(&column, |(other, _)| *other).ok()?;
+        Some(&self.labels[at].1)
+    }
+}
+
+impl SharedLabels {
+    pub(crate) fn to_mut(&mut self) -> &mut FrozenLabels {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+/// Shows no labels, because they are patient data.
+impl fmt::Debug for FrozenLabels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FrozenLabels").finish_non_exhaustive()
+    }
+}
+
+impl Deref for SharedLabels {
+    type Target = FrozenLabels;
+
+    fn deref(&self) -> &FrozenLabels {
+        &self.0
+    }
+}
+
+impl BorshSerialize for SharedLabels {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        FrozenLabels::serialize(self, writer)
+    }
+}
+
+impl BorshDeserialize for SharedLabels {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Self> {
+        FrozenLabels::deserialize_reader(reader).map(|labels| SharedLabels(Arc::new(labels)))
+    }
+}

@@ -1,0 +1,123 @@
+//! The patients of one delivery, with their pseudonyms.
+
+use std::fmt;
+use std::sync::{Mutex, PoisonError};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::HashSet;
+use medveil_anonymity::fingerprint::push;
+use medveil_deid_core::assess::NOBODY;
+use medveil_deid_core::kind::Kind;
+
+use super::FrozenLabels;
+use crate::bind::{Binding, SUBJECT_KINDS};
+use crate::execute::{Rows, Transformed};
+use crate::linkage::links;
+use crate::local::patient_key;
+
+/// Sorted pairs of a patient and a pseudonym, which is empty if it is not known.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub struct Roll(pub(super) Vec<(u64, Box<str>)>);
+
+/// Collects a [`Roll`] from blocks of records, on any thread.
+#[derive(Default)]
+pub struct RollCall(Mutex<(Roll, HashSet<u64>)>);
+
+impl Roll {
+    pub(super) fn new(mut pairs: Vec<(u64, Box<str>)>) -> Roll {
+        pairs.sort_unstable();
+        pairs.dedup();
+        Roll(pairs)
+    }
+
+    /// The roll of a delivery of which only the labelled patients were seen, such as one on a
+    /// cluster. `self` is that of the delivery before.
+    #[must_use]
+    pub fn continued(&self, labels: &FrozenLabels) -> Roll {
+        let stays = |patient: u64| labels.member(patient).is_none_or(|member| member.is_present);
+        Roll(self.0.iter().filter(|(patient, _)| stays(*patient)).cloned().collect())
+    }
+
+    /// Adds the labelled patients whom it lacks, such as those of FHIR.
+    #[must_use]
+    pub fn including(mut self, labels: &FrozenLabels) -> Roll {
+        let present = labels.members.iter().filter(|member| member.is_present);
+        let missing = present.filter(|member| !self.contains(member.patient));
+        let missing: Vec<_> = missing.map(|member| (member.patient, Box::default())).collect();
+        self.0.extend(missing);
+        Roll::new(self.0)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn patients(&self) -> impl Iterator<Item = u64> {
+        self.0.chunk_by(|a, b| a.0 == b.0).map(|pairs| pairs[0].0)
+    }
+
+    pub fn contains(&self, patient: u64) -> bool {
+        self.0.binary_search_by_key(&patient, |(other, _)| *other).is_ok()
+    }
+
+    /// The known pseudonyms, each with its patient.
+    pub fn pseudonyms(&self) -> impl Iterator<Item = (u64, &str)> {
+        let pairs = self.0.iter().map(|(patient, pseudonym)| (*patient, &**pseudonym));
+        pairs.filter(|(_, pseudonym)| !pseudonym.is_empty())
+    }
+}
+
+impl RollCall {
+    /// Adds the released records of a block. `people` are their patients.
+    pub(crate) fn add(
+        &self,
+        binding: &Binding,
+        rows: &impl Rows,
+        (people, done): (&[u64], &Transformed),
+    ) {
+        // The table that leads to these patients has them too.
+        if binding.model.as_ref().is_some_and(|model| model.table.through.is_some()) {
+            return;
+        }
+        let column = pseudonym_column(binding);
+        let pair = |row: usize| {
+            let pseudonym = column.map_or("", |at| done.released(binding, rows, row, at));
+            (people[row], pseudonym)
+        };
+        let released =
+            (0..people.len()).filter(|row| people[*row] != NOBODY && !done.dropped[*row]);
+        let mut pairs: Vec<(u64, &str)> = released.map(pair).collect();
+        pairs.dedup();
+        let (roll, seen) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        for (patient, pseudonym) in pairs {
+            if seen.len() <= LONGEST_ROLL && seen.insert(push(patient, pseudonym)) {
+                roll.0.push((patient_key(patient), pseudonym.into()));
+            }
+        }
+    }
+
+    /// The roll; empty if it would be too long.
+    pub fn finish(self) -> Roll {
+        let (roll, _) = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if roll.0.len() > LONGEST_ROLL { Roll::default() } else { Roll::new(roll.0) }
+    }
+}
+
+/// Shows no pseudonyms.
+impl fmt::Debug for RollCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RollCall").finish_non_exhaustive()
+    }
+}
+
+/// The column by which a recipient knows a table's patients. If the plan removes their key, such as
+/// a resident id, it is another of their numbers.
+pub(crate) fn pseudonym_column(binding: &Binding) -> Option<usize> {
+    let columns = &binding.columns;
+    let of_kind = |kind: &Kind| columns.iter().position(|own| own.finding.kind == Some(*kind));
+    let others = SUBJECT_KINDS.iter().filter_map(of_kind);
+    std::iter::once(binding.patient?).chain(others).find(|at| links(columns[*at].action()))
+}
+
+/// It bounds the memory of a run that otherwise streams its records.
+const LONGEST_ROLL: usize = 2_000_000;
