@@ -109,7 +109,8 @@ impl Inference {
             keep_types: standard.is_some_and(|standard| standard.keep_types),
             ..Table::default()
         };
-        let items = profile.items.found;
+        let mut items = profile.items.found;
+        items.retain(|item| !item.is_false_address || self.classifier != Classifier::Dictionary);
         self.tables.push(Draft { table, standard, fields, link: None, items, stay });
     }
 

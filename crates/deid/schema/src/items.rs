@@ -20,6 +20,7 @@ pub(crate) struct Item {
     pub(crate) code: String,
     /// The position of its kind in [`Kind::ALL`].
     kind: u8,
+    pub(crate) is_false_address: bool,
 }
 
 /// Collects the items of one table.
@@ -69,10 +70,12 @@ impl Items {
         for row in 0..block.rows().min(MOST_ROWS.saturating_sub(first)) {
             let names = self.names.iter().map(|at| block.text(row, *at).trim());
             let mut names = names.filter(|name| name.len() >= 2);
-            let Some(kind) = names.find_map(classifier::announced) else { continue };
+            let announcing = |name| Some((name, classifier::announced(name)?));
+            let Some((name, kind)) = names.find_map(announcing) else { continue };
+            let is_false_address = crate::screen::is_false_address(name);
             let item = |column: &usize| {
                 let code = cell::identity(block.text(row, *column)).into_owned();
-                Item { column: *column, code, kind: kind as u8 }
+                Item { column: *column, code, kind: kind as u8, is_false_address }
             };
             self.found.extend(self.codes.iter().map(item).filter(|item| !item.code.is_empty()));
         }

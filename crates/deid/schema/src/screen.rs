@@ -132,6 +132,19 @@ pub fn announced(item: &str) -> Option<Kind> {
     kind.or_else(|| header.ends("name").then_some(Kind::PersonName).filter(|_| item.len() == 4))
 }
 
+/// Whether an item announces an address only by the abbreviation that begins it. `RUE sensation`
+/// is about an arm, and `LAT view` about a radiograph.
+#[doc(hidden)]
+pub fn is_false_address(item: &str) -> bool {
+    item.split_once(' ').is_some_and(|(first, rest)| {
+        first.len() == 3
+            && first.bytes().all(|byte| byte.is_ascii_uppercase())
+            && header_kind(first) == Some(Kind::Address)
+            && rest.contains(char::is_lowercase)
+            && announced(rest).is_none()
+    })
+}
+
 /// Whether a result can be of the kind that its item announces. `CD4 cell: 350` is no telephone.
 pub fn can_be(kind: Kind, result: &str) -> bool {
     use Kind::{Education, Ethnicity, MaritalStatus, Nationality, Occupation, Sex};
@@ -222,6 +235,7 @@ mod tests {
         assert_eq!(judged(ValueType::Category, "per Dr. Okafor"), Some(Kind::PersonName));
         assert_eq!(announced("Postal code"), Some(Kind::Postcode));
         assert!(!can_be(Kind::Phone, "350"));
+        assert!(is_false_address("RUE strength") && !is_false_address("Rue du domicile"));
     }
 
     #[test]

@@ -1,18 +1,16 @@
-//! Gives a kept column that discloses a protected one that column's treatment.
+//! Compares each kept column with the protected ones, on the sampled rows.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::{Column, Role, ValueType};
+use medveil_schema::Role;
 use medveil_words::{Text, Words, words};
 
 use super::common_days::CommonDays;
 use super::concern::Concern;
 use super::disclosure::{Disclosure, Kept, Protected, Relation};
 use super::durations::Starts;
-use super::question::Answer;
 use super::sample::ColumnSample;
 use super::treatment::{Basis, class, is_clinical, is_impersonal};
 use super::{Inspection, Place};
@@ -83,7 +81,15 @@ impl<'a> Inspection<'a> {
             if let Some(((source, of), found)) =
                 found.chain(by_duration).min_by_key(|(_, it)| (!it.is_firm, it.relation))
             {
-                self.protect(place, (*source, of.sample), &found);
+                let evidence = match source.0 == place.0 {
+                    true => describe(&found, &self.column(*source).name.escape_debug().to_string()),
+                    false => describe(&found, &self.name(*source)),
+                };
+                if !self.is_confirmed(place) {
+                    self.protect(place, (*source, of.sample), &found, evidence);
+                } else if found.is_firm && treatment.basis != Basis::Name {
+                    self.dispute(place, evidence);
+                }
             }
         }
         self.check_births(table, &protected);
@@ -100,9 +106,12 @@ impl<'a> Inspection<'a> {
             return found;
         }
         let mut found = found.or_else(|| protected.abbreviated_by(kept))?;
-        // A diagnosis may go with an age or a place, and still says more than they do.
+        // A diagnosis may go with an age, or pregnancy with a sex, and still says more.
+        let is_finer = self.sample(place).labels.len() > protected.sample.labels.len();
+        let says_more = found.relation == Relation::Determines
+            || found.relation == Relation::Relabels && is_finer && protected.is_only_recoded();
         let is_vouched_for = self.is_confirmed(place) || is_clinical(self.column(place));
-        found.is_firm &= !(is_vouched_for && found.relation == Relation::Determines);
+        found.is_firm &= !(is_vouched_for && says_more);
         Some(found)
     }
 
@@ -162,78 +171,6 @@ impl<'a> Inspection<'a> {
         let identifies = |at: &usize| class(&model.columns[*at]) == Some(Class::DirectIdentifier);
         let at = (0..samples.len()).filter(identifies).max_by_key(|at| samples[*at].labels.len());
         at.map(|at| (at, false))
-    }
-
-    fn protect(
-        &mut self,
-        place: Place,
-        (source, other): (Place, &ColumnSample),
-        found: &Disclosure,
-    ) {
-        let (before, after) =
-            (self.column(place).clone(), self.like(place, source, found.relation));
-        let evidence = match source.0 == place.0 {
-            true => describe(found, &self.column(source).name.escape_debug().to_string()),
-            false => describe(found, &self.name(source)),
-        };
-        if self.is_confirmed(place) {
-            if found.is_firm && self.treatment(place).basis != Basis::Name {
-                self.dispute(place, evidence);
-            }
-            return;
-        }
-        let protect = self.protection(place, after.clone());
-        // The plan's author has decided about a column that a rule names.
-        let is_free = self.treatment(place).basis != Basis::Name && !before.required;
-        let concern = if found.is_firm && is_free && self.may_change {
-            if matches!(found.relation, Relation::EndsOnCommonDay | Relation::SpansDates) {
-                self.emptied_durations.insert(before.name.clone());
-            }
-            self.change(place, after, &evidence);
-            Concern::Protected
-        } else if found.is_firm {
-            Concern::Leak
-        } else {
-            Concern::PossibleLeak
-        };
-        let keep = Answer::keep().declaring(self.declaration(place, before));
-        let answers = if found.is_firm { vec![protect, keep] } else { vec![keep, protect] };
-        let own = self.sample(place);
-        if let Some(question) = self.ask(place, concern, evidence, answers) {
-            question.show_beside(own, other);
-        }
-    }
-
-    /// The model under which a column is treated like `source`. If the action cannot read its
-    /// values, or the plan would choose another action, it is emptied.
-    fn like(&self, place: Place, source: Place, relation: Relation) -> Column {
-        let (own, other) = (self.column(place), self.column(source));
-        let treatment = self.treatment(source);
-        let bare = Column::clone(own);
-        let like = match relation {
-            _ if treatment.change == Change::Removed => None,
-            // Pseudonyms would make a key of a row counter, and text of its numbers.
-            _ if treatment.change.is_token() && self.sample(place).is_sorted => None,
-            // `of` and `unit` may name columns that only the other table has.
-            _ if source.0 != place.0 && (other.of.is_some() || other.unit.is_some()) => None,
-            Relation::Copies => {
-                Some(super::edited(super::joins::referencing(own, other), |column| {
-                    column.at.take_if(|_| source.0 != place.0);
-                    column.since.take_if(|_| source.0 != place.0);
-                }))
-            }
-            Relation::Converts(unit) => Some(super::edited(bare, |column| {
-                (column.kind, column.value_type) = (other.kind, ValueType::Number);
-                column.unit = Some(unit.to_owned());
-            })),
-            Relation::Relabels if treatment.change == Change::Kept => {
-                Some(super::edited(bare, |column| column.kind = other.kind))
-            }
-            _ => None,
-        };
-        let agrees =
-            |like: &Column| self.treatment_of(place.0, like).agrees(like, (&treatment, other));
-        like.filter(agrees).unwrap_or_else(|| self.emptied(place))
     }
 }
 

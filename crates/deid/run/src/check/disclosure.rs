@@ -122,6 +122,11 @@ impl<'a> Protected<'a> {
         self.has_patients && self.rows.len() >= self.patients + (self.patients / 5).max(3)
     }
 
+    /// Whether only recoding hides some of its values. The measured risk counts hints at those.
+    pub(super) fn is_only_recoded(&self) -> bool {
+        self.treatment.change == Change::Kept
+    }
+
     /// Whether these are ages that mostly leave as they are, as when only the oldest are pooled.
     pub(super) fn is_shown_age(&self) -> bool {
         self.is_age()

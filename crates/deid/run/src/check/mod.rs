@@ -1,8 +1,9 @@
-//! Compares a release with its input, and asks the steward where the evidence is thin.
+//! Tests a source dictionary against the data.
 //!
-//! Inference judges a column by its header and the form of its values. This check shares none of
-//! those judgements. It looks at how the values of columns relate, and at what the plan does to
-//! each. Its changes go into the schema before the release, so the receipt repeats them.
+//! The tests look at how values relate, and at what the plan does to each column. They interpret no
+//! header. Evidence against a confirmed entry stops the release, and evidence against any other
+//! goes to `drafting`. The statistical tests here use samples. The table's executor tests every
+//! written row, and `objections` judges what both have found.
 //!
 //! | module | job |
 //! |---|---|
@@ -10,7 +11,9 @@
 //! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
 //! | `common_days`, `durations` | days that many patients share; durations that lead to them |
 //! | `inclusion`, `joins` | joins that the release must preserve |
-//! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
+//! | `contents` | row numbers; columns of identifiers |
+//! | `objections` | evidence against confirmed entries, and its overruling |
+//! | `drafting` | changes to unconfirmed entries, and doubts about them |
 //! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
 //! | `view` | samples and findings for the confirmation sheet |
 //! | `outcome` | compares the released values, and words the findings |
@@ -22,9 +25,8 @@ mod contents;
 mod copies;
 mod dependence;
 mod disclosure;
-mod doubts;
+mod drafting;
 mod durations;
-mod guesses;
 mod inclusion;
 mod joins;
 pub(crate) mod objections;
@@ -42,7 +44,7 @@ use medveil_deid_core::study::Study;
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::{Report, Warning};
 use medveil_schema::{Column, Schema, Table};
-use medveil_words::{Text, Words, words};
+use medveil_words::{Words, words};
 
 use self::objections::Dispute;
 pub(crate) use self::outcome::{Findings, JoinOutputs};
@@ -279,24 +281,6 @@ impl<'a> Inspection<'a> {
         let name = self.column(place).name.escape_debug();
         let words = words!("{name} {en}", "{name}：{zh}");
         self.warnings.push((self.tables[place.0].file.clone(), Warning { code, words }));
-    }
-
-    fn name_guesses(&mut self, table: usize) {
-        let guessed = (0..self.samples(table).len()).filter(|at| self.is_guess((table, *at)));
-        let (pseudonymised, emptied): (Vec<_>, Vec<_>) =
-            guessed.partition(|at| self.treatment((table, *at)).change.is_token());
-        for (columns, Text { en, zh }) in [
-            (emptied, Text::new("emptied", "清空")),
-            (pseudonymised, Text::new("pseudonymised", "替换为假名")),
-        ] {
-            let name = |at: &usize| self.column((table, *at)).name.escape_debug().to_string();
-            let names: Vec<String> = columns.iter().map(name).collect();
-            let (list, list_zh) = (names.join(", "), names.join("、"));
-            let words = words!("{en} by inference: {list}", "经推断后{zh}：{list_zh}");
-            let warning =
-                (self.tables[table].file.clone(), Warning { code: Warning::GUESSED, words });
-            self.warnings.extend((!names.is_empty()).then_some(warning));
-        }
     }
 }
 

@@ -18,7 +18,9 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
-use medveil_schema::screen::{announced, can_be, certainly_stray, is_range, stray};
+use medveil_schema::screen::{
+    announced, can_be, certainly_stray, is_false_address, is_range, stray,
+};
 use medveil_schema::{Hit, ValueType};
 
 use super::{FILLER, Modelled};
@@ -192,7 +194,9 @@ impl Screen {
         if known.len() > 8 * CACHE {
             known.clear();
         }
-        let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| announced(item));
+        let read =
+            |item| announced(item).filter(|_| !self.follows_dictionary || !is_false_address(item));
+        let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| read(item));
         rows.column(column).map(kind).collect()
     }
 }

@@ -92,6 +92,14 @@ fn no_confirmed_cell_is_lost_to_a_resemblance() {
 }
 
 #[test]
+fn a_confirmed_answer_that_only_one_sex_gives_is_no_copy() {
+    let pregnant: Derive = |p| [if p.phone % 40 == 0 { "1" } else { "2" }, "97"][p.sex].to_owned();
+    let extract = confirm(Extract::with_column(pregnant), "type = 'code'");
+    extract.run(COHORT).unwrap();
+    assert!(extract.is_kept("t.zq"));
+}
+
+#[test]
 fn a_plan_that_breaks_a_confirmed_join_is_refused() {
     let ids = || (0..30).map(|n| format!("P{}", 70_001 + n));
     let extract = Extract::new().table("a", "x", ids()).table("b", "y", ids());

@@ -3,19 +3,38 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Privacy;
+use medveil_report::Warning;
 use medveil_schema::dates;
 use medveil_words::{Text, words};
 
-use super::concern::Concern;
-use super::outcome::Join;
-use super::question::Answer;
-use super::sample::number;
-use super::treatment::{Basis, is_impersonal};
-use super::{Inspection, Place};
+use crate::check::concern::Concern;
+use crate::check::outcome::Join;
+use crate::check::question::Answer;
+use crate::check::sample::number;
+use crate::check::treatment::{Basis, is_impersonal};
+use crate::check::{Inspection, Place};
 
 impl Inspection<'_> {
+    pub(in crate::check) fn name_guesses(&mut self, table: usize) {
+        let guessed = (0..self.samples(table).len()).filter(|at| self.is_guess((table, *at)));
+        let (pseudonymised, emptied): (Vec<_>, Vec<_>) =
+            guessed.partition(|at| self.treatment((table, *at)).change.is_token());
+        for (columns, Text { en, zh }) in [
+            (emptied, Text::new("emptied", "清空")),
+            (pseudonymised, Text::new("pseudonymised", "替换为假名")),
+        ] {
+            let name = |at: &usize| self.column((table, *at)).name.escape_debug().to_string();
+            let names: Vec<String> = columns.iter().map(name).collect();
+            let (list, list_zh) = (names.join(", "), names.join("、"));
+            let words = words!("{en} by inference: {list}", "经推断后{zh}：{list_zh}");
+            let warning =
+                (self.tables[table].file.clone(), Warning { code: Warning::GUESSED, words });
+            self.warnings.extend((!names.is_empty()).then_some(warning));
+        }
+    }
+
     /// Whether only inference says that a column must be emptied or pseudonymised.
-    pub(super) fn is_guess(&self, place: Place) -> bool {
+    fn is_guess(&self, place: Place) -> bool {
         let treatment = self.treatment(place);
         (treatment.change == Change::Removed || treatment.change.is_token())
             && matches!(treatment.basis, Basis::Kind(_))
@@ -23,7 +42,7 @@ impl Inspection<'_> {
             && self.sample(place).distinct > 0
     }
 
-    pub(super) fn check_guesses(&mut self, joins: &[Join]) {
+    pub(in crate::check) fn check_guesses(&mut self, joins: &[Join]) {
         let sides = joins.iter().flat_map(|join| [&join.child, &join.parent]);
         let joined: std::collections::BTreeSet<_> =
             sides.map(|side| (&side.file, side.column)).collect();
@@ -74,7 +93,7 @@ impl Inspection<'_> {
     }
 
     /// A privacy model without quasi-identifiers measures nothing. Asks about the likeliest ones.
-    pub(super) fn check_measurability(&mut self) {
+    pub(in crate::check) fn check_measurability(&mut self) {
         const ASKED: usize = 8;
         let is_required = self.plan.privacy.as_ref().is_some_and(Privacy::asks);
         if !is_required || self.places().any(|place| self.treatment(place).is_modelled) {
@@ -104,7 +123,7 @@ impl Inspection<'_> {
     }
 
     /// Asks about the kept numbers that the sampled rows miss. Nothing shows that they are no copy.
-    pub(super) fn name_uncompared(&mut self) {
+    pub(in crate::check) fn name_uncompared(&mut self) {
         const NEEDED: usize = 12;
         let is_uncompared = |place: &Place| {
             let (sample, column) = (self.sample(*place), self.column(*place));

@@ -6,12 +6,12 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Assessment, Clue, Doubt, Topic, ValueType};
 use medveil_words::{Words, words};
 
-use super::concern::Concern;
-use super::question::Answer;
-use super::{Inspection, Place, edited};
+use crate::check::concern::Concern;
+use crate::check::question::Answer;
+use crate::check::{Inspection, Place, edited};
 
 impl Inspection<'_> {
-    pub(super) fn ask_about_doubts(&mut self, doubts: &[Doubt]) {
+    pub(in crate::check) fn ask_about_doubts(&mut self, doubts: &[Doubt]) {
         for Doubt { assessment, also, .. } in doubts {
             let others = also.iter().map(|(file, name)| (file, name));
             let start = self.questions.len();
@@ -32,7 +32,7 @@ impl Inspection<'_> {
 
     /// A refusal for each patient number that stands for different people at different sites. No
     /// treatment protects them: they would get one pseudonym, and one's records be the other's.
-    pub(super) fn merged_patients(&self, doubts: &[Doubt]) -> Vec<Words> {
+    pub(in crate::check) fn merged_patients(&self, doubts: &[Doubt]) -> Vec<Words> {
         let columns = doubts.iter().map(|doubt| &doubt.assessment);
         let merged = columns.filter(|found| found.evidence.contains(&Clue::SeveralSites));
         let places = merged.filter_map(|found| self.find(&found.file, &found.column.name));
