@@ -58,16 +58,15 @@ pub(super) struct Inclusion {
 pub(super) struct Candidates<'a> {
     pub(super) all: Vec<Candidate<'a>>,
     parents: HashMap<u64, Vec<usize>>,
-    /// Whether numbers among other codes count as numbers. ICD-9 has `4019` and `V5861`.
-    reads_mixed_codes: bool,
+    follows_dictionary: bool,
 }
 
 /// Bounds the work for each column where many tables number their rows from 1.
 const PARENTS_PER_VALUE: usize = 64;
 
-/// The number of values by which the parents of a column are looked up, and of one that is shown.
+/// The number of values by which the parents of a column are looked up, also if they have a part.
 const PROBES: usize = 4;
-const PROBES_OF_SHOWN: usize = 24;
+const PARTIAL_PROBES: usize = 24;
 
 impl<'a> Candidate<'a> {
     pub(super) fn new(
@@ -90,7 +89,7 @@ impl<'a> Candidate<'a> {
 }
 
 impl<'a> Candidates<'a> {
-    pub(super) fn new(all: Vec<Candidate<'a>>, reads_mixed_codes: bool) -> Self {
+    pub(super) fn new(all: Vec<Candidate<'a>>, follows_dictionary: bool) -> Self {
         let mut parents: HashMap<u64, Vec<usize>> = HashMap::new();
         for (at, parent) in all.iter().enumerate().filter(|(_, column)| column.is_parent) {
             for hash in &parent.values.hashes {
@@ -98,23 +97,27 @@ impl<'a> Candidates<'a> {
                 holders.extend((holders.len() < PARENTS_PER_VALUE).then_some(at));
             }
         }
-        Candidates { all, parents, reads_mixed_codes }
+        Candidates { all, parents, follows_dictionary }
     }
 
     /// The parents that have nine in ten of a column's values: the strongest, then the smallest.
     ///
     /// A third is enough where the release shows distinctive identifiers. A list of contacts names
-    /// many people who are not in the extract, and would still give away those who are.
+    /// many people who are not in the extract, and would still give away those who are. If it has
+    /// pseudonyms, they must still join.
     pub(super) fn including(&self, child: usize) -> Vec<Inclusion> {
         // The smallest hashes are in the sample of every column that has the value.
         let own = &self.all[child];
-        let is_shown = matches!(own.exposure, Exposure::Kept | Exposure::Cleaned);
-        let probes = own.values.hashes.iter().take(if is_shown { PROBES_OF_SHOWN } else { PROBES });
+        let is_loose_key = self.follows_dictionary && !own.is_parent && own.integers.is_none();
+        let allows_part =
+            matches!(own.exposure, Exposure::Kept | Exposure::Cleaned) || is_loose_key;
+        let probes =
+            own.values.hashes.iter().take(if allows_part { PARTIAL_PROBES } else { PROBES });
         let holders = probes.filter_map(|hash| self.parents.get(hash)).flatten();
         let parents: BTreeSet<usize> = holders.copied().filter(|at| *at != child).collect();
         let inclusion = |parent: usize| {
             let other = &self.all[parent];
-            let may_be_partial = is_shown && other.exposure == Exposure::Secret;
+            let may_be_partial = allows_part && other.exposure == Exposure::Secret;
             let patience = if may_be_partial { 4 } else { 1 };
             let (mut shared, mut missing) = (Vec::new(), 0);
             for (at, found) in lookups(own.values, other.values) {
@@ -126,7 +129,8 @@ impl<'a> Candidates<'a> {
             }
             let is_partial = missing * 9 > shared.len();
             let is_enough = may_be_partial && shared.len() >= 10 && missing <= 2 * shared.len();
-            let are_numbers = self.reads_mixed_codes || own.integers.is_some();
+            // Numbers among other codes are still numbers: ICD-9 has `4019` beside `V5861`.
+            let are_numbers = self.follows_dictionary || own.integers.is_some();
             let strength = || strength(own, other, &shared, are_numbers);
             let strength = (!is_partial || is_enough).then(strength)??;
             let found = Inclusion { parent, strength, shared: shared.len(), is_partial };

@@ -40,6 +40,13 @@ pub(super) fn revise(column: &Candidate<'_>, verdict: &mut Verdict) {
 fn refutation(column: &Candidate<'_>, verdict: &Verdict) -> Option<(Meaning, Clue)> {
     let (value_type, kind) = (verdict.column.value_type, verdict.column.kind);
     match kind {
+        _ if !verdict.column.is_date()
+            && !column.header.is_key()
+            && has_dates_and_filler(column) =>
+        {
+            let kind = if column.header.is_birth() { Kind::BirthDate } else { Kind::EventDate };
+            Some(((ValueType::Date, Some(kind)), Clue::Form))
+        }
         _ if is_record_number(kind) => {
             counts_within_patients(column).then_some(((ValueType::Code, None), Clue::Unrecognised))
         }
@@ -50,10 +57,6 @@ fn refutation(column: &Candidate<'_>, verdict: &Verdict) -> Option<(Meaning, Clu
         // The events of a registry span as many years as births do.
         Some(Kind::BirthDate) if names_event(column) => {
             Some(((value_type, Some(Kind::EventDate)), Clue::Form))
-        }
-        _ if !verdict.column.is_date() && has_dates_and_filler(column) => {
-            let kind = if column.header.is_birth() { Kind::BirthDate } else { Kind::EventDate };
-            Some(((ValueType::Date, Some(kind)), Clue::Form))
         }
         Some(Kind::FreeText) if has_serial_numbers(column) => {
             Some(((ValueType::Code, Some(Kind::UniqueId)), Clue::Rare))
