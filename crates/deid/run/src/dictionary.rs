@@ -113,6 +113,9 @@ impl<'a> Edition<'a> {
             self.sections.into_iter().map(|(text, files)| (files, text)).collect();
         sections.sort();
         let mut out = TITLE.in_language(self.language).to_owned();
+        if self.plan.averages_oldest() {
+            out.push_str(OLDEST.in_language(self.language));
+        }
         if let Some(warning) = warning {
             let _ = writeln!(out, "\n**{}**", warning.in_language(self.language));
         }
@@ -200,6 +203,11 @@ const TITLE: Text = Text {
          such as `90+` are in years.\n",
     zh: "# 数据字典\n\n除处理方式另有说明外，平移后的日期保留同一患者内的时间间隔；\
          2099-12-31 等占位日期不平移。\n`90+` 等年龄分组以岁为单位。\n",
+};
+const OLDEST: Text = Text {
+    en: "Where the oldest are combined, their year of birth is a bound or a typical value, not \
+         their own.\n",
+    zh: "最高龄组的出生年份是界限值或典型值，并非本人的取值。\n",
 };
 const HEAD: Text = Text {
     en: "| column | source type | kind | treatment | references | label |",

@@ -217,9 +217,9 @@ pub enum ValueType {
 pub enum DatePrecision {
     /// The day is true.
     Day,
-    /// The day is filled in, such as the 15th. The dates shift by whole months.
+    /// The day is filled in, such as the 15th. A secret shift moves it by whole months.
     Month,
-    /// The day and month are filled in, such as 1 July. The dates shift by whole years.
+    /// The day and month are filled in, such as 1 July. A secret shift moves them by whole years.
     Year,
 }
 

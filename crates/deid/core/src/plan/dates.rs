@@ -42,4 +42,9 @@ impl Plan {
             && action.age_day() == Some(AgeDay::OfRun);
         action.top().filter(|_| applies).map(|top| top as i32)
     }
+
+    /// Whether such births become a typical year, like the class means around them.
+    pub fn averages_oldest(&self) -> bool {
+        self.top_age_at_last_date().is_some() && self.recodes_locally() && !self.relies_on_shift()
+    }
 }

@@ -71,6 +71,10 @@ impl<'a> Inspection<'a> {
             let kept = Kept::new(own, treatment.basis);
             let others = protected.iter().filter(|_| treatment.is_kept());
             let found = others.filter_map(|of| Some((of, self.disclosure(place, &kept, &of.1)?)));
+            // A survivor's follow-up determines the day of entry, which counts as known anyway.
+            let found = found.filter(|((source, _), found)| {
+                found.relation != Relation::Determines || self.is_secret_date(*source)
+            });
             let is_age = self.column(place).kind == Some(Kind::Age);
             let may_begin = |at: usize| {
                 is_secret[at] && (!is_age || sources[at].2.kind == Some(Kind::BirthDate))

@@ -274,7 +274,7 @@ fn ends_of_months_and_six_digit_dates_reveal_no_shift() {
     let folder = Folder::new().table("t", "patient_id,seen,order_date,covered_to", |n| {
         format!("{n},{},{},2021-0{}-31", date(n), short(&date(n)), [1, 3, 5, 7][n % 4])
     });
-    folder.release(LIMITED);
+    folder.release("hipaa-limited-data-set@4");
     assert_eq!(
         folder.out("t.order_date"),
         folder.out("t.seen").iter().map(|day| short(day)).collect::<Vec<_>>()

@@ -17,6 +17,9 @@ use super::{Modelled, without};
 /// A pooled birth tells the true last year. Where shifts are secret, that is rounded up to this.
 const YEARS_OF_SECRET_SHIFT: u16 = 5;
 
+/// On average, patients of 90 or more are about so many years older than that.
+const MEAN_EXCESS: i32 = 3;
+
 /// Prepares an action that generalises dates.
 pub(super) fn prepare(
     model: &Modelled,
@@ -38,18 +41,22 @@ pub(super) fn prepare(
         extract: Arc::clone(&model.extract),
         top: top as i32,
         year: model.year,
+        writes_mean: model.averages_oldest,
         step: if model.relies_on_shift { YEARS_OF_SECRET_SHIFT } else { 1 },
     }))
 }
 
 struct Births {
-    /// For a patient without an earlier last date.
+    /// For a patient without dates.
     as_of_run: Box<dyn Transform>,
     unpooled: Box<dyn Transform>,
     extract: Arc<Extract>,
     top: i32,
     /// The year of the run.
     year: i32,
+    /// Whether the oldest get a typical year instead of a bound. Recoding would average the bound
+    /// like a year, which makes long survivors younger, and overstates the effect of age.
+    writes_mean: bool,
     step: u16,
 }
 
@@ -59,7 +66,7 @@ impl Births {
         let last = self.extract.index().last_year(cell.subject?.0)?;
         let last = i32::from(last.unsigned_abs().next_multiple_of(self.step));
         let born = Date::parse(&cell.value.text())?.date;
-        (last < self.year).then(|| (born.year(), last - self.top))
+        Some((born.year(), last.min(self.year) - self.top))
     }
 }
 
@@ -69,7 +76,9 @@ impl Transform for Births {
             None => self.as_of_run.apply(cell, out),
             Some((born, newest)) if born > newest => self.unpooled.apply(cell, out),
             Some((_, newest)) => {
-                out.push_str(&format!("<={newest:04}"));
+                let (sign, year) =
+                    if self.writes_mean { ("", newest - MEAN_EXCESS) } else { ("<=", newest) };
+                out.push_str(&format!("{sign}{year:04}"));
                 Ok(Effect::Replaced)
             }
         }

@@ -66,23 +66,23 @@ enum Step {
     Months(i32),
 }
 
-/// A day that was only filled in keeps its place in the month. Beside true days that would change
-/// the intervals, so it does so there only if the shift must stay secret.
+/// A day that was only filled in would reveal a secret shift, so it keeps its place in the month.
+/// Otherwise exact intervals matter more, except in a table of whole months, such as claims.
 fn step(model: &Modelled, column: &Column) -> Step {
-    let own = |column: &Column| match (column.precision, column.value_type) {
-        (Some(DatePrecision::Year), _) => Step::Months(12),
-        (Some(DatePrecision::Month), _) => Step::Months(1),
-        (None, ValueType::Month) => Step::MonthEdges,
-        _ => Step::Days,
-    };
-    let has_true_days = |other: &Column| {
+    let has_days = |other: &Column| {
         other.kind == Some(Kind::EventDate)
             && other.value_type == ValueType::Date
             && !other.export_stamp
-            && own(other) == Step::Days
     };
-    let keeps_intervals = !model.relies_on_shift && model.table.columns.iter().any(has_true_days);
-    if keeps_intervals { Step::Days } else { own(column) }
+    let is_secret = model.relies_on_shift;
+    match column.precision {
+        Some(DatePrecision::Day) => Step::Days,
+        Some(DatePrecision::Year) if is_secret => Step::Months(12),
+        Some(DatePrecision::Month) if is_secret => Step::Months(1),
+        _ if column.value_type != ValueType::Month => Step::Days,
+        _ if is_secret || !model.table.columns.iter().any(has_days) => Step::MonthEdges,
+        _ => Step::Days,
+    }
 }
 
 /// Moves a day by the multiple of `step` months that is nearest to `offset` days. With `to_end`, it

@@ -56,6 +56,7 @@ pub(super) struct Modelled {
     /// The year for which the run computes ages.
     year: i32,
     pools_by_last_date: bool,
+    averages_oldest: bool,
     relies_on_shift: bool,
     /// Whether `202307` among dates is a month.
     reads_compact_months: bool,
@@ -87,6 +88,7 @@ impl Modelled {
             top_age: plan.top_implied_age(),
             year: study.day().year(),
             pools_by_last_date: plan.top_age_at_last_date().is_some(),
+            averages_oldest: plan.averages_oldest(),
             relies_on_shift: plan.relies_on_shift(),
             reads_compact_months: Rules::of_plan(plan).shifts_every_date,
         }))

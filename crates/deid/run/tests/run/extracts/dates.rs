@@ -112,10 +112,10 @@ fn a_placeholder_that_is_no_day_is_refused_by_its_column() {
 }
 
 #[test]
-fn filled_in_days_move_by_months_unless_true_days_stand_beside_them() {
+fn filled_in_days_move_by_months_only_if_the_shift_is_secret() {
     let month = |n: i32| format!("{}-{:02}-15", 2012 + n / 12, n % 12 + 1);
-    let alone = table(30, "diagnosis_date", month);
-    alone.release(LIMITED);
+    let alone = table(120, "diagnosis_date", |n| month(n % 30));
+    alone.release(ENCLAVE);
     assert!(alone.out("t.diagnosis_date").iter().all(|cell| cell.ends_with("-15")));
     assert!(!alone.is_kept("t.diagnosis_date"));
     let both = table(30, "diagnosis_date,death_date", |n| format!("{},{}", month(n), day(n * 9)));
@@ -135,7 +135,7 @@ fn a_month_among_compact_days_keeps_its_year_or_is_shifted() {
 
 #[test]
 fn messages_and_resources_shift_months_but_no_stamp_or_placeholder() {
-    let message = "MSH|^~\\&|||||20250317||ADT^A01|1|P|2.5\rEVN|A01|20240515|99991231|||202405\r\
+    let message = "MSH|^~\\&|||||20250317||ADT^A01|1|P|2.5\rEVN|A01|20240515|20991231|||202405\r\
                    PID|1||P771204\r";
     let resource = serde_json::json!({
         "resourceType": "Observation", "id": "o1", "status": "final",
@@ -147,7 +147,7 @@ fn messages_and_resources_shift_months_but_no_stamp_or_placeholder() {
     folder.release(LIMITED);
     let text = folder.text("out/a.hl7");
     let fields: Vec<Vec<&str>> = text.split('\r').map(|line| line.split('|').collect()).collect();
-    assert_eq!([fields[0][6], fields[1][3]], ["19000101000000", "99991231"]);
+    assert_eq!([fields[0][6], fields[1][3]], ["19000101000000", "20991231"]);
     assert_eq!(fields[1][6], &fields[1][2][..6]);
     let resource: serde_json::Value = serde_json::from_str(&folder.text("out/b.ndjson")).unwrap();
     assert_eq!(resource["effectivePeriod"]["end"], "9999-12-31");
@@ -161,6 +161,8 @@ fn births_are_pooled_by_the_age_at_the_last_date_but_not_under_safe_harbor() {
         format!("{}-03-{},{death}", if n % 3 == 0 { 1919 } else { 1930 }, 10 + n % 17)
     });
     folder.release(COHORT);
+    assert_eq!(folder.out("t.birth_date")[..3], ["1922", "1930", "<=1936"]);
+    folder.release("tele-consultation");
     assert_eq!(folder.out("t.birth_date")[..3], ["<=1925", "1930", "<=1936"]);
     folder.release(SAFE_HARBOR);
     assert_eq!(folder.out("t.birth_date"), ["<=1936"; 30]);
