@@ -10,7 +10,8 @@ use medveil_errors::{Coded as _, Message};
 use medveil_identifiers::number::Mark;
 use serde::{Deserialize, Serialize};
 
-use crate::coverage::Coverage;
+use crate::balance::BalanceShares;
+use crate::coverage::{Coverage, Shares};
 use crate::csv::file_error;
 use crate::mapping::Rule;
 use crate::model::{CODE_SYSTEM, Domain, NUMBER, TEXT, UNIT};
@@ -18,7 +19,7 @@ use crate::results::{TestResult, Unit};
 use crate::systems::Code;
 use crate::terminology::{LOCAL, Terminology};
 
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 const MAX_BYTES: u64 = 64 << 20;
 
 /// A mapping with all its code maps, and its coverage of one source. It holds no patient's value.
@@ -26,7 +27,9 @@ const MAX_BYTES: u64 = 64 << 20;
 #[non_exhaustive]
 pub struct Binding {
     version: u32,
-    pub coverage: Coverage,
+    coverage: Coverage,
+    /// Version 1 has none.
+    balance: Option<BalanceShares>,
     rules: BTreeMap<Domain, Vec<Rule>>,
     terminology: Terminology,
 }
@@ -39,8 +42,14 @@ impl Binding {
         rules: BTreeMap<Domain, Vec<Rule>>,
         terminology: Terminology,
         coverage: Coverage,
+        balance: BalanceShares,
     ) -> Binding {
-        Binding { version: VERSION, coverage, rules, terminology }
+        Binding { version: VERSION, coverage, balance: Some(balance), rules, terminology }
+    }
+
+    /// What other members are told.
+    pub fn shares(&self) -> Shares {
+        self.coverage.shares(self.balance.clone())
     }
 
     /// The text of the file in a folder; `None` if the folder was not mapped.
@@ -77,7 +86,7 @@ impl Binding {
         table: &str,
         cell: &dyn Fn(&str) -> String,
     ) -> Option<&'static str> {
-        let domain = Domain::CLINICAL.into_iter().find(|domain| domain.table() == table)?;
+        let domain = Domain::FACTS.into_iter().find(|domain| domain.table() == table)?;
         let column = domain.code_columns()?.code;
         let (system, text) = (cell(CODE_SYSTEM), cell(column));
         if system == LOCAL {
@@ -97,8 +106,12 @@ impl Binding {
         let (number, unit, origin) = (cell(NUMBER), cell(UNIT), cell(TEXT));
         let conversion = self.terminology.conversion(&code).filter(|_| !number.is_empty())?;
         let (value, from) = origin.split_once(' ').unwrap_or((&number, &unit));
-        let mut expected = TestResult::default();
-        expected.read(value, &Unit::read(from), Some(conversion), Mark::Point);
-        (expected.number != number || expected.unit != unit).then_some(NUMBER)
+        let gives_row = |from: &Unit| {
+            let mut expected = TestResult::default();
+            expected.read(value, from, Some(conversion), Mark::Point);
+            expected.number == number && expected.unit == unit
+        };
+        // The hospital's Medveil may have known fewer spellings than the auditor's.
+        (![Unit::read(from), Unit::verbatim(from)].iter().any(gives_row)).then_some(NUMBER)
     }
 }

@@ -7,6 +7,7 @@ use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_errors::{Message, phrase};
 use serde::{Deserialize, Serialize};
 
+use crate::balance::{BalanceShares, percent};
 use crate::csv::file_error;
 use crate::model::Domain;
 use crate::systems::SYSTEMS;
@@ -41,12 +42,23 @@ pub(crate) enum Issue {
     UnknownRace,
     Contradicted,
     UnclearState,
+    Unjoined,
+    NoNumber,
+    Repeated,
+    UnclearSystem,
+    UnreadableDetail,
 }
 
-/// The shares that other members are told, for each table of coded facts.
+/// The shares that other members are told: of the source, and of each table of coded facts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Shares(BTreeMap<Domain, Share>);
+pub struct Shares {
+    /// `None` for a dataset that was mapped without one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    balance: Option<BalanceShares>,
+    #[serde(flatten)]
+    tables: BTreeMap<Domain, Share>,
+}
 
 /// Percentages are rounded up, so that 0 means none.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,19 +74,25 @@ struct Share {
 
 impl Counts {
     pub(crate) fn note(&mut self, issue: Issue) {
-        *self.issues.entry(issue).or_default() += 1;
+        self.add(issue, 1);
+    }
+
+    pub(crate) fn add(&mut self, issue: Issue, count: u64) {
+        if count > 0 {
+            *self.issues.entry(issue).or_default() += count;
+        }
     }
 
     pub(crate) fn count(&self, issue: Issue) -> u64 {
         self.issues.get(&issue).copied().unwrap_or(0)
     }
 
-    pub(crate) fn left_out(&self) -> u64 {
-        self.count(Issue::NoPerson) + self.count(Issue::NoDate) + self.count(Issue::UnclearState)
+    fn left_out(&self) -> u64 {
+        use Issue::{NoDate, NoNumber, NoPerson, UnclearState, Unjoined};
+        [NoPerson, NoDate, UnclearState, Unjoined, NoNumber].map(|it| self.count(it)).iter().sum()
     }
 
     fn share(&self) -> Share {
-        let percent = |count: u64, all: u64| (100 * count).div_ceil(all.max(1)).min(100) as u8;
         let main = self.systems.iter().max_by_key(|(_, count)| **count);
         let main = main.filter(|(id, _)| SYSTEMS.iter().any(|system| system.id == *id));
         let mapped = self.rows.saturating_sub(self.count(Issue::Unmapped));
@@ -115,9 +133,9 @@ impl Coverage {
         self.0.values().any(|counts| counts.count(Issue::Unmapped) > 0)
     }
 
-    pub fn shares(&self) -> Shares {
+    pub(crate) fn shares(&self, balance: Option<BalanceShares>) -> Shares {
         let share = |domain: Domain| Some((domain, self.0.get(&domain)?.share()));
-        Shares(Domain::CLINICAL.into_iter().filter_map(share).collect())
+        Shares { balance, tables: Domain::CLINICAL.into_iter().filter_map(share).collect() }
     }
 }
 
@@ -135,6 +153,16 @@ impl Issue {
                     "left out, with an unknown status or modifier",
                     "未纳入：状态或限定信息无法识别"
                 )
+            }
+            Issue::Unjoined => phrase!("left out by a join", "未纳入：关联失败"),
+            Issue::NoNumber => phrase!("left out, with text for a number", "未纳入：不是数值"),
+            Issue::Repeated => phrase!("repeated by a join", "因关联而重复的行"),
+            Issue::UnclearSystem => phrase!(
+                "of an unknown code system, or fitting several; declare one `system`",
+                "编码体系未知或有多种可能；请用 `system` 指明一种"
+            ),
+            Issue::UnreadableDetail => {
+                phrase!("amounts or concept ids that are no number", "数量或概念编号不是数值")
             }
             Issue::Unmapped => phrase!("without a standard code", "没有标准编码"),
             Issue::OtherUnit => {
@@ -166,8 +194,10 @@ impl Shares {
     /// Reads those of a release; `None` if it states none.
     pub fn read(folder: &Path) -> Option<Shares> {
         let text = read_text(&folder.join(Shares::FILE), MAX_TEXT_BYTES).ok()?;
-        // Another member wrote the file, so only known names are taken from it.
-        Some(Shares::from_bytes(&toml::from_str::<Shares>(&text).ok()?.to_bytes()))
+        // Another member wrote the file, so only known systems are taken from it.
+        let stated: Shares = toml::from_str(&text).ok()?;
+        let tables = Shares::from_bytes(&stated.to_bytes()).tables;
+        Some(Shares { tables, ..stated })
     }
 
     /// Writes them into the folder of a release.
@@ -185,7 +215,7 @@ impl Shares {
     pub fn to_bytes(&self) -> [u8; Shares::BYTES] {
         let mut bytes = [0; Shares::BYTES];
         for (domain, bytes) in Domain::CLINICAL.iter().zip(bytes.as_chunks_mut::<5>().0) {
-            let Some(share) = self.0.get(domain) else { continue };
+            let Some(share) = self.tables.get(domain) else { continue };
             let system = SYSTEMS.iter().position(|known| share.system.as_deref() == Some(known.id));
             *bytes = [
                 system.map_or(1, |at| at as u8 + 2),
@@ -210,14 +240,24 @@ impl Shares {
             };
             (*system > 0).then_some((domain, share))
         };
-        Shares(
-            Domain::CLINICAL.into_iter().zip(bytes.as_chunks::<5>().0).filter_map(share).collect(),
-        )
+        let tables = Domain::CLINICAL.into_iter().zip(bytes.as_chunks::<5>().0).filter_map(share);
+        Shares { balance: None, tables: tables.collect() }
     }
 
-    /// A line for each table, such as `condition (ICD10): 3 % unmapped`.
+    /// The percentages of the source's rows: mapped, filtered, unjoined, unreadable and unread.
+    pub fn balance(&self) -> Option<[u8; 5]> {
+        self.balance.as_ref().map(BalanceShares::to_bytes)
+    }
+
+    #[must_use]
+    pub fn with_balance(self, balance: Option<[u8; 5]>) -> Shares {
+        Shares { balance: balance.map(BalanceShares::from_bytes), ..self }
+    }
+
+    /// A line for each table, such as `condition (ICD10): 3 % unmapped`, then the balance.
     pub fn lines(&self) -> Vec<Message> {
-        self.0.iter().map(|(domain, share)| share.line(&domain.name())).collect()
+        let tables = self.tables.iter().map(|(domain, share)| share.line(&domain.name()));
+        tables.chain(self.balance.iter().flat_map(BalanceShares::lines)).collect()
     }
 }
 

@@ -1,4 +1,4 @@
-//! Writes a table as CSV in UTF-8.
+//! Writes a table as CSV in UTF-8. No cell is one that a spreadsheet would run as a formula.
 
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::dialect::{Around, Dialect};
 use medveil_deid_core::csv::encoding::Encoding;
-use medveil_deid_core::csv::write::write_field;
+use medveil_deid_core::csv::write::{neutralised, write_field};
 use medveil_errors::{Coded as _, Message};
 
 pub(crate) struct CsvFile {
@@ -36,7 +36,9 @@ impl CsvFile {
     ) -> Result<(), Message> {
         self.line.clear();
         for cell in cells {
-            write_field(cell, &self.dialect, false, &mut self.line);
+            let is_plain = cell.as_bytes().first().is_none_or(u8::is_ascii_alphanumeric);
+            let escaped = if is_plain { None } else { neutralised(cell) };
+            write_field(escaped.as_deref().unwrap_or(cell), &self.dialect, false, &mut self.line);
             self.line.push(b',');
         }
         self.line.pop();

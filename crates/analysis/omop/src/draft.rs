@@ -1,24 +1,36 @@
 //! Drafts a mapping from the schema of a source. It maps tables and columns, and never a code.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::path::Path;
 
 use medveil_cohort::sql::quoted;
 use medveil_identifiers::kind::Kind;
 use medveil_schema::{Column, Schema, Table, ValueType, has_word, table_name};
 
 use crate::model::{Domain, Field};
+use crate::source::mentions;
 
 const PREAMBLE: &str = "\
 # A draft. Check each rule, then run `medveil omop map`.
 # 草稿。请逐条核对，再运行 `medveil omop map`。
-version = 1
+version = 2
+";
+const ACCEPT: &str = "
+# The percentage of each table's rows that may be lost.
+# 各表允许丢失的行所占的百分比。
+[accept]
 ";
 
-/// The text of a mapping with a rule for each fact that the schema shows.
-pub fn draft(schema: &Schema) -> String {
+/// The text of a mapping with a rule for each fact that the schema shows. `dictionary` is the file
+/// of the schema, if it has one.
+pub fn draft(schema: &Schema, dictionary: Option<&Path>) -> String {
     let tables = schema.tables().iter().filter_map(|table| Source::new(table, schema));
     let tables: Vec<Source<'_>> = tables.collect();
     let mut text = PREAMBLE.to_owned();
+    if let Some(path) = dictionary {
+        text += &format!("dictionary = {}\n", toml::Value::from(&*path.to_string_lossy()));
+    }
     let demographics = |source: &&Source<'_>| {
         let kinds = [Kind::Sex, Kind::BirthDate, Kind::CnResidentId];
         let count = kinds.into_iter().filter(|kind| source.first(*kind).is_some()).count();
@@ -28,6 +40,13 @@ pub fn draft(schema: &Schema) -> String {
         source.person(&mut text);
     }
     tables.iter().for_each(|source| source.events(&mut text));
+    let rules = text.lines().filter(|line| line.starts_with("from = "));
+    let rules = String::from_iter(rules.map(str::to_lowercase));
+    let names = schema.tables().iter().map(|table| table_name(&table.file));
+    text += ACCEPT;
+    for name in BTreeSet::from_iter(names.filter(|name| !mentions(&rules, name))) {
+        text += &format!("{} = {{ unread = 100 }}\n", toml::Value::from(name));
+    }
     text
 }
 
@@ -93,7 +112,7 @@ impl<'a> Source<'a> {
             fact(
                 Domain::Condition,
                 &[(Field::Code, Some(code)), (Field::Label, label)],
-                "system = \"ICD10\"",
+                &system_line(Some(code), "ICD10"),
             );
         }
         for (domain, kind, system) in [
@@ -104,7 +123,7 @@ impl<'a> Source<'a> {
             let (coded, named): (Vec<_>, Vec<_>) = self.all(kind).partition(|of| is_coded(of));
             let (code, label) = (coded.first().or(named.first()).copied(), named.first().copied());
             if code.is_some() && (domain != Domain::Condition || codes.is_empty()) {
-                let system = format!("system = \"{system}\"");
+                let system = system_line(code, system);
                 fact(domain, &[(Field::Code, code), (Field::Label, label)], &system);
             }
         }
@@ -121,7 +140,7 @@ impl<'a> Source<'a> {
                 (Field::Value, Some(value)),
                 (Field::Unit, self.named("unit units uom 单位")),
             ];
-            return fact(Domain::Measurement, &fields, "system = \"LOINC\"");
+            return fact(Domain::Measurement, &fields, &system_line(code, "LOINC"));
         }
         for value in self.all(Kind::LaboratoryValue) {
             let code = toml::Value::from(format!("'{}'", value.name.replace('\'', "")));
@@ -167,4 +186,10 @@ impl<'a> Source<'a> {
 
 fn is_coded(column: &Column) -> bool {
     column.value_type == ValueType::Code
+}
+
+/// The system that the dictionary gives a column, or else a proposal.
+fn system_line(column: Option<&Column>, usual: &str) -> String {
+    let declared = column.and_then(|column| column.code_system.as_deref());
+    format!("system = {}", toml::Value::from(declared.unwrap_or(usual)))
 }

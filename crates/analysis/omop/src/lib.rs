@@ -10,8 +10,8 @@
 //! A mapped dataset consists of ordinary tables. So consents, selections, queries, releases and
 //! audits need no second way to read data.
 //!
-//! Nothing is lost silently. A row that cannot be mapped is counted in the [`Coverage`], and a
-//! mapping that does not fit its source is an error.
+//! Nothing is lost silently. The [`Balance`] accounts for every row of the source, the
+//! [`Coverage`] for every code, and a mapping that does not fit its source is an error.
 //!
 //! | module | job |
 //! |---|---|
@@ -19,17 +19,20 @@
 //! | `mapping`, `code_map` | the steward's files |
 //! | `systems`, `units`, `terminology` | standard codes and units; what a mapping says about them |
 //! | `vocabulary` | concept ids from the consortium's vocabulary |
-//! | `source` | the rows that a rule selects, from tables or FHIR |
-//! | `mapper`, `results` | turns those rows into the model's |
+//! | `source` | the rows that a rule selects, from tables, FHIR or HL7 v2 |
+//! | `balance` | what has become of each row of the source |
+//! | `mapper`, `results`, `dates` | turns the selected rows into the model's |
 //! | `coverage`, `binding` | what was mapped; what a registration binds and an auditor checks |
 //! | `draft`, `proposals` | first versions of a mapping and of code maps, for a person to check |
 //! | `identities` | what a hospital's patient index needs of a source |
 //! | `pool` | joins the releases of several hospitals |
 
+mod balance;
 mod binding;
 mod code_map;
 mod coverage;
 mod csv;
+mod dates;
 mod draft;
 mod identities;
 mod mapper;
@@ -46,6 +49,7 @@ mod vocabulary;
 
 #[doc(hidden)]
 pub use self::{
+    balance::Balance,
     binding::Binding,
     coverage::{Coverage, Shares},
     draft::draft,

@@ -7,23 +7,28 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, parse_toml, read_text};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_identifiers::code::calendar::Order;
+use medveil_identifiers::number::Mark;
 use serde::{Deserialize, Serialize};
 
+use crate::balance::{Fate, Outcome};
 use crate::csv::file_error;
 use crate::model::{Domain, Field};
+use crate::source::{mentions, sql_name, wildcard};
 use crate::systems::{Code, System};
 use crate::terminology::Conversion;
 
 /// The mappings that come with Medveil, by name.
-pub const BUILT_IN: [(&str, &str); 5] = [
+pub const BUILT_IN: [(&str, &str); 6] = [
     ("fhir", include_str!("../mappings/fhir.toml")),
+    ("hl7", include_str!("../mappings/hl7.toml")),
     ("hqms", include_str!("../mappings/hqms.toml")),
     ("omop", include_str!("../mappings/omop.toml")),
     ("synth", include_str!("../mappings/synth.toml")),
     ("synthea", include_str!("../mappings/synthea.toml")),
 ];
 
-const VERSION: u32 = 1;
+/// Version 2 differs from 1 only in that it must declare all its losses.
+const VERSION: u32 = 2;
 const MAX_BASES: usize = 4;
 
 /// Says how the tables, codes and units of a source become those of the common model.
@@ -36,7 +41,15 @@ pub struct Mapping {
     based_on: Option<String>,
     pub(crate) vocabulary: Option<PathBuf>,
     pub(crate) date_order: Option<Order>,
-    pub(crate) decimal_comma: Option<bool>,
+    decimal_comma: Option<bool>,
+    /// The source dictionary.
+    pub(crate) dictionary: Option<PathBuf>,
+    /// Whether HL7 v2 messages fill the tables of FHIR resources.
+    #[serde(default)]
+    pub(crate) hl7: bool,
+    /// For each table or pattern of tables, the percentage of its rows that may be lost.
+    #[serde(default)]
+    accept: BTreeMap<String, BTreeMap<Outcome, u8>>,
     #[serde(default)]
     pub(crate) code_maps: BTreeMap<Domain, PathBuf>,
     #[serde(default)]
@@ -97,20 +110,48 @@ impl Mapping {
         Ok(mapping)
     }
 
-    /// The text of a mapping that only refers to another.
+    /// The text of a mapping that only refers to another, and leaves it its version.
     pub fn reference(name: &str) -> String {
-        format!("version = {VERSION}\nbased-on = {}\n", toml::Value::from(name))
+        format!("version = 1\nbased-on = {}\n", toml::Value::from(name))
     }
 
     /// A text that changes whenever one of its files does.
     pub fn stamp(&self) -> String {
         let files = self.files.iter().chain(self.code_maps.values()).chain(&self.vocabulary);
+        let files = files.chain(&self.dictionary);
         let state = |path: &PathBuf| {
             let file = path.metadata().ok()?;
             let changed = file.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
             Some((file.len(), changed.as_nanos()))
         };
         serde_json::to_string(&Vec::from_iter(files.map(state))).unwrap_or_default()
+    }
+
+    pub(crate) fn decimal_mark(&self) -> Mark {
+        self.decimal_comma.map_or(Mark::Unknown, |is| if is { Mark::Comma } else { Mark::Point })
+    }
+
+    /// Whether every run stops at a loss that it does not accept.
+    pub(crate) fn is_strict(&self) -> bool {
+        self.version >= 2
+    }
+
+    /// Whether it has to declare such a loss.
+    pub(crate) fn must_accept(&self, fate: Fate) -> bool {
+        self.is_strict() || fate.is_lost_by_sql()
+    }
+
+    /// The entry for the table itself, or else the highest of the patterns that match it.
+    pub(crate) fn accepted_percent(&self, table: &str, loss: Outcome) -> u8 {
+        let limits = self.accept.iter().filter_map(|(name, limits)| {
+            let is_own = sql_name(name) == sql_name(table);
+            (is_own || wildcard(name, table).is_some()).then_some((is_own, *limits.get(&loss)?))
+        });
+        limits.max().map_or(0, |(_, limit)| limit)
+    }
+
+    pub(crate) fn names_table(&self, table: &str) -> bool {
+        self.rules.values().flatten().any(|rule| mentions(&rule.from.to_lowercase(), table))
     }
 
     fn read(name: &str, folder: &Path) -> Result<Mapping, Message> {
@@ -121,7 +162,7 @@ impl Mapping {
         let text = read_text(&path, MAX_TEXT_BYTES).map_err(file_error(&path))?;
         let mut mapping: Mapping =
             parse_toml(&text).map_err(|error| error.located(path.display()))?;
-        if mapping.version != VERSION {
+        if !(1..=VERSION).contains(&mapping.version) {
             let (path, version) = (path.display(), mapping.version);
             return Err(message!(
                 "mapping.invalid",
@@ -129,7 +170,8 @@ impl Mapping {
                 "{path}：不支持第 {version} 版映射文件"
             ));
         }
-        for relative in mapping.code_maps.values_mut().chain(&mut mapping.vocabulary) {
+        let settings = mapping.vocabulary.iter_mut().chain(&mut mapping.dictionary);
+        for relative in mapping.code_maps.values_mut().chain(settings) {
             *relative = path.with_file_name("").join(&relative);
         }
         mapping.files.push(path);
@@ -141,10 +183,14 @@ impl Mapping {
         self.rules.extend(upper.rules);
         self.code_maps.extend(upper.code_maps);
         self.units.extend(upper.units);
+        self.accept.extend(upper.accept);
         for (domain, codes) in upper.codes {
             self.codes.entry(domain).or_default().extend(codes);
         }
         Mapping {
+            version: upper.version.max(self.version),
+            hl7: upper.hl7 || self.hl7,
+            dictionary: upper.dictionary.or(self.dictionary),
             vocabulary: upper.vocabulary.or(self.vocabulary),
             date_order: upper.date_order.or(self.date_order),
             decimal_comma: upper.decimal_comma.or(self.decimal_comma),
@@ -185,7 +231,11 @@ impl Rule {
         if let Some(name) = required.iter().find(lacks).map(|field| field.name()) {
             return Err(message!("mapping.invalid", "`{name}` is missing", "缺少 `{name}`"));
         }
-        let is_foreign = |field: &&Field| !required.contains(field) && !optional.contains(field);
+        let is_foreign = |field: &&Field| {
+            !required.contains(field)
+                && !optional.contains(field)
+                && domain.detail_column(**field).is_none()
+        };
         if let Some(name) = self.fields.keys().find(is_foreign).map(|field| field.name()) {
             return Err(message!(
                 "mapping.invalid",

@@ -26,6 +26,7 @@ pub(crate) enum Domain {
     Drug,
     Measurement,
     Observation,
+    Device,
     Death,
     ObservationPeriod,
 }
@@ -46,6 +47,21 @@ pub(crate) enum Field {
     Value,
     Unit,
     Days,
+    Quantity,
+    Refills,
+    Operator,
+    SourceValue,
+    ValueCode,
+    RangeLow,
+    RangeHigh,
+    SourceConcept,
+    TypeConcept,
+    StatusConcept,
+    ModifierConcept,
+    RouteConcept,
+    QualifierConcept,
+    ValueConcept,
+    UnitConcept,
     Sex,
     Birth,
     BirthYear,
@@ -64,6 +80,39 @@ pub(crate) struct CodeColumns {
 impl Field {
     pub(crate) const COUNT: usize = Field::IdentityNumber as usize + 1;
 
+    /// The fields that are copied to [a column of their own](Domain::detail_column).
+    pub(crate) const DETAILS: [Field; 14] = [
+        Field::SourceConcept,
+        Field::TypeConcept,
+        Field::StatusConcept,
+        Field::ModifierConcept,
+        Field::RouteConcept,
+        Field::QualifierConcept,
+        Field::Days,
+        Field::Quantity,
+        Field::Refills,
+        Field::Operator,
+        Field::ValueConcept,
+        Field::UnitConcept,
+        Field::RangeLow,
+        Field::RangeHigh,
+    ];
+
+    /// Whether the column of this detail can hold a text.
+    pub(crate) fn allows(self, text: &str) -> bool {
+        match self {
+            Field::Quantity | Field::RangeLow | Field::RangeHigh => {
+                text.parse::<f64>().is_ok_and(f64::is_finite)
+            }
+            _ => text.parse::<i32>().is_ok_and(|number| number >= 0),
+        }
+    }
+
+    /// Whether this detail is a concept id.
+    pub(crate) fn is_concept(self) -> bool {
+        (Field::SourceConcept..=Field::UnitConcept).contains(&self)
+    }
+
     pub(crate) fn is_date(self) -> bool {
         matches!(self, Field::Date | Field::End | Field::Birth)
     }
@@ -75,7 +124,7 @@ impl Field {
 }
 
 impl Domain {
-    pub(crate) const ALL: [Domain; 9] = [
+    pub(crate) const ALL: [Domain; 10] = [
         Domain::Person,
         Domain::Visit,
         Domain::Condition,
@@ -83,10 +132,20 @@ impl Domain {
         Domain::Drug,
         Domain::Measurement,
         Domain::Observation,
+        Domain::Device,
         Domain::Death,
         Domain::ObservationPeriod,
     ];
     /// The domains whose rows are coded facts.
+    pub(crate) const FACTS: [Domain; 6] = [
+        Domain::Condition,
+        Domain::Procedure,
+        Domain::Drug,
+        Domain::Measurement,
+        Domain::Observation,
+        Domain::Device,
+    ];
+    /// Those whose shares are stated on the ledger, which has room for five.
     pub(crate) const CLINICAL: [Domain; 5] = [
         Domain::Condition,
         Domain::Procedure,
@@ -109,6 +168,7 @@ impl Domain {
             Domain::Drug => "drug_exposure",
             Domain::Measurement => "measurement",
             Domain::Observation => "observation",
+            Domain::Device => "device_exposure",
             Domain::Death => "death",
             Domain::ObservationPeriod => "observation_period",
         }
@@ -118,7 +178,7 @@ impl Domain {
         matches!(self, Domain::Measurement | Domain::Observation)
     }
 
-    /// The fields that a rule must have, and those that it may have besides.
+    /// The fields that a rule must have, and those that it may have besides its details.
     pub(crate) fn fields(self) -> (&'static [Field], &'static [Field]) {
         use Field::*;
         let coded: &[Field] = &[Person, Date, Code];
@@ -127,13 +187,23 @@ impl Domain {
                 (&[Person], &[Sex, Birth, BirthYear, Race, Ethnicity, Name, IdentityNumber])
             }
             Domain::Visit => (&[Person, Date], &[Visit, End, Type]),
-            Domain::Condition | Domain::Procedure => {
+            Domain::Condition | Domain::Procedure | Domain::Drug | Domain::Device => {
                 (coded, &[Visit, End, SystemColumn, Concept, Label])
             }
-            Domain::Drug => (coded, &[Visit, End, Days, SystemColumn, Concept, Label]),
-            Domain::Measurement | Domain::Observation => {
-                (coded, &[Visit, SystemColumn, Concept, Label, Value, Unit])
-            }
+            Domain::Measurement | Domain::Observation => (
+                coded,
+                &[
+                    Visit,
+                    SystemColumn,
+                    Concept,
+                    Label,
+                    Value,
+                    Unit,
+                    Operator,
+                    SourceValue,
+                    ValueCode,
+                ],
+            ),
             Domain::Death => (&[Person, Date], &[Code, SystemColumn, Concept]),
             Domain::ObservationPeriod => (&[Person, Date, End], &[]),
         }
@@ -149,6 +219,7 @@ impl Domain {
             Domain::Drug => &["drug_exposure_start_date", "drug_exposure_end_date"],
             Domain::Measurement => &["measurement_date"],
             Domain::Observation => &["observation_date"],
+            Domain::Device => &["device_exposure_start_date", "device_exposure_end_date"],
             Domain::Death => &["death_date"],
             Domain::ObservationPeriod => {
                 &["observation_period_start_date", "observation_period_end_date"]
@@ -171,12 +242,39 @@ impl Domain {
             Domain::Drug => columns!("drug"),
             Domain::Measurement => columns!("measurement"),
             Domain::Observation => columns!("observation"),
+            Domain::Device => columns!("device"),
             Domain::Death => columns!("cause"),
             Domain::Person | Domain::Visit | Domain::ObservationPeriod => None,
         }
     }
 
-    /// The header of a hospital's table.
+    /// The column for one of the [`Field::DETAILS`], if this table has one.
+    pub(crate) fn detail_column(self, field: Field) -> Option<String> {
+        let name = match (field, self) {
+            (_, Domain::Person | Domain::ObservationPeriod) => return None,
+            (Field::SourceConcept, _) => {
+                return Some(self.code_columns()?.code.replace("value", "concept_id"));
+            }
+            (_, Domain::Death) => return None,
+            (Field::TypeConcept, _) => return Some(self.name() + "_type_concept_id"),
+            (Field::StatusConcept, Domain::Condition) => "condition_status_concept_id",
+            (Field::ModifierConcept, Domain::Procedure) => "modifier_concept_id",
+            (Field::RouteConcept, Domain::Drug) => "route_concept_id",
+            (Field::Days, Domain::Drug) => "days_supply",
+            (Field::Quantity, Domain::Drug) => "quantity",
+            (Field::Refills, Domain::Drug) => "refills",
+            (Field::Operator, Domain::Measurement) => "operator_concept_id",
+            (Field::RangeLow, Domain::Measurement) => "range_low",
+            (Field::RangeHigh, Domain::Measurement) => "range_high",
+            (Field::QualifierConcept, Domain::Observation) => "qualifier_concept_id",
+            (Field::ValueConcept, _) if self.has_results() => "value_as_concept_id",
+            (Field::UnitConcept, _) if self.has_results() => "unit_concept_id",
+            _ => return None,
+        };
+        Some(name.to_owned())
+    }
+
+    /// The header of a hospital's table, before its details.
     pub(crate) fn columns(self) -> Vec<&'static str> {
         let mut columns = vec![PERSON_ID];
         columns.extend(self.dates());
@@ -195,7 +293,7 @@ impl Domain {
                 "resident_id",
             ],
             Domain::Visit => &["visit_concept_id", VISIT_ID],
-            Domain::Condition | Domain::Procedure | Domain::Drug => &[VISIT_ID],
+            Domain::Condition | Domain::Procedure | Domain::Drug | Domain::Device => &[VISIT_ID],
             Domain::Measurement | Domain::Observation => &[NUMBER, UNIT, TEXT, VISIT_ID],
             Domain::Death => &[],
             Domain::ObservationPeriod => &["period_type_concept_id"],

@@ -119,7 +119,7 @@ fn consider_vocabulary(
     }
     let wanted = if domain == Domain::Death { Domain::Condition } else { domain }.name();
     each_concept(folder, job, &mut |concept| {
-        let Concept { id, name, domain, system, code, is_standard } = concept;
+        let Concept { id, name, domain, system, code, is_standard, .. } = concept;
         if !is_standard || !domain.eq_ignore_ascii_case(&wanted) {
             return;
         }

@@ -4,7 +4,6 @@ use std::fmt;
 
 use medveil_cohort::codes::{is_atc, is_loinc};
 use medveil_errors::{Message, message};
-use medveil_identifiers::code::icd9cm3;
 use medveil_identifiers::code::icd10::Category;
 use medveil_schema::is_snomed;
 use serde::{Deserialize, Serialize};
@@ -66,12 +65,48 @@ pub(crate) static SYSTEMS: [System; 12] = [
     },
 ];
 
+/// Further vocabularies of OHDSI, whose names are near those above without being misspelt.
+const OTHER_SYSTEMS: [&str; 7] =
+    ["ICD10GM", "ICD10PCS", "ICD11", "ICD9ProcCN", "ICDO3", "APC", "MDC"];
+
 impl System {
     /// The system with this id or address.
     pub(crate) fn find(name: &str) -> Option<&'static System> {
         SYSTEMS
             .iter()
             .find(|known| known.id.eq_ignore_ascii_case(name) || known.urls.contains(&name))
+    }
+
+    /// Like [`System::find`], for the spellings in sources, such as `ICD-10-CM` and `SNOMED CT`.
+    pub(crate) fn recognise(name: &str) -> Option<&'static System> {
+        System::find(name).or_else(|| match compact(name).as_str() {
+            "snomedct" | "sct" => System::find("SNOMED"),
+            "icd9cm3" => System::find("ICD9Proc"),
+            "cpt" => System::find("CPT4"),
+            other => System::find(other),
+        })
+    }
+
+    /// Refuses the name of a further system that is more probably a slip for a known one.
+    pub(crate) fn check_spelling(name: &str) -> Result<(), Message> {
+        if System::find(name).is_some() || OTHER_SYSTEMS.contains(&name) {
+            return Ok(());
+        }
+        let is_near = |it: &&System| strsim::osa_distance(&compact(it.id), &compact(name)) <= 1;
+        match System::recognise(name).or_else(|| SYSTEMS.iter().find(is_near)) {
+            None => Ok(()),
+            Some(System { id, .. }) => Err(message!(
+                "mapping.codes",
+                "unknown code system `{name}`; did you mean `{id}`?",
+                "未知的编码体系 `{name}`；是否应为 `{id}`？"
+            )),
+        }
+    }
+
+    /// Whether both are editions of one classification, in which a code means the same.
+    pub(crate) fn is_edition_of(&self, other: &str) -> bool {
+        self.id == other
+            || self.id.starts_with("ICD10") && other.starts_with("ICD10") && other != "ICD10PCS"
     }
 
     pub(crate) fn named(name: &str) -> Result<&'static System, Message> {
@@ -124,6 +159,19 @@ impl fmt::Display for Code {
     }
 }
 
+/// Whether ICD-9-CM has a code that is written so, and that would also pass for one of ICD-10.
+pub(crate) fn is_icd9_supplement(text: &str) -> bool {
+    let code = icd9_diagnosis(&text.to_ascii_uppercase());
+    code.is_some_and(|code| {
+        ["V", "E8", "E9", "E00", "E01", "E02"].iter().any(|it| code.starts_with(it))
+    })
+}
+
+/// The letters and digits of a name, in lower case.
+pub(crate) fn compact(name: &str) -> String {
+    name.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "")
+}
+
 fn keep(code: &str, has_form: bool) -> Option<String> {
     has_form.then(|| code.to_owned())
 }
@@ -159,7 +207,13 @@ fn icd9_diagnosis(code: &str) -> Option<String> {
 
 /// The Chinese extension is cut. A code without a point could be any number.
 fn icd9_procedure(code: &str) -> Option<String> {
-    icd9cm3::is_code(code).then(|| code.chars().take(5).collect())
+    let (head, rest) = code.split_once('.')?;
+    let (own, extension) = rest.split_at_checked(rest.len().min(2))?;
+    // The Chinese lists fill the second place of an undivided code with an x.
+    let own = digits(own.strip_suffix('X').unwrap_or(own), 1..=2)?;
+    let is_extension = matches!(extension.len(), 0 | 2..=7)
+        && extension.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    is_extension.then_some(with_point(&digits(head, 2..=2)?, &own))
 }
 
 #[cfg(test)]
@@ -178,6 +232,9 @@ mod tests {
             ("ICD9CM", "25000", Some("250.00")),
             ("ICD9CM", "E8889", Some("E888.9")),
             ("ICD9Proc", "47.0100x001", Some("47.01")),
+            ("ICD9Proc", "74.1x01", Some("74.1")),
+            ("ICD9Proc", "17.912A0", Some("17.91")),
+            ("ICD9Proc", "7410", None),
             ("http://loinc.org", "4548-4", Some("4548-4")),
             ("ICD10", "TNB2", None),
             ("ICD10", "糖尿病", None),

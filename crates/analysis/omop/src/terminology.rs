@@ -47,18 +47,17 @@ impl Terminology {
             let written = codes.iter().map(|(local, code)| (local.clone(), code.clone()));
             entries.extend(written.map(|(local, code)| (*domain, local, Target::Code(code))));
         }
+        let written = entries.iter().filter_map(|(.., target)| match target {
+            Target::Code(code) => Some(code),
+            Target::Concept(_) => None,
+        });
+        let systems = BTreeSet::from_iter(written.chain(mapping.units.keys()).map(|it| &it.system));
+        systems.into_iter().try_for_each(|name| System::check_spelling(name))?;
         let units = mapping.units.iter().map(|(code, to)| Ok((code.clone(), to.in_ucum(code)?)));
         Ok(Terminology {
             codes: unambiguous(with_codes(entries, mapping, job)?)?,
             units: units.collect::<Result<_, Message>>()?,
         })
-    }
-
-    /// The standard code for a text: by the code map, or in the first system whose form it has.
-    pub(crate) fn code(&self, domain: Domain, text: &str, systems: &[&System]) -> Option<Code> {
-        let own = systems.iter().find_map(|system| system.read(text));
-        let mapped = self.mapped(domain, text).cloned();
-        mapped.or_else(|| own.map(|own| self.preferred(domain, own)))
     }
 
     /// The code that the mapping puts in place of a standard one, or else that one.

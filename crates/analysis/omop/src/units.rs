@@ -1,8 +1,12 @@
 //! Writes the usual spellings of clinical units in UCUM (ucum.org).
+//!
+//! Letter case matters in UCUM: `G` is giga and `g` a gram, `mM` millimolar and `mm` a length. So
+//! only listed spellings are rewritten, and a spelling with two readings is not listed.
 
 use medveil_identifiers::cell;
 
-/// Units that may stand on either side of a slash, each with its other spellings in lower case.
+/// Units that may stand on either side of a slash, each with its other spellings. Unless it is
+/// [case-sensitive](CASE_SENSITIVE), no clinical unit differs from one of them in case alone.
 const ATOMS: &[(&str, &str)] = &[
     ("kg", "千克 公斤"),
     ("g", "gm 克"),
@@ -28,58 +32,113 @@ const ATOMS: &[(&str, &str)] = &[
     ("m2", "m^2"),
     ("mm3", "mm^3"),
     ("s", "sec 秒"),
-    ("min", "分 分钟"),
+    ("min", "分钟"),
     ("h", "hr 小时"),
     ("d", "day days 天"),
     ("wk", "week weeks 周"),
     ("mo", "month months 月"),
     ("a", "year years 年 岁"),
-    ("U", "unit units"),
+    ("U", ""),
     ("kU", ""),
     ("mU", ""),
     ("[IU]", "iu"),
-    ("m[IU]", "miu"),
+    ("m[IU]", ""),
     ("u[IU]", "uiu"),
     ("%", "percent"),
     ("mm[Hg]", "mmhg"),
     ("cm[H2O]", "cmh2o"),
     ("kPa", ""),
+    ("[pH]", ""),
+    ("[HPF]", "hpf"),
+    ("[LPF]", "lpf"),
+    ("ms", ""),
     ("Cel", "°c degc"),
     ("[degF]", "°f degf"),
     ("[lb_av]", "lb lbs"),
     ("[in_i]", "in inch"),
-    ("10*3", "10^3 10e3 k"),
+    ("10*3", "10^3 10e3"),
     ("10*6", "10^6 10e6"),
     ("10*9", "10^9 10e9 10⁹"),
     ("10*12", "10^12 10e12 10¹²"),
     ("{1.73_m2}", "1.73m2 1.73m^2"),
 ];
 
+const CASE_SENSITIVE: [&str; 11] = ["a", "d", "g", "h", "m", "mm", "ms", "s", "mU", "m[IU]", "U"];
+
+/// Whole units, exactly as they are written.
+const SPELLINGS: [(&str, &str); 16] = [
+    ("mmol/L", "mM"),
+    ("umol/L", "uM"),
+    ("nmol/L", "nM"),
+    ("pmol/L", "pM"),
+    ("g/dL", "G/DL G/dL G/dl"),
+    ("mm/h", "MM/H MM/HR"),
+    ("/min", "bpm BPM Bpm"),
+    ("10*3/uL", "K/uL K/ul K/UL k/uL k/ul K/mcL"),
+    ("10*3/mm3", "K/mm3 K/MM3 k/mm3"),
+    ("10*6/uL", "M/uL M/ul M/UL M/mcL"),
+    ("10*6/mm3", "M/mm3 M/MM3"),
+    ("m[IU]/L", "mIU/L mIU/l miu/L miu/l MIU/L"),
+    ("m[IU]/mL", "mIU/mL mIU/ml miu/mL miu/ml MIU/ML"),
+    ("mU/L", "mu/L mu/l"),
+    ("U/L", "u/L u/l unit/L units/L Units/L"),
+    ("U/mL", "u/mL u/ml unit/mL units/mL Units/mL"),
+];
+
+/// The atoms that OHDSI's vocabularies spell in a way of their own.
+const IN_ATHENA: [(&str, &str); 9] = [
+    ("U", "[U]"),
+    ("kU", "10*3.[U]"),
+    ("mU", "10*-3.[U]"),
+    ("[IU]", "[iU]"),
+    ("m[IU]", "10*-3.[iU]"),
+    ("u[IU]", "10*-6.[iU]"),
+    ("meq", "10*-3.eq"),
+    ("{1.73_m2}", "(173.10*-2.m2)"),
+    ("{score}", "[score]"),
+];
+
 /// The UCUM code of a unit; `None` if it is unknown or has two readings.
 pub(crate) fn ucum(unit: &str) -> Option<String> {
-    let unit = cell::text(unit).replace('μ', "u").replace('²', "2").replace([' ', '(', ')'], "");
-    match unit.trim_start_matches(['x', 'X', '×', '*']) {
-        // Giga a litre in Europe, and grams a litre in an export in capitals.
-        "G/L" => None,
-        "M/uL" | "M/mcL" => Some("10*6/uL".to_owned()),
-        rate if rate.eq_ignore_ascii_case("bpm") => Some("/min".to_owned()),
-        unit => {
-            let (first, divisors) = unit.split_at(unit.find('/').unwrap_or(unit.len()));
-            let is_count = !divisors.is_empty() && ["", "次", "个", "beats"].contains(&first);
-            let first = if is_count { Some("") } else { atom(first) };
-            let parts = [first].into_iter().chain(divisors.split('/').skip(1).map(atom));
-            Some(parts.collect::<Option<Vec<_>>>()?.join("/"))
-        }
+    let unit = cell::text(unit).replace('μ', "u").replace('²', "2").replace(' ', "");
+    let unit = without_parentheses(&unit).trim_start_matches(['x', 'X', '×', '*']);
+    if let Some((code, _)) = SPELLINGS.iter().find(|(_, all)| all.split(' ').any(|it| it == unit)) {
+        return Some((*code).to_owned());
     }
+    let mut parts = unit.split('/').map(without_parentheses);
+    let first = parts.next()?;
+    // Nobody divides by points or by giga.
+    let divisor = |part| if part == "分" { Some("min") } else { atom(part, &[]) };
+    let divisors: Vec<&str> = parts.map(divisor).collect::<Option<_>>()?;
+    let first = match (first, divisors.first()) {
+        ("" | "次" | "个" | "beats", Some(_)) => "",
+        // In a volume, these are millions and millimoles.
+        ("m" | "mm", Some(volume)) if volume.ends_with(['L', '3']) => return None,
+        _ => atom(first, &CASE_SENSITIVE)?,
+    };
+    Some([&[first][..], &divisors].concat().join("/"))
 }
 
-fn atom(text: &str) -> Option<&str> {
+/// A UCUM code as OHDSI's vocabularies spell it.
+pub(crate) fn athena_spelling(code: &str) -> String {
+    let spell = |atom| IN_ATHENA.iter().find(|(own, _)| *own == atom).map_or(atom, |it| it.1);
+    Vec::from_iter(code.split('/').map(spell)).join("/")
+}
+
+fn atom<'a>(text: &'a str, case_sensitive: &[&str]) -> Option<&'a str> {
     let lower = text.to_lowercase();
     let known = ATOMS.iter().find(|(code, others)| {
-        code.eq_ignore_ascii_case(text) || others.split_whitespace().any(|other| other == lower)
+        *code == text
+            || code.eq_ignore_ascii_case(text) && !case_sensitive.contains(code)
+            || others.split_whitespace().any(|other| other == lower)
     });
+    let known = known.or_else(|| IN_ATHENA.iter().find(|(_, other)| *other == text));
     let is_annotation = text.starts_with('{') && text.ends_with('}') && text.len() <= 24;
     known.map(|(code, _)| *code).or(is_annotation.then_some(text))
+}
+
+fn without_parentheses(text: &str) -> &str {
+    text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(text)
 }
 
 #[cfg(test)]
@@ -108,6 +167,8 @@ mod tests {
 
     #[test]
     fn unknown_and_ambiguous_units_are_not_guessed() {
-        assert!(["G/L", "支", "mg/", ""].into_iter().all(|unit| ucum(unit).is_none()));
+        for unit in "G/L G/l T/l 分 M MM MU MIU K D mS m/uL mM/L mg/(kg/d) 支 mg/ ".split(' ') {
+            assert_eq!(ucum(unit), None, "{unit}");
+        }
     }
 }

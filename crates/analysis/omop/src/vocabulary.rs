@@ -10,7 +10,8 @@ use medveil_errors::{Message, message};
 use medveil_schema::table_name;
 
 use crate::csv::file_error;
-use crate::source::Table;
+use crate::model::Domain;
+use crate::source::{EachCells, Table};
 use crate::systems::Code;
 
 /// The concepts to look up.
@@ -24,9 +25,16 @@ pub(crate) struct Wanted {
 pub(crate) struct Vocabulary {
     ids: BTreeMap<Code, u32>,
     codes: BTreeMap<u32, Code>,
-    /// The standard concept of each wanted one, if it has exactly one.
-    standard: BTreeMap<u32, u32>,
+    /// The standard concepts that each wanted one maps to.
+    standard: Links,
+    /// The results that they imply, such as the disease of a family history.
+    values: Links,
+    /// The table for each concept's rows.
+    domains: BTreeMap<u32, Domain>,
+    ingredients: Links,
 }
+
+type Links = BTreeMap<u32, BTreeSet<u32>>;
 
 /// A row of the table `concept`.
 pub(crate) struct Concept<'a> {
@@ -35,6 +43,7 @@ pub(crate) struct Concept<'a> {
     pub(crate) domain: &'a str,
     pub(crate) system: &'a str,
     pub(crate) code: &'a str,
+    pub(crate) class: &'a str,
     pub(crate) is_standard: bool,
 }
 
@@ -48,13 +57,11 @@ impl Vocabulary {
                 let code = Code { system: system.to_owned(), code: code.to_owned() };
                 found.ids.insert(code.clone(), id);
                 found.codes.insert(id, code);
-                found.standard.extend(is_standard.then_some((id, id)));
+                found.standard.extend(is_standard.then(|| (id, [id].into())));
             }
         })?;
-        if found.standard.len() < found.codes.len()
-            && let Some(path) = find(folder, "concept_relationship")?
-        {
-            found.follow_relationships(&path, job)?;
+        if found.standard.len() < found.codes.len() {
+            found.follow_relationships(folder, job)?;
         }
         Ok(found)
     }
@@ -64,35 +71,100 @@ impl Vocabulary {
         self.ids.get(code).copied().unwrap_or(0)
     }
 
-    /// The id of the standard concept that a code maps to; 0 if there is none.
+    /// The id of the standard concept that a code maps to; 0 unless there is exactly one.
+    ///
+    /// At a hospital, a fact stays one row, so that queries count it once. Pooling expands it.
     pub(crate) fn standard_id(&self, code: &Code) -> u32 {
-        self.standard.get(&self.id(code)).copied().unwrap_or(0)
+        let mut all = self.standard(self.id(code));
+        all.next().filter(|_| all.next().is_none()).unwrap_or(0)
+    }
+
+    pub(crate) fn standard(&self, id: u32) -> impl Iterator<Item = u32> {
+        self.standard.get(&id).into_iter().flatten().copied()
+    }
+
+    pub(crate) fn values(&self, id: u32) -> impl Iterator<Item = u32> {
+        self.values.get(&id).into_iter().flatten().copied()
+    }
+
+    pub(crate) fn ingredients(&self, id: u32) -> impl Iterator<Item = u32> {
+        self.ingredients.get(&id).into_iter().flatten().copied()
+    }
+
+    pub(crate) fn domain(&self, id: u32) -> Option<Domain> {
+        self.domains.get(&id).copied()
+    }
+
+    /// Adds the domains and the ingredients of the standard concepts.
+    pub(crate) fn classify(mut self, folder: &Path, job: &Job<'_>) -> Result<Self, Message> {
+        let targets = BTreeSet::from_iter(self.standard.values().flatten().copied());
+        let mut ingredients = BTreeSet::new();
+        each_concept(folder, job, &mut |Concept { id, domain, class, is_standard, .. }| {
+            ingredients.extend((is_standard && class == "Ingredient").then_some(id));
+            if targets.contains(&id) {
+                // Observations take the concepts of every domain without a table.
+                let own = Domain::FACTS.into_iter().find(|it| it.name() == domain.to_lowercase());
+                self.domains.insert(id, own.unwrap_or(Domain::Observation));
+            }
+        })?;
+        self.ingredients.extend(targets.intersection(&ingredients).map(|id| (*id, [*id].into())));
+        let columns = ["ancestor_concept_id", "descendant_concept_id"];
+        each_row((folder, "concept_ancestor"), &columns, job, &mut |row| {
+            if let (Ok(ancestor), Ok(drug)) = (row[0].parse(), row[1].parse())
+                && targets.contains(&drug)
+                && ingredients.contains(&ancestor)
+            {
+                self.ingredients.entry(drug).or_default().insert(ancestor);
+            }
+            Ok(())
+        })?;
+        Ok(self)
     }
 
     pub(crate) fn code(&self, id: u32) -> Option<&Code> {
         self.codes.get(&id)
     }
 
-    fn follow_relationships(&mut self, path: &Path, job: &Job<'_>) -> Result<(), Message> {
-        let table = Table::open(path, job)?;
-        let names = ["concept_id_1", "concept_id_2", "relationship_id", "invalid_reason"];
-        let mut targets = BTreeMap::<u32, BTreeSet<u32>>::new();
-        table.each_row(&table.require(&names)?, job, &mut |row| {
-            if row[2] == "Maps to"
-                && row[3].is_empty()
-                && let (Ok(from), Ok(to)) = (row[0].parse(), row[1].parse())
+    fn follow_relationships(&mut self, folder: &Path, job: &Job<'_>) -> Result<(), Message> {
+        let columns = ["concept_id_1", "concept_id_2", "relationship_id", "invalid_reason"];
+        each_row((folder, "concept_relationship"), &columns, job, &mut |row| {
+            let links = match (row[2], row[3]) {
+                ("Maps to", "") => &mut self.standard,
+                ("Maps to value", "") => &mut self.values,
+                _ => return Ok(()),
+            };
+            if let (Ok(from @ 1..), Ok(to @ 1..)) = (row[0].parse(), row[1].parse())
                 && self.codes.contains_key(&from)
             {
-                targets.entry(from).or_default().insert(to);
+                links.entry(from).or_default().insert(to);
             }
             Ok(())
-        })?;
-        // Either half of a combination code would misstate it, and two rows would count it twice.
-        for (from, all) in targets.iter().filter(|(_, all)| all.len() == 1) {
-            self.standard.extend(all.first().map(|to| (*from, *to)));
+        })
+    }
+}
+
+/// The release of a vocabulary, such as `v5.0 27-FEB-25`, if it states one.
+pub(crate) fn version(folder: &Path, job: &Job<'_>) -> Result<Option<String>, Message> {
+    let mut version = None;
+    each_row((folder, "vocabulary"), &["vocabulary_id", "vocabulary_version"], job, &mut |row| {
+        if row[0] == "None" && !row[1].is_empty() {
+            version = Some(row[1].to_owned());
         }
         Ok(())
-    }
+    })?;
+    Ok(version)
+}
+
+/// Reads a table that a vocabulary may lack.
+fn each_row(
+    (folder, name): (&Path, &str),
+    columns: &[&str],
+    job: &Job<'_>,
+    each: EachCells<'_>,
+) -> Result<(), Message> {
+    let Some(path) = find(folder, name)? else { return Ok(()) };
+    let table = Table::open(&path, job)?;
+    table.each_row(&table.require(columns)?, job, each)
 }
 
 /// Passes every concept of a vocabulary to `each`.
@@ -110,7 +182,7 @@ pub(crate) fn each_concept(
         )
     })?;
     let table = Table::open(&path, job)?;
-    let columns = table.require(&[
+    let mut columns = table.require(&[
         "concept_id",
         "concept_name",
         "domain_id",
@@ -118,10 +190,11 @@ pub(crate) fn each_concept(
         "concept_code",
         "standard_concept",
     ])?;
+    columns.push(table.position("concept_class_id"));
     table.each_row(&columns, job, &mut |row| {
-        let [id, name, domain, system, code, standard] = std::array::from_fn(|at| row[at]);
+        let [id, name, domain, system, code, standard, class] = std::array::from_fn(|at| row[at]);
         if let Ok(id) = id.parse() {
-            each(Concept { id, name, domain, system, code, is_standard: standard == "S" });
+            each(Concept { id, name, domain, system, code, class, is_standard: standard == "S" });
         }
         Ok(())
     })

@@ -32,7 +32,9 @@ use crate::versions::reading;
 /// The table whose entry in a schema holds the mapping.
 pub(crate) const PERSONS: &str = "person.csv";
 /// A note of shares begins with this, then has the dataset's version in four bytes.
-const TAG: [u8; 3] = *b"om1";
+const SHARES: [u8; 3] = *b"om1";
+/// So does the note of the balance, which is written just before it.
+const BALANCE: [u8; 3] = *b"ob1";
 
 /// The file that gives a dataset its mapping.
 pub fn mapping_file(plans: &Path, label: Slug) -> PathBuf {
@@ -52,17 +54,23 @@ pub fn stated_shares(
     let object = ObjectRef::dataset(dataset);
     let Some(last) = latest::<TrailEntry>(ledger, &object)? else { return Ok(None) };
     let owner = latest::<Registered>(ledger, &dataset)?.map(|found| found.value.organisation);
+    let (mut shares, mut balance) = (None, None);
     for number in (1..=last.version).rev() {
         let entry = version::<TrailEntry>(ledger, &object, number)?.map(|entry| entry.value);
         // Any member can write to an audit log.
         let own =
             entry.filter(|entry| Some(entry.organisation) == owner && entry.step == Step::Result);
-        let stated = own.and_then(|entry| decode(entry.details));
-        if let Some((_, shares)) = stated.filter(|(version, _)| *version <= until) {
-            return Ok(Some(shares).filter(|shares| *shares != Shares::default()));
+        let Some((tag, version, bytes)) = own.and_then(|it| decode(it.details)) else { continue };
+        if let Some((of_shares, _)) = shares {
+            balance =
+                bytes.first_chunk().copied().filter(|_| (tag, version) == (BALANCE, of_shares));
+            break;
+        } else if tag == SHARES && version <= until {
+            shares = Some((version, bytes));
         }
     }
-    Ok(None)
+    let shares = shares.map(|(_, bytes)| Shares::from_bytes(&bytes).with_balance(balance));
+    Ok(shares.filter(|shares| *shares != Shares::default()))
 }
 
 /// The steward's mapping of a dataset, if it has one.
@@ -138,7 +146,7 @@ pub(crate) fn binding(schema: &[SchemaFile]) -> Option<Result<Binding, Reason>> 
 
 /// The shares of a registered version, if it was mapped.
 pub(crate) fn shares(schema: &[SchemaFile]) -> Result<Option<Shares>, Reason> {
-    Ok(binding(schema).transpose()?.map(|binding| binding.coverage.shares()))
+    Ok(binding(schema).transpose()?.map(|binding| binding.shares()))
 }
 
 /// Tells the recipient of a release which shares of its dataset are unmapped.
@@ -151,8 +159,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn state_shares(&self, id: DatasetId, label: Slug) -> Result<(), JobError> {
         let Some((version, _, schema)) = self.store.versions(label)?.pop() else { return Ok(()) };
         let shares = shares(&SchemaFile::parse(&schema).unwrap_or_default())?.unwrap_or_default();
-        if stated_shares(&self.ledger, id, version)?.unwrap_or_default() != shares {
-            let (object, details) = (ObjectRef::dataset(id), encode(version, &shares));
+        let stated = stated_shares(&self.ledger, id, version)?.unwrap_or_default();
+        if (stated.to_bytes(), stated.balance()) == (shares.to_bytes(), shares.balance()) {
+            return Ok(());
+        }
+        let balance = shares.balance().map(|bytes| encode(BALANCE, version, &bytes));
+        for details in balance.into_iter().chain([encode(SHARES, version, &shares.to_bytes())]) {
+            let object = ObjectRef::dataset(id);
             self.act(AuditNotarise {
                 object,
                 step: Step::Result,
@@ -164,15 +177,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
-fn encode(version: u64, shares: &Shares) -> Digest {
+fn encode(tag: [u8; 3], version: u64, bytes: &[u8]) -> Digest {
     let version = u32::try_from(version).unwrap_or(u32::MAX).to_be_bytes();
-    let bytes = [&TAG[..], &version, &shares.to_bytes()].concat();
-    Digest(bytes.try_into().expect("3, 4 and 25 bytes make a digest"))
+    let note = [&tag[..], &version, bytes].concat();
+    Digest(std::array::from_fn(|at| note.get(at).copied().unwrap_or(0)))
 }
 
-fn decode(details: Digest) -> Option<(u64, Shares)> {
-    let (version, shares) = details.0.strip_prefix(&TAG)?.split_first_chunk()?;
-    Some((u32::from_be_bytes(*version).into(), Shares::from_bytes(shares.try_into().ok()?)))
+fn decode(details: Digest) -> Option<([u8; 3], u64, [u8; Shares::BYTES])> {
+    let (tag, rest) = details.0.split_first_chunk()?;
+    let (version, bytes) = rest.split_first_chunk()?;
+    let note = (*tag, u32::from_be_bytes(*version).into(), bytes.try_into().ok()?);
+    [SHARES, BALANCE].contains(tag).then_some(note)
 }
 
 fn invalid(fault: Message) -> Reason {

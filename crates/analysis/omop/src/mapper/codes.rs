@@ -12,8 +12,9 @@ use crate::coverage::{Counts, Issue};
 use crate::model::{Domain, Field};
 use crate::results::Unit;
 use crate::source::{Reading, Row};
-use crate::systems::{Code, System};
+use crate::systems::{Code, System, is_icd9_supplement};
 use crate::terminology::{LOCAL, Terminology};
+use crate::units::ucum;
 use crate::vocabulary::{Vocabulary, Wanted};
 
 /// A column of free text has a new value in every row. Beyond this, no more are remembered.
@@ -25,6 +26,21 @@ const MAX_DIGITS: usize = 8;
 /// LOINC items whose results identify a person, for sources without labels.
 const IDENTIFYING: [(&str, Kind); 3] =
     [("21112-8", Kind::BirthDate), ("45401-7", Kind::Postcode), ("56799-0", Kind::Address)];
+
+/// The cells of a row that decide what is [`Found`].
+const DECIDING: [Field; 8] = [
+    Field::Code,
+    Field::SystemColumn,
+    Field::Concept,
+    Field::SourceConcept,
+    Field::Label,
+    Field::Unit,
+    Field::UnitConcept,
+    Field::ValueCode,
+];
+
+/// A code's system is unknown, or could be one of several.
+struct UnclearSystem;
 
 pub(super) struct Codes<'a> {
     terminology: &'a Terminology,
@@ -40,7 +56,10 @@ pub(super) struct Found {
     pub(super) code: Option<Code>,
     /// The concept, the code and its system.
     pub(super) cells: [String; 3],
+    is_system_unclear: bool,
     pub(super) unit: Unit,
+    /// The concept of a coded result; 0 if there is none.
+    pub(super) answer: u32,
     /// The kind of identifier that the item's results are.
     pub(super) announces: Option<Kind>,
 }
@@ -68,7 +87,7 @@ impl<'a> Codes<'a> {
     /// The code of a row, which is also counted.
     pub(super) fn find(&mut self, reading: &Reading, row: &Row<'_>, counts: &mut Counts) -> &Found {
         self.key.clear();
-        for field in [Field::Code, Field::SystemColumn, Field::Concept, Field::Label, Field::Unit] {
+        for field in DECIDING {
             self.key.extend([row.get(field), "\0"]);
         }
         if !self.known.contains_key(&self.key) {
@@ -79,6 +98,7 @@ impl<'a> Codes<'a> {
             self.known.insert(self.key.clone(), found);
         }
         let found = &self.known[&self.key];
+        counts.add(Issue::UnclearSystem, found.is_system_unclear.into());
         match &found.code {
             Some(Code { system, .. }) => match counts.systems.get_mut(system) {
                 Some(count) => *count += 1,
@@ -100,17 +120,26 @@ impl<'a> Codes<'a> {
 
     fn look_up(&mut self, reading: &Reading, row: &Row<'_>) -> Found {
         let (domain, local) = (reading.domain, cell::text(local_code(row)));
-        let named = System::find(row.get(Field::SystemColumn));
-        let systems = Vec::from_iter(named.into_iter().chain(reading.systems.iter().copied()));
-        let concept: u32 = cell::identity(row.get(Field::Concept)).parse().unwrap_or(0);
-        let of_concept = self.vocabulary.code(concept).filter(|_| concept > 0).cloned();
-        let code = (self.terminology.code(domain, &local, &systems))
-            .or_else(|| Some(self.terminology.preferred(domain, of_concept?)));
-        self.wanted.ids.insert(concept);
-        self.wanted.codes.extend(code.clone());
+        let ids: [u32; 3] = [Field::Concept, Field::SourceConcept, Field::UnitConcept]
+            .map(|field| cell::identity(row.get(field)).parse().unwrap_or(0));
+        let ([concept, ..], vocabulary) = (ids, self.vocabulary);
+        let [of_concept, of_source, of_unit] = ids.map(|id| vocabulary.code(id).filter(|_| id > 0));
+        let own = match of_source {
+            Some(code) => Ok(in_declared_edition(code, &reading.systems)),
+            None => declared_code(&local, row.get(Field::SystemColumn), &reading.systems),
+        };
+        let is_unclear = own.is_err();
+        let own = own.ok().flatten().or_else(|| in_declared_edition(of_concept?, &[]));
+        let code = (self.terminology.mapped(domain, &local).cloned())
+            .or_else(|| Some(self.terminology.preferred(domain, own?)));
+        let answer = Code::try_from(row.get(Field::ValueCode).to_owned()).ok();
+        self.wanted.ids.extend(ids);
+        self.wanted.codes.extend(code.iter().chain(&answer).cloned());
         // The source's own concept stands, unless the code map overrules it.
-        let standard = code.as_ref().map_or(0, |code| self.vocabulary.standard_id(code));
-        let is_overruled = standard > 0 && self.terminology.mapped(domain, &local).is_some();
+        let mapped = self.terminology.mapped(domain, &local);
+        let exact = mapped.or(of_source).or(code.as_ref());
+        let standard = exact.map_or(0, |code| vocabulary.standard_id(code));
+        let is_overruled = standard > 0 && mapped.is_some();
         let concept = if concept == 0 || is_overruled { standard } else { concept }.to_string();
         let cells = match code.clone() {
             Some(Code { system, code }) => [concept, code, system],
@@ -124,8 +153,58 @@ impl<'a> Codes<'a> {
             || [&*cells[1], row.get(Field::Label), &local].into_iter().find_map(asked);
         let announces =
             domain.has_results().then(|| listed.or_else(labelled).or_else(demographic)).flatten();
-        Found { code, cells, unit: Unit::read(row.get(Field::Unit)), announces }
+        // In OMOP, the concept is the unit of the number. The text may predate a conversion.
+        let unit =
+            of_unit.filter(|unit| ucum(&unit.code).is_some() || row.get(Field::Unit).is_empty());
+        Found {
+            is_system_unclear: is_unclear && code.is_none(),
+            unit: Unit::read(unit.map_or(row.get(Field::Unit), |unit| &unit.code)),
+            answer: answer.map_or(0, |code| vocabulary.standard_id(&code)),
+            code,
+            cells,
+            announces,
+        }
     }
+}
+
+/// The code in a text, in the system that its row names or its rule declares. Its form may rule a
+/// system out, but never chooses between two that it fits.
+fn declared_code(
+    text: &str,
+    named: &str,
+    declared: &[&System],
+) -> Result<Option<Code>, UnclearSystem> {
+    if let Some(system) = System::recognise(named) {
+        let preferred = declared.iter().find(|it| it.is_edition_of(system.id));
+        let is_exact = System::find(named).is_some();
+        return Ok(preferred.filter(|_| !is_exact).unwrap_or(&system).read(text));
+    }
+    // ICD-9-CM has no E11.9, although its form allows `E119`.
+    let is_possible = |it: &&&System| {
+        it.id != "ICD9CM"
+            || declared.len() == 1
+            || !text.starts_with('E')
+            || is_icd9_supplement(text)
+    };
+    let mut fitting = declared.iter().filter(is_possible).filter(|it| it.read(text).is_some());
+    let Some(first) = fitting.next() else {
+        return if named.is_empty() { Ok(None) } else { Err(UnclearSystem) };
+    };
+    // Where a column mixes classifications, its older rows may be in ICD-9-CM.
+    let is_mixed = !named.is_empty() && !named.contains("10")
+        || declared.iter().any(|it| !it.is_edition_of(first.id));
+    if fitting.any(|other| !other.is_edition_of(first.id))
+        || is_mixed && first.is_edition_of("ICD10") && is_icd9_supplement(text)
+    {
+        return Err(UnclearSystem);
+    }
+    Ok(first.read(text))
+}
+
+/// A vocabulary's code, as the rule would write it.
+fn in_declared_edition(code: &Code, declared: &[&System]) -> Option<Code> {
+    let edition = declared.iter().find(|system| system.is_edition_of(&code.system));
+    Code::new(edition.map_or(&code.system, |system| system.id), &code.code)
 }
 
 /// The code of a row. Without one, its label stands for it.

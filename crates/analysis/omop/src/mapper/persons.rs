@@ -7,8 +7,10 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::code::resident_id::ResidentId;
 
 use super::Output;
-use super::cells::{Dates, ethnicity_concept, race_concept, sex_concept};
+use super::cells::{ethnicity_concept, race_concept, sex_concept};
+use crate::balance::Fate;
 use crate::coverage::{Counts, Issue};
+use crate::dates::Dates;
 use crate::identities::IdentityNumbers;
 use crate::model::{Domain, Field};
 use crate::source::Row;
@@ -36,10 +38,9 @@ impl Persons {
         row: &Row<'_>,
         dates: &mut Dates,
         output: &mut Output,
-    ) -> Result<(), Message> {
+    ) -> Result<Fate, Message> {
         if cell::is_missing(id) {
-            output.counts.note(Issue::NoPerson);
-            return Ok(());
+            return Ok(Fate::NoPerson);
         }
         let (sex, birth) = (sex_concept(row.get(Field::Sex)), dates.day(row.get(Field::Birth)));
         let mut years = [Field::Birth, Field::BirthYear].into_iter().map(|field| row.get(field));
@@ -54,7 +55,7 @@ impl Persons {
             if differ(first.is_male, is_male) || differ(first.birth_year, birth_year) {
                 output.counts.note(Issue::Contradicted);
             }
-            return Ok(());
+            return Ok(Fate::Context);
         }
         self.positions.insert(id.into(), self.all.len() as u32);
         self.all.push(Person { is_male, birth_year, death: None, period: None });
@@ -81,7 +82,8 @@ impl Persons {
             ethnicity,
             row.get(Field::Name),
             number,
-        ])
+        ])?;
+        Ok(Fate::Context)
     }
 
     pub(super) fn get(&mut self, id: &str) -> Option<&mut Person> {

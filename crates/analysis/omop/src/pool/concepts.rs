@@ -4,26 +4,50 @@
 //! That is how its rows keep their code system.
 
 use std::path::Path;
+use std::sync::Arc;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use medveil_deid_core::job::Job;
 use medveil_errors::Message;
 
 use super::output::Output;
 use super::site::Site;
-use crate::model::{CODE_SYSTEM, Domain, UNIT};
+use crate::model::{CODE_SYSTEM, Domain, Field, UNIT};
 use crate::systems::{Code, System};
+use crate::terminology::LOCAL;
+use crate::units::athena_spelling;
 use crate::vocabulary::{Vocabulary, Wanted};
 
-const FIRST_OWN: usize = 2_000_000_001;
+const FIRST_OWN: u32 = 2_000_000_001;
 const UCUM: &str = "UCUM";
 
 pub(super) struct Concepts {
     vocabulary: Vocabulary,
-    /// The source concept and the standard one, by system and code.
-    known: HashMap<String, [String; 2]>,
+    /// By the cells that decide them.
+    known: HashMap<String, Arc<Meaning>>,
     key: String,
+    units: HashMap<String, String>,
     own: Vec<(Domain, Code)>,
+    own_ids: HashMap<Code, u32>,
+}
+
+/// What the code of a row stands for.
+pub(super) struct Meaning {
+    pub(super) code: String,
+    pub(super) source_concept: String,
+    /// OMOP wants a row for each.
+    pub(super) targets: Vec<Target>,
+}
+
+#[derive(Default)]
+pub(super) struct Target {
+    /// The standard concept; 0 if there is none.
+    pub(super) concept: u32,
+    /// `None` if the vocabulary lacks the concept.
+    pub(super) domain: Option<Domain>,
+    /// The concept of the result that the code implies, or nothing.
+    pub(super) value: String,
+    pub(super) ingredients: Vec<u32>,
 }
 
 impl Concepts {
@@ -32,32 +56,83 @@ impl Concepts {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Self, Message> {
-        let load = |folder| Vocabulary::load(folder, &wanted(sites, job)?, job);
+        let load =
+            |folder| Vocabulary::load(folder, &wanted(sites, job)?, job)?.classify(folder, job);
         let vocabulary = folder.map(load).transpose()?.unwrap_or_default();
-        Ok(Concepts { vocabulary, known: HashMap::default(), key: String::new(), own: Vec::new() })
+        let (known, key, units, own, own_ids) = Default::default();
+        Ok(Concepts { vocabulary, known, key, units, own, own_ids })
     }
 
-    /// The ids of a code's own concept and of its standard one.
-    pub(super) fn of_code(&mut self, domain: Domain, system: &str, code: &str) -> &[String; 2] {
+    /// The meaning of a row's system, code, concept and source concept.
+    pub(super) fn of_code(&mut self, domain: Domain, cells: [&str; 4]) -> Arc<Meaning> {
         self.key.clear();
-        self.key.extend([system, ":", code]);
+        self.key.extend(cells.into_iter().chain([domain.table()]).flat_map(|cell| [cell, "\0"]));
         if !self.known.contains_key(&self.key) {
-            let code = Code { system: system.to_owned(), code: code.to_owned() };
-            let (mut id, standard) =
-                (self.vocabulary.id(&code) as usize, self.vocabulary.standard_id(&code));
-            if id == 0 && !system.is_empty() && !code.code.is_empty() {
-                id = FIRST_OWN + self.own.len();
-                self.own.push((domain, code));
-            }
-            self.known.insert(self.key.clone(), [id.to_string(), standard.to_string()]);
+            let meaning = self.look_up(domain, cells);
+            self.known.insert(self.key.clone(), Arc::new(meaning));
         }
-        &self.known[&self.key]
+        Arc::clone(&self.known[&self.key])
     }
 
-    /// The concept of a unit: 0 if the vocabulary lacks it, and empty if there is no unit.
-    pub(super) fn of_unit(&self, unit: &str) -> String {
-        let id = || self.vocabulary.id(&Code { system: UCUM.to_owned(), code: unit.to_owned() });
-        if unit.is_empty() { String::new() } else { id().to_string() }
+    /// The standard concept of a unit: 0 if the vocabulary lacks it, and empty if there is no unit.
+    pub(super) fn of_unit(&mut self, unit: &str) -> &str {
+        if !unit.is_empty() && !self.units.contains_key(unit) {
+            let mut ids = unit_codes(unit).map(|code| self.vocabulary.standard_id(&code));
+            self.units.insert(unit.to_owned(), ids.find(|id| *id > 0).unwrap_or(0).to_string());
+        }
+        self.units.get(unit).map_or("", String::as_str)
+    }
+
+    fn look_up(&mut self, domain: Domain, [system, code, concept, source]: [&str; 4]) -> Meaning {
+        let mut code = Code { system: system.to_owned(), code: code.to_owned() };
+        let is_own = concept.parse::<u32>().is_ok_and(|id| id >= FIRST_OWN - 1);
+        if is_own && domain != Domain::Visit && ["", LOCAL].contains(&&*code.code) {
+            // Nothing else tells such rows apart.
+            code = Code { system: LOCAL.to_owned(), code: format!("{LOCAL}:{concept}") };
+        }
+        let (concept, source) = (shared_id(concept), shared_id(source));
+        if let Some(known) = source.and_then(|id| self.vocabulary.code(id))
+            && system == LOCAL
+        {
+            code.clone_from(known);
+        }
+        let of_code = self.vocabulary.id(&code);
+        let targets = match domain {
+            Domain::Visit => vec![Target { concept: concept.unwrap_or(0), ..Target::default() }],
+            _ => self.targets(concept, source.into_iter().chain([of_code])),
+        };
+        let mut source = source.unwrap_or(of_code);
+        if source == 0 && !code.system.is_empty() && !code.code.is_empty() {
+            source = *self.own_ids.entry(code.clone()).or_insert_with(|| {
+                self.own.push((domain, code.clone()));
+                FIRST_OWN + self.own.len() as u32 - 1
+            });
+        }
+        Meaning { code: code.code, source_concept: source.to_string(), targets }
+    }
+
+    /// The hospital's own `concept` stands. Without one, the first of `sources` that maps decides.
+    fn targets(&self, concept: Option<u32>, mut sources: impl Iterator<Item = u32>) -> Vec<Target> {
+        let vocabulary = &self.vocabulary;
+        let source = sources.find(|id| vocabulary.standard(*id).next().is_some()).unwrap_or(0);
+        let mut standard = Vec::from_iter(vocabulary.standard(concept.unwrap_or(source)));
+        if standard.is_empty() {
+            standard.push(concept.unwrap_or(0));
+        }
+        let mut targets = Vec::new();
+        for concept in standard {
+            let domain = vocabulary.domain(concept);
+            let implies = domain.is_some_and(Domain::has_results)
+                && vocabulary.standard(source).any(|own| own == concept);
+            let values = vocabulary.values(source).filter(|_| implies).map(|id| id.to_string());
+            let mut values = Vec::from_iter(values);
+            values.resize(values.len().max(1), String::new());
+            targets.extend(values.into_iter().map(|value| {
+                let ingredients = vocabulary.ingredients(concept).collect();
+                Target { concept, domain, value, ingredients }
+            }));
+        }
+        targets
     }
 
     pub(super) fn write(&self, output: &Output<'_>) -> Result<(), Message> {
@@ -92,17 +167,30 @@ impl Concepts {
     }
 }
 
-/// All codes and units of the releases.
+/// The concept in a cell, unless it is 0 or one of a hospital's own, which others cannot know.
+pub(super) fn shared_id(cell: &str) -> Option<u32> {
+    cell.parse().ok().filter(|id| (1..FIRST_OWN - 1).contains(id))
+}
+
+fn unit_codes(unit: &str) -> impl Iterator<Item = Code> {
+    let spellings = [athena_spelling(unit), unit.to_owned()].into_iter();
+    spellings.map(|code| Code { system: UCUM.to_owned(), code })
+}
+
+/// All codes, concepts and units of the releases.
 fn wanted(sites: &[Site], job: &Job<'_>) -> Result<Wanted, Message> {
-    let mut wanted = Wanted::default();
+    let (mut wanted, mut units) = (Wanted::default(), HashSet::default());
     for (site, domain) in sites.iter().flat_map(|site| Domain::ALL.map(|domain| (site, domain))) {
         let Some(columns) = domain.code_columns() else { continue };
-        site.each_row(domain, &[CODE_SYSTEM, columns.code, UNIT], job, &mut |row| {
-            let code =
-                |(system, code): (&str, &str)| Code { system: system.into(), code: code.into() };
-            wanted.codes.extend([(row[0], row[1]), (UCUM, row[2])].map(code));
+        let source = domain.detail_column(Field::SourceConcept).unwrap_or_default();
+        let columns = [CODE_SYSTEM, columns.code, UNIT, columns.concept, &source];
+        site.each_row(domain, &columns, job, &mut |row| {
+            wanted.codes.insert(Code { system: row[0].into(), code: row[1].into() });
+            units.insert(row[2].to_owned());
+            wanted.ids.extend(row[3..].iter().filter_map(|cell| shared_id(cell)));
             Ok(())
         })?;
     }
+    wanted.codes.extend(units.iter().flat_map(|unit| unit_codes(unit)));
     Ok(wanted)
 }

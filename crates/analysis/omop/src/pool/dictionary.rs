@@ -43,7 +43,7 @@ const DESCRIPTIONS: [(&str, Text); 22] = [
             "9201 住院，9202 门诊，9203 急诊",
         ),
     ),
-    ("type_concept_id", Text::new("32817, a record of an EHR", "32817，来自电子病历")),
+    ("type_concept_id", Text::new("the origin; 32817 is an EHR", "记录来源；32817 为电子病历")),
     (
         "operator_concept_id",
         Text::new(
@@ -65,7 +65,7 @@ const DESCRIPTIONS: [(&str, Text); 22] = [
     ),
     (
         "value_source_value",
-        Text::new("a text result, or the result before conversion", "文本结果，或换算前的结果"),
+        Text::new("a text result, or one in its original unit", "文本结果，或原单位的结果"),
     ),
     (
         "_source_value",

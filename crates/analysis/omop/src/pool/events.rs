@@ -1,4 +1,7 @@
 //! Copies the events of each release into the pooled tables, under new integer keys.
+//!
+//! A row goes into the table of its standard concept, and a code with several concepts gives a row
+//! for each. OHDSI's tools look for a concept nowhere else.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -9,20 +12,21 @@ use medveil_errors::Message;
 use medveil_identifiers::code::calendar::{Date, Precision};
 use serde::Serialize;
 
-use super::concepts::Concepts;
+use super::concepts::{Concepts, Meaning, Target, shared_id};
+use super::eras::{self, Span};
 use super::output::{Output, TableWriter};
 use super::persons::Persons;
 use super::site::Site;
 use crate::mapper::FROM_EHR;
-use crate::model::{CODE_SYSTEM, Domain, NUMBER, PERSON_ID, TEXT, UNIT, VISIT_ID};
-use crate::results::split_sign;
+use crate::model::{CODE_SYSTEM, Domain, Field, NUMBER, PERSON_ID, TEXT, UNIT, VISIT_ID};
+use crate::results::{Operator, split_sign};
 use crate::terminology::LOCAL;
 
 /// The DDL's limit for source values, in characters.
 const MAX_TEXT: usize = 50;
-/// OMOP's concepts for the sign before a result.
-const OPERATORS: [(&str, &str); 4] =
-    [("<", "4171756"), ("<=", "4171754"), (">", "4172704"), (">=", "4171755")];
+/// OMOP's concepts for the most common results in words.
+const FINDINGS: [(&str, &str); 4] =
+    [("positive", "9191"), ("阳性", "9191"), ("negative", "9189"), ("阴性", "9189")];
 
 /// What became of one table of one release.
 #[derive(Clone, Default, Serialize)]
@@ -38,6 +42,13 @@ pub(super) struct TableCounts {
     pub(super) without_visit: u64,
     /// Rows that end before they start.
     pub(super) reversed: u64,
+    pub(super) without_concept: u64,
+    /// The further rows of codes with several concepts.
+    pub(super) added: u64,
+    /// Rows, added ones included, that went into another table.
+    pub(super) moved: u64,
+    /// Exposures that are in no era, since the vocabulary names no ingredient.
+    pub(super) without_ingredient: u64,
 }
 
 pub(super) type SiteCounts = BTreeMap<Domain, TableCounts>;
@@ -45,62 +56,47 @@ pub(super) type SiteCounts = BTreeMap<Domain, TableCounts>;
 pub(super) struct Events {
     /// Each table, with the number of its rows.
     tables: BTreeMap<Domain, (TableWriter, u32)>,
+    conditions: Vec<Span>,
+    exposures: Vec<Span>,
 }
 
 /// One row of a release, with the cells that its table lacks empty.
 struct Event<'a> {
-    pseudonym: &'a str,
-    start: &'a str,
-    end: &'a str,
-    concept: &'a str,
-    code: &'a str,
-    system: &'a str,
+    domain: Domain,
+    /// The ids of its person and its visit.
+    person: u32,
+    visit: Option<u32>,
+    start: Date,
+    end: Option<Date>,
     number: &'a str,
     unit: &'a str,
     text: &'a str,
-    visit: &'a str,
+    /// By their fields.
+    details: [&'a str; Field::COUNT],
 }
 
 /// The state of copying one release.
 struct Copier<'a> {
     site: u32,
+    events: &'a mut Events,
     persons: &'a mut Persons,
     concepts: &'a mut Concepts,
     visits: HashMap<Box<str>, u32>,
-    /// The row's id, person, visit and site as text.
-    keys: [String; 4],
+    counts: TableCounts,
+    /// The row's id, person, visit, site and concept as text.
+    keys: [String; 5],
 }
 
 impl Events {
     pub(super) fn new(output: &Output<'_>) -> Result<Events, Message> {
         let mut tables = BTreeMap::new();
-        for domain in Domain::CLINICAL.into_iter().chain([Domain::Visit]) {
-            let (id, prefix) = (format!("{}_id", domain.table()), domain.name());
-            let [type_concept, concept, code, source_concept] =
-                ["type_concept_id", "concept_id", "source_value", "source_concept_id"]
-                    .map(|suffix| format!("{prefix}_{suffix}"));
-            let (start, end) = (domain.dates()[0], domain.dates().get(1).copied().unwrap_or(""));
-            let given = [
-                &*id,
-                PERSON_ID,
-                VISIT_ID,
-                "provider_id",
-                "care_site_id",
-                start,
-                end,
-                &type_concept,
-                &concept,
-                &code,
-                &source_concept,
-                "operator_concept_id",
-                NUMBER,
-                "unit_concept_id",
-                UNIT,
-                TEXT,
-            ];
+        for domain in Domain::FACTS.into_iter().chain([Domain::Visit]) {
+            let (id, columns) = (format!("{}_id", domain.table()), shared_columns(domain));
+            let mut given = vec![&*id, "provider_id", "care_site_id", "value_as_string"];
+            given.extend(columns.iter().map(String::as_str));
             tables.insert(domain, (output.table(domain.table(), &given)?, 0));
         }
-        Ok(Events { tables })
+        Ok(Events { tables, conditions: Vec::new(), exposures: Vec::new() })
     }
 
     pub(super) fn add_site(
@@ -109,121 +105,176 @@ impl Events {
         (persons, concepts): (&mut Persons, &mut Concepts),
         job: &Job<'_>,
     ) -> Result<SiteCounts, Message> {
-        let (visits, keys) = Default::default();
-        let mut copier = Copier { site: site.number, persons, concepts, visits, keys };
+        let (visits, counts, keys) = Default::default();
+        let mut copier =
+            Copier { site: site.number, events: self, persons, concepts, visits, counts, keys };
         let mut all = SiteCounts::new();
         // Visits come first, since the other tables refer to them.
         for domain in Domain::ALL.into_iter().skip(1).filter(|domain| site.has(*domain)) {
-            let (concept, code) = (domain.code_columns())
-                .map_or(("visit_concept_id", ""), |columns| (columns.concept, columns.code));
-            let (start, end) = (domain.dates()[0], domain.dates().get(1).copied().unwrap_or(""));
+            let shared = shared_columns(domain);
             let columns =
-                [PERSON_ID, start, end, concept, code, CODE_SYSTEM, NUMBER, UNIT, TEXT, VISIT_ID];
-            let (counts, mut table) =
-                (all.entry(domain).or_default(), self.tables.get_mut(&domain));
-            site.each_row(domain, &columns, job, &mut |row| {
-                let [pseudonym, start, end, concept, code, system, number, unit, text, visit] =
-                    std::array::from_fn(|at| row[at]);
-                let event = Event {
-                    pseudonym,
-                    start,
-                    end,
-                    concept,
-                    code,
-                    system,
-                    number,
-                    unit,
-                    text,
-                    visit,
-                };
-                copier.copy(domain, &event, table.as_deref_mut(), counts)
-            })?;
+                Vec::from_iter([CODE_SYSTEM].into_iter().chain(shared.iter().map(|it| &**it)));
+            site.each_row(domain, &columns, job, &mut |row| copier.copy(domain, row))?;
+            all.insert(domain, std::mem::take(&mut copier.counts));
         }
         Ok(all)
     }
 
-    pub(super) fn finish(self) -> Result<(), Message> {
-        self.tables.into_values().try_for_each(|(table, _)| table.finish())
+    pub(super) fn finish(self, output: &Output<'_>) -> Result<(), Message> {
+        self.tables.into_values().try_for_each(|(table, _)| table.finish())?;
+        eras::write("condition_era", self.conditions, output)?;
+        eras::write("drug_era", self.exposures, output)
     }
 }
 
 impl Copier<'_> {
-    /// Deaths and observation periods have no `table`. They are merged for each person.
-    fn copy(
-        &mut self,
-        domain: Domain,
-        event: &Event<'_>,
-        table: Option<&mut (TableWriter, u32)>,
-        counts: &mut TableCounts,
-    ) -> Result<(), Message> {
-        let Some(start) = day(event.start).filter(|_| !event.pseudonym.is_empty()) else {
-            counts.left_out += 1;
+    /// `row` has the code's system, then the [`shared_columns`].
+    fn copy(&mut self, domain: Domain, row: &[&str]) -> Result<(), Message> {
+        let cells = std::array::from_fn(|at| row[at]);
+        let [system, pseudonym, key, start, end, concept, code, number, unit, text] = cells;
+        let Some(start) = day(start).filter(|_| !pseudonym.is_empty()) else {
+            self.counts.left_out += 1;
             return Ok(());
         };
-        counts.rows += 1;
-        let (person, end) = (self.persons.number(self.site, event.pseudonym), day(event.end));
-        counts.reversed += u64::from(end.is_some_and(|end| end < start));
-        let mut cut = |text| {
-            let end = str::char_indices(text).nth(MAX_TEXT).map(|(at, _)| at);
-            counts.cut += u64::from(end.is_some());
-            &text[..end.unwrap_or(text.len())]
-        };
+        let (person, end) = (self.persons.number(self.site, pseudonym), day(end));
+        self.counts.rows += 1;
+        self.counts.reversed += u64::from(end.is_some_and(|end| end < start));
+        self.counts.unmapped += u64::from(system == LOCAL && shared_id(concept).is_none());
+        let [code, unit, text] = [code, unit, text].map(|text| self.cut(text));
+        let details = details(&row[cells.len()..]);
+        let source = details[Field::SourceConcept as usize];
+        let meaning = self.concepts.of_code(domain, [system, code, concept, source]);
+        // Deaths and observation periods are merged for each person.
+        if domain == Domain::Death {
+            let cause = if let [only] = &meaning.targets[..] { only.concept } else { 0 };
+            self.persons.add_death(
+                person,
+                start,
+                [&cause.to_string(), code, &meaning.source_concept],
+            );
+            return Ok(());
+        } else if domain == Domain::ObservationPeriod {
+            self.persons.add_period(person, start, end.unwrap_or(start));
+            return Ok(());
+        } else if domain == Domain::Visit && !key.is_empty() {
+            self.visits.entry(key.into()).or_insert(self.events.tables[&domain].1 + 1);
+        }
+        self.persons.add_event(person, start);
+        let (person, visit) = (self.persons.id(person), self.visits.get(key).copied());
+        self.counts.without_visit += u64::from(visit.is_none() && !key.is_empty());
+        self.route(
+            &Event { domain, person, visit, start, end, number, unit, text, details },
+            &meaning,
+        )
+    }
+
+    fn route(&mut self, event: &Event<'_>, meaning: &Meaning) -> Result<(), Message> {
+        let has_answer = shared_id(event.details[Field::ValueConcept as usize]).is_some();
+        let has_result = has_answer || !event.number.is_empty() || !event.text.is_empty();
+        let (mut written, mut last) = (0, None);
+        for target in &meaning.targets {
+            // Among the conditions, a negative test would lose its result and become a diagnosis.
+            let fits = !has_result || target.domain.is_none_or(Domain::has_results);
+            // A source in OMOP already has a row for each implied result.
+            let is_repeated = has_answer && last.replace(target.concept) == Some(target.concept);
+            if fits && !is_repeated {
+                self.write(event, meaning, target)?;
+                written += 1;
+            }
+        }
+        self.counts.added += written.max(1) - 1;
+        if written == 0 { self.write(event, meaning, &Target::default()) } else { Ok(()) }
+    }
+
+    fn write(
+        &mut self,
+        event: &Event<'_>,
+        meaning: &Meaning,
+        target: &Target,
+    ) -> Result<(), Message> {
+        let domain = target.domain.unwrap_or(event.domain);
+        self.counts.moved += u64::from(domain != event.domain);
+        self.counts.without_concept += u64::from(target.concept == 0);
+        self.add_to_eras(domain, event, target);
         let (sign, number) = split_sign(event.number);
         let is_number = number.parse::<f64>().is_ok_and(f64::is_finite);
         // Only a measurement has a column for the sign.
         let is_plain = is_number && (sign.is_empty() || domain == Domain::Measurement);
-        let text = if is_plain || event.number.is_empty() { event.text } else { event.number };
-        let [code, unit, text] = [event.code, event.unit, text].map(&mut cut);
-        let unit_concept = self.concepts.of_unit(unit);
-        let [source_concept, standard] = self.concepts.of_code(domain, event.system, code);
-        let has_concept = event.concept.parse::<i32>().is_ok_and(|id| id > 0);
-        let concept = if has_concept { event.concept } else { standard };
-        counts.unmapped += u64::from(event.system == LOCAL && !has_concept);
-        let Some((table, rows)) = table else {
-            match domain {
-                Domain::Death => {
-                    self.persons.add_death(person, start, [concept, code, source_concept])
-                }
-                _ => self.persons.add_period(person, start, end.unwrap_or(start)),
+        let text = if is_plain || number.is_empty() { event.text } else { self.cut(event.number) };
+        let (number, words) = if is_plain { (number, "") } else { ("", text) };
+        let finding = FINDINGS.iter().find(|(word, _)| word.eq_ignore_ascii_case(text));
+        let mut details = event.details;
+        for (field, default) in [
+            (Field::SourceConcept, &*meaning.source_concept),
+            (Field::TypeConcept, FROM_EHR),
+            (Field::UnitConcept, self.concepts.of_unit(event.unit)),
+            (Field::ValueConcept, finding.map_or(&*target.value, |(_, concept)| concept)),
+        ] {
+            if !default.is_empty() && shared_id(details[field as usize]).is_none() {
+                details[field as usize] = default;
             }
-            return Ok(());
-        };
-        *rows += 1;
-        if domain == Domain::Visit && !event.visit.is_empty() {
-            self.visits.entry(event.visit.into()).or_insert(*rows);
         }
-        let visit = self.visits.get(event.visit).copied();
-        counts.without_visit += u64::from(visit.is_none() && !event.visit.is_empty());
-        let numbers = [Some(*rows), Some(self.persons.id(person)), visit, Some(self.site)];
+        if let Some(operator) = Operator::find(sign).filter(|_| is_plain) {
+            details[Field::Operator as usize] = operator.concept;
+        }
+        let (table, rows) = self.events.tables.get_mut(&domain).expect("each event has a table");
+        *rows += 1;
+        let numbers =
+            [Some(*rows), Some(event.person), event.visit, Some(self.site), Some(target.concept)];
         for (key, number) in self.keys.iter_mut().zip(numbers) {
             key.clear();
             // Writing to a string never fails.
             let _ = number.map(|number| write!(key, "{number}"));
         }
-        self.persons.add_event(person, start);
-        let end = end.or(matches!(domain, Domain::Visit | Domain::Drug).then_some(start));
-        let (start, end) = (start.to_iso(), end.map(Date::to_iso).unwrap_or_default());
-        let operator = OPERATORS.iter().find(|(known, _)| is_plain && *known == sign);
-        let [id, person, visit, site] = &self.keys;
-        table.write(&[
-            id,
-            person,
-            visit,
-            site,
-            site,
-            &start,
-            &end,
-            FROM_EHR,
-            concept,
-            code,
-            source_concept,
-            operator.map_or("", |(_, concept)| concept),
-            if is_plain { number } else { "" },
-            &unit_concept,
-            unit,
-            text,
-        ])
+        let end =
+            event.end.or(matches!(domain, Domain::Visit | Domain::Drug).then_some(event.start));
+        let (start, end) = (event.start.to_iso(), end.map(Date::to_iso).unwrap_or_default());
+        let [id, person, visit, site, concept] = self.keys.each_ref().map(String::as_str);
+        let shared =
+            [person, visit, &start, &end, concept, &meaning.code, number, event.unit, text];
+        let details = Field::DETAILS.map(|field| details[field as usize]);
+        table.write(&[&[id, site, site, words][..], &shared, &details].concat())
     }
+
+    fn add_to_eras(&mut self, domain: Domain, event: &Event<'_>, target: &Target) {
+        let Event { person, start, end, .. } = *event;
+        // By OMOP's convention, a condition without an end lasts until the next day.
+        let end = end.or(start.shifted((domain == Domain::Condition).into())).unwrap_or(start);
+        let span = |concept: &u32| Span { person, concept: *concept, start, end: end.max(start) };
+        if domain == Domain::Condition && target.concept > 0 {
+            self.events.conditions.push(span(&target.concept));
+        } else if domain == Domain::Drug {
+            self.counts.without_ingredient += u64::from(target.ingredients.is_empty());
+            self.events.exposures.extend(target.ingredients.iter().map(span));
+        }
+    }
+
+    fn cut<'a>(&mut self, text: &'a str) -> &'a str {
+        let end = text.char_indices().nth(MAX_TEXT).map(|(at, _)| at);
+        self.counts.cut += u64::from(end.is_some());
+        &text[..end.unwrap_or(text.len())]
+    }
+}
+
+/// The columns that are copied from a release. One that a table lacks has an empty name.
+fn shared_columns(domain: Domain) -> Vec<String> {
+    let (concept, code) = (domain.code_columns())
+        .map_or(("visit_concept_id", ""), |columns| (columns.concept, columns.code));
+    let (start, end) = (domain.dates()[0], domain.dates().get(1).copied().unwrap_or(""));
+    let columns = [PERSON_ID, VISIT_ID, start, end, concept, code, NUMBER, UNIT, TEXT];
+    let details = Field::DETAILS.map(|field| domain.detail_column(field).unwrap_or_default());
+    columns.into_iter().map(str::to_owned).chain(details).collect()
+}
+
+/// The details by their fields. A plan may have put a range or a star in the place of a number.
+fn details<'a>(cells: &[&'a str]) -> [&'a str; Field::COUNT] {
+    let mut details = [""; Field::COUNT];
+    for (field, cell) in Field::DETAILS.into_iter().zip(cells).filter(|(it, cell)| it.allows(cell))
+    {
+        let is_local = field.is_concept() && shared_id(cell).is_none();
+        details[field as usize] = if is_local { "0" } else { cell };
+    }
+    details
 }
 
 fn day(text: &str) -> Option<Date> {

@@ -6,6 +6,7 @@
 mod concepts;
 mod ddl;
 mod dictionary;
+mod eras;
 mod events;
 mod output;
 mod persons;
@@ -26,9 +27,13 @@ pub use self::persons::person_id;
 pub use self::site::Site;
 pub use self::summary::Summary;
 use crate::csv::file_error;
+use crate::{dates, vocabulary};
 
 /// The folder with all that is no table of the model.
 const ABOUT: &str = "about";
+
+/// OMOP's concept for version 5.4 of the model.
+const CDM_5_4: &str = "756265";
 
 /// How releases are pooled.
 #[derive(Default)]
@@ -65,16 +70,38 @@ pub fn pool(
         persons.add_site(site, job)?;
         counts.push(events.add_site(site, (&mut persons, &mut concepts), job)?);
     }
-    events.finish()?;
+    events.finish(&output)?;
     persons.write(&output)?;
     concepts.write(&output)?;
     site::write_all(&sites, &output)?;
+    write_source(options.vocabulary, &output, job)?;
 
-    let summary = Summary::new(&sites, counts, &persons, options.missing.clone());
+    let summary = Summary::new(&sites, counts, &persons, options);
     let (about, receipts) = (out.join(ABOUT), out.join(ABOUT).join("receipts"));
     std::fs::create_dir_all(&receipts).map_err(file_error(&receipts))?;
     sites.iter().try_for_each(|site| site.copy_receipt(&receipts))?;
     dictionary::write(&about.join("dictionary.csv"), &sites)?;
     summary.write(&about)?;
     Ok(summary)
+}
+
+/// Writes `cdm_source`, without which OHDSI's tools do not start.
+fn write_source(folder: Option<&Path>, output: &Output<'_>, job: &Job<'_>) -> Result<(), Message> {
+    let version = folder.map(|folder| vocabulary::version(folder, job)).transpose()?.flatten();
+    let version = String::from_iter(version.as_deref().unwrap_or("unknown").chars().take(20));
+    // The day of a hospital's export could reveal date shifts, so both days are that of pooling.
+    let today = dates::today().map(|day| day.to_iso()).unwrap_or_default();
+    let cells = [
+        ("cdm_source_name", "Releases pooled by Medveil"),
+        ("cdm_source_abbreviation", "medveil"),
+        ("cdm_holder", "The recipient of the releases"),
+        ("source_release_date", &today),
+        ("cdm_release_date", &today),
+        ("cdm_version", "5.4"),
+        ("cdm_version_concept_id", CDM_5_4),
+        ("vocabulary_version", &version),
+    ];
+    let mut table = output.table("cdm_source", &cells.map(|(name, _)| name))?;
+    table.write(&cells.map(|(_, cell)| cell))?;
+    table.finish()
 }

@@ -89,13 +89,20 @@ impl Persons {
             self.positions.clear();
         }
         let columns = [&[PERSON_ID][..], &DEMOGRAPHICS].concat();
+        let mut views = Vec::<(Box<str>, View)>::new();
         site.each_row(Domain::Person, &columns, job, &mut |row| {
             if !row[0].is_empty() {
                 let values = std::array::from_fn(|at| row[at + 1].parse().unwrap_or(0));
-                self.add_view(row[0], View { site: site.number, values });
+                views.push((row[0].into(), View { site: site.number, values }));
             }
             Ok(())
-        })
+        })?;
+        // Each delivery has another order of rows, which must not decide between colliding ids.
+        views.sort_by(|a, b| a.0.cmp(&b.0));
+        for (pseudonym, view) in views {
+            self.add_view(&pseudonym, view);
+        }
+        Ok(())
     }
 
     /// The number of a pseudonym. A release may have a patient's events without the patient.

@@ -12,7 +12,7 @@ use medveil_errors::{Coded as _, Message, message};
 
 use super::output::Output;
 use crate::csv::file_error;
-use crate::model::Domain;
+use crate::model::{Domain, Field};
 use crate::source::{EachCells, Table};
 
 const RECEIPT: &str = "receipt.json";
@@ -49,9 +49,12 @@ impl Site {
         let plan = receipt.plan().map_err(|error| error.located(path.display()))?;
         let is_mapped = |file: &FileReceipt| {
             let domain = Domain::ALL.into_iter().find(|domain| file.path == file_name(*domain));
-            let Some(columns) = domain.map(Domain::columns) else { return Ok(false) };
+            let Some(domain) = domain else { return Ok(false) };
+            let details = Field::DETAILS.into_iter().filter_map(|it| domain.detail_column(it));
+            let columns =
+                Vec::from_iter(details.chain(domain.columns().into_iter().map(From::from)));
             let headers = Table::open(&folder.join(&file.path), job)?.headers;
-            Ok(headers.iter().all(|header| columns.contains(&header.as_str())))
+            Ok(headers.iter().all(|header| columns.contains(header)))
         };
         let are_mapped: Result<Vec<bool>, Message> = receipt.files.iter().map(is_mapped).collect();
         if are_mapped?.contains(&false) {

@@ -6,6 +6,7 @@ use medveil_deid_core::rules::Rules;
 use medveil_errors::{Language, Message, phrase};
 use serde::Serialize;
 
+use super::PoolOptions;
 use super::events::{SiteCounts, TableCounts};
 use super::persons::{Disagreements, Persons, Risk};
 use super::site::Site;
@@ -19,6 +20,8 @@ use crate::model::Domain;
 pub struct Summary {
     /// The datasets of the study that it lacks.
     missing: Vec<String>,
+    /// Whether a vocabulary has routed the rows to the tables of their concepts.
+    vocabulary: bool,
     persons: usize,
     /// Whether patients are recognised across hospitals, and have one date shift in all.
     linked: bool,
@@ -46,7 +49,7 @@ impl Summary {
         sites: &[Site],
         counts: Vec<SiteCounts>,
         persons: &Persons,
-        missing: Vec<String>,
+        options: &PoolOptions<'_>,
     ) -> Summary {
         let site = |(site, tables): (&Site, SiteCounts)| SiteSummary {
             name: site.name.clone(),
@@ -56,7 +59,8 @@ impl Summary {
         };
         let limits = sites.iter().filter_map(|site| site.plan.privacy.as_ref()?.max_risk);
         Summary {
-            missing,
+            missing: options.missing.clone(),
+            vocabulary: options.vocabulary.is_some(),
             persons: persons.len(),
             linked: persons.are_linked,
             shared_shifts: sites.iter().all(|site| Rules::of_plan(&site.plan).shares_shifts),
@@ -71,7 +75,7 @@ impl Summary {
 
     /// The summary for people: each site, then the whole, then the warnings.
     pub fn lines(&self) -> Vec<Message> {
-        let mut lines = Vec::from_iter(self.sites.iter().flat_map(SiteSummary::lines));
+        let mut lines = Vec::from_iter(self.sites.iter().flat_map(|it| it.lines(self.vocabulary)));
         let (persons, sites, shared) =
             (self.persons, self.sites.len(), self.persons_at_several_sites);
         lines.push(phrase!(
@@ -160,6 +164,13 @@ impl Summary {
                     "{death} 人的死亡日期在各机构不一致，已取最晚者"
                 )
             }),
+            (!self.vocabulary).then(|| {
+                phrase!(
+                    "OHDSI's tools need `omop pool --vocabulary`, which routes rows by their \
+                     concepts and makes drug eras",
+                    "使用 OHDSI 工具前须运行 `omop pool --vocabulary`，以按概念分表并生成用药时段"
+                )
+            }),
             (unborn > 0).then(|| {
                 phrase!(
                     "persons without a birth year, which is written as 0: {unborn}",
@@ -174,16 +185,29 @@ impl Summary {
 }
 
 impl SiteSummary {
-    fn lines(&self) -> Vec<Message> {
+    fn lines(&self, has_vocabulary: bool) -> Vec<Message> {
         let (name, persons) = (&self.name, self.persons);
         let mut lines = vec![phrase!("{name}: {persons} persons", "{name}：{persons} 人")];
         let stated = self.coverage.iter().flat_map(Shares::lines);
         lines.extend(stated.map(|line| line.map(|text| format!("  {text}"))));
-        for (domain, TableCounts { rows, unmapped, left_out, cut, reversed, .. }) in &self.tables {
+        for (domain, counts) in &self.tables {
+            let TableCounts { rows, unmapped, left_out, cut, reversed, .. } = counts;
             let table = domain.name();
             if self.coverage.is_none() && Domain::CLINICAL.contains(domain) {
                 let share = (100 * unmapped).div_ceil((*rows).max(1));
                 lines.push(phrase!("  {table}: {share} % unmapped", "  {table}：{share}% 未映射"));
+            }
+            let conventions = [
+                (counts.without_concept, phrase!("without a standard concept", "没有标准概念")),
+                (counts.moved, phrase!("moved to their concept's table", "已移至其概念所属的表")),
+                (counts.added, phrase!("added for further concepts", "因一码对应多个概念而增加")),
+                (counts.without_ingredient, phrase!("in no drug era", "成分未知，未计入用药时段")),
+            ];
+            for (count, what) in conventions.into_iter().filter(|it| has_vocabulary && it.0 > 0) {
+                lines.push(phrase!(
+                    "  {table}: rows {what}: {count}",
+                    "  {table}：{count} 行{what}"
+                ));
             }
             if *left_out > 0 {
                 lines.push(phrase!(

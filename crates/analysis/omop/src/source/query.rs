@@ -1,11 +1,13 @@
 //! Fits a rule to the tables and columns that a source has.
 
-use medveil_cohort::sql::{quoted, with_real_division};
+use medveil_cohort::sql::quoted;
 use medveil_errors::{Message, message};
 use medveil_identifiers::cell;
 
-use super::conversions;
 use super::database::Database;
+use super::statement::Statement;
+use super::tokens::bare_name;
+use super::typing::typed;
 use super::{Row, Table, no_column};
 use crate::mapping::Rule;
 use crate::model::Field;
@@ -15,6 +17,8 @@ pub(super) struct Query<'a> {
     rule: &'a Rule,
     /// `None` for a join, and for FHIR resources.
     pub(super) table: Option<&'a Table>,
+    /// All tables of the source.
+    tables: &'a [Table],
     fields: Vec<(Field, Vec<String>)>,
 }
 
@@ -42,8 +46,7 @@ pub(super) fn expand<'a>(
     };
     let mut found: Vec<_> = tables.iter().filter(is_meant).map(Some).collect();
     let is_resource = has_resources && super::fhir::TABLES.contains(&from.as_str());
-    let is_join = from.to_lowercase().split_whitespace().any(|word| word == "join");
-    if found.is_empty() && (is_resource || is_join) {
+    if found.is_empty() && (is_resource || is_join(from)) {
         found.push(None);
     }
     let pattern = choices(Field::Code).find(|code| code.contains('*') && is_name(code));
@@ -54,7 +57,7 @@ pub(super) fn expand<'a>(
             Some(pattern) => headers.filter_map(|name| wildcard(pattern, name)).collect(),
             None => vec!["*".to_owned()],
         };
-        queries.extend(parts.iter().map(|part| Query::new(rule, *table, part)));
+        queries.extend(parts.iter().map(|part| Query { tables, ..Query::new(rule, *table, part) }));
     }
     match pattern.filter(|_| !found.is_empty()) {
         _ if rule.optional || !queries.is_empty() => Ok(queries),
@@ -65,6 +68,10 @@ pub(super) fn expand<'a>(
             "数据源中没有含规则所列 `person` 的表 `{from}`"
         )),
     }
+}
+
+pub(super) fn is_join(from: &str) -> bool {
+    from.split_whitespace().any(|word| word.eq_ignore_ascii_case("join"))
 }
 
 /// Whether a rule may need the table with this name in lower case.
@@ -96,7 +103,7 @@ impl<'a> Query<'a> {
         };
         let fields =
             rule.fields.iter().map(|(field, of)| (*field, of.all().iter().map(fill).collect()));
-        Query { rule, table, fields: fields.collect() }
+        Query { rule, table, tables: &[], fields: fields.collect() }
     }
 
     /// All that it says, in lower case, to find the names that it mentions.
@@ -129,14 +136,14 @@ impl<'a> Query<'a> {
         self.fields.iter().map(field).collect::<Result<_, _>>().map(Stream)
     }
 
-    /// The SQL that selects all fields, in their order.
-    pub(super) fn statement(&self, database: &Database) -> Result<String, Message> {
+    pub(super) fn statement(&self, database: &Database) -> Result<Statement, Message> {
         let from = self.table.map_or_else(|| self.rule.from.clone(), |table| quoted(&table.name));
-        let mut columns = vec!["NULL".to_owned(); Field::COUNT];
+        let mut fields = Vec::new();
         for (field, choices) in &self.fields {
             let (mut found, mut fault) = (Vec::new(), None);
-            for choice in choices {
-                let sql = self.column(choice).unwrap_or_else(|| with_real_division(choice));
+            for choice in choices.iter().filter(|choice| literal(choice) != Some("")) {
+                let computed = || typed(choice, &database.columns, *field as usize);
+                let sql = self.column(choice).unwrap_or_else(computed);
                 match database.check(&format!("SELECT ({sql}) FROM {from}")) {
                     Ok(()) if field.is_date() => found.push(format!("as_date({sql})")),
                     Ok(()) => found.push(format!("({sql})")),
@@ -144,16 +151,28 @@ impl<'a> Query<'a> {
                     Err(error) => return Err(error),
                 }
             }
-            if let Some(error) = fault.filter(|_| found.is_empty()) {
+            let is_optional = choices.iter().any(|choice| literal(choice).is_some());
+            if !found.is_empty() {
+                fields.push((*field, format!("coalesce({}, NULL)", found.join(", "))));
+            } else if let Some(error) = fault.filter(|_| !is_optional) {
                 return Err(error);
             }
-            found.push("NULL".to_owned());
-            columns[*field as usize] = format!("coalesce({}, NULL)", found.join(", "));
         }
-        let filter = with_real_division(self.rule.filter.as_deref().unwrap_or("1"));
-        let sql = format!("SELECT {} FROM {from} WHERE ({filter})", columns.join(", "));
-        conversions::check(&sql, &database.columns)?;
-        database.check(&sql).map(|()| sql)
+        Statement::new(fields, &from, self.rule.filter.as_deref(), database)
+    }
+
+    /// The code systems that the source dictionary gives to the columns of `code`.
+    pub(super) fn declared_systems(&self) -> Vec<&'a str> {
+        let codes = self.fields.iter().filter(|(field, _)| *field == Field::Code);
+        let from = self.table.map_or(&self.rule.from, |table| &table.name).to_lowercase();
+        let mut systems = Vec::new();
+        for code in codes.flat_map(|(_, choices)| choices) {
+            for table in self.tables.iter().filter(|table| mentions(&from, &table.name)) {
+                let entry = table.entry(code).or_else(|| table.entry(&bare_name(code)));
+                systems.extend(entry.and_then(|entry| entry.code_system.as_deref()));
+            }
+        }
+        systems
     }
 
     /// The column that a choice names, as SQL writes it.
@@ -164,26 +183,32 @@ impl<'a> Query<'a> {
 }
 
 impl Stream {
+    /// The fields that can have a value.
+    pub(super) fn fields(&self) -> impl Iterator<Item = Field> {
+        let is_null = |choice: &Choice| matches!(choice, Choice::Literal(text) if text.is_empty());
+        self.0.iter().filter(move |(_, all)| !all.iter().all(is_null)).map(|(field, _)| *field)
+    }
+
     pub(super) fn reads(&self, column: usize) -> bool {
         let mut choices = self.0.iter().flat_map(|(_, choices)| choices);
         choices.any(|choice| matches!(choice, Choice::Column(at) if *at == column))
     }
 
     pub(super) fn row<'a>(&'a self, cells: &[&'a str]) -> Row<'a> {
-        let mut row = Row([""; Field::COUNT]);
+        let mut row = Row::EMPTY;
         for (field, choices) in &self.0 {
             let mut texts = choices.iter().map(|choice| match choice {
                 Choice::Column(at) => cells[*at].trim(),
                 Choice::Literal(text) => text,
             });
-            row.0[*field as usize] = texts.find(|text| !text.is_empty()).unwrap_or_default();
+            row.cells[*field as usize] = texts.find(|text| !text.is_empty()).unwrap_or_default();
         }
         row
     }
 }
 
 /// The part of a name that the `*` of a pattern stands for.
-fn wildcard(pattern: &str, name: &str) -> Option<String> {
+pub(crate) fn wildcard(pattern: &str, name: &str) -> Option<String> {
     let (pattern, name) = (pattern.to_lowercase(), cell::header(name).to_lowercase());
     let (start, end) = pattern.split_once('*')?;
     Some(name.strip_prefix(start)?.strip_suffix(end)?.to_owned())

@@ -1,16 +1,20 @@
 //! A table of any format, read row by row.
 
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
 use medveil_identifiers::cell;
 use medveil_run::{Discovery, Source};
-use medveil_schema::table_name;
+use medveil_schema::{Cells, Column, Schema, table_name};
 
-use super::no_column;
+use super::{dictionary, no_column};
+use crate::dates;
 
 pub(crate) type EachCells<'a> = &'a mut (dyn FnMut(&[&str]) -> Result<(), Message> + Send);
+type EachNumbered<'a> = &'a mut (dyn FnMut(usize, &[&str]) -> Result<(), Message> + Send);
 
 #[derive(Clone)]
 pub(crate) struct Table {
@@ -18,6 +22,8 @@ pub(crate) struct Table {
     /// Those of its first file.
     pub(crate) headers: Vec<String>,
     files: Vec<(Source, Vec<String>)>,
+    /// What the source dictionary says about its files.
+    models: Vec<medveil_schema::Table>,
 }
 
 impl Table {
@@ -36,7 +42,47 @@ impl Table {
         let (first, headers) = files
             .first()
             .ok_or_else(|| message!("mapping.source", "there is no table", "没有找到表"))?;
-        Ok(Table { name: table_name(&first.name).to_owned(), headers: headers.clone(), files })
+        let (name, headers) = (table_name(&first.name).to_owned(), headers.clone());
+        Ok(Table { name, headers, files, models: Vec::new() })
+    }
+
+    pub(super) fn described_by(mut self, dictionary: Option<&Schema>) -> Table {
+        let all = dictionary.into_iter().flat_map(Schema::tables);
+        let own = all.filter(|model| table_name(&model.file).eq_ignore_ascii_case(&self.name));
+        self.models = own.cloned().collect();
+        self
+    }
+
+    pub(super) fn is_described(&self) -> bool {
+        !self.models.is_empty()
+    }
+
+    /// A column's entry in the source dictionary.
+    pub(super) fn entry(&self, column: &str) -> Option<&Column> {
+        let header = &self.headers[self.position(column)?];
+        self.models.iter().find_map(|model| model.columns.get(model.position(header)?))
+    }
+
+    pub(super) fn file_names(&self) -> Vec<String> {
+        self.files.iter().map(|(file, _)| file.name.clone()).collect()
+    }
+
+    /// Two formats of one name in one folder are a table and its copy, not two parts.
+    pub(super) fn refuse_copies(&self) -> Result<(), Message> {
+        let mut folders = BTreeMap::new();
+        for path in self.files.iter().map(|(file, _)| &file.path) {
+            if let Some(other) = folders.insert(path.parent(), path) {
+                let (first, second) = (other.display(), path.display());
+                return Err(message!(
+                    "mapping.source",
+                    "{first} and {second} are the same table, whose rows would count twice; \
+                     remove one, or put parts of a table into different folders",
+                    "{first} 与 {second} 是同一张表，各行会被重复计入；\
+                     请删除其一，或将表的各部分放入不同的文件夹"
+                ));
+            }
+        }
+        Ok(())
     }
 
     pub(crate) fn position(&self, name: &str) -> Option<usize> {
@@ -56,6 +102,19 @@ impl Table {
         job: &Job<'_>,
         each: EachCells<'_>,
     ) -> Result<(), Message> {
+        self.scan(columns, None, job, &mut |_, cells| each(cells)).map(drop)
+    }
+
+    /// Like [`Table::each_row`], with each row's number. It returns the number of rows, and adds
+    /// the columns that have a value to `filled`.
+    pub(super) fn scan(
+        &self,
+        columns: &[Option<usize>],
+        mut filled: Option<&mut BTreeSet<String>>,
+        job: &Job<'_>,
+        each: EachNumbered<'_>,
+    ) -> Result<usize, Message> {
+        let mut rows = 0;
         for (file, headers) in &self.files {
             let in_file = |at: usize| {
                 let name = &self.headers[at];
@@ -63,23 +122,47 @@ impl Table {
             };
             let columns = columns.iter().map(|column| column.map(in_file).transpose());
             let columns = columns.collect::<Result<Vec<_>, _>>()?;
+            let model = self.models.iter().find(|it| it.file == file.name).or(self.models.first());
+            let dates = dates::format(model.and_then(|it| it.date_order).unwrap_or_default());
             let mut result = Ok(());
             let read = file.each_block(job, &mut |block| {
-                let texts: Vec<_> = columns.iter().map(|at| at.map(|at| block.texts(at))).collect();
+                if let Some(filled) = &mut filled {
+                    add_filled(headers, block, filled);
+                }
+                let texts = |at: usize| -> Vec<Cow<'_, str>> {
+                    let cells = block.texts(at).into_iter();
+                    match model.and_then(|it| it.columns.get(it.position(&headers[at])?)) {
+                        Some(entry) => {
+                            cells.map(|cell| dictionary::normalise(cell, entry, dates)).collect()
+                        }
+                        None => cells.map(Cow::Borrowed).collect(),
+                    }
+                };
+                let texts = Vec::from_iter(columns.iter().map(|at| at.map(texts)));
                 let mut cells = vec![""; columns.len()];
                 for row in 0..block.rows() {
                     if result.is_err() {
                         return;
                     }
                     for (cell, column) in cells.iter_mut().zip(&texts) {
-                        *cell = column.as_ref().map_or("", |texts| texts[row]);
+                        *cell = column.as_ref().map_or("", |texts| &texts[row]);
                     }
-                    result = each(&cells);
+                    result = each(rows, &cells);
+                    rows += 1;
                 }
             });
             result.and(read.map_err(|error| error.to_message()))?;
         }
-        Ok(())
+        Ok(rows)
+    }
+}
+
+fn add_filled(headers: &[String], block: &dyn Cells, filled: &mut BTreeSet<String>) {
+    for (at, name) in headers.iter().enumerate().take(block.columns()) {
+        let has_value = |row| !block.text(row, at).trim().is_empty();
+        if !filled.contains(name) && (0..block.rows()).any(has_value) {
+            filled.insert(name.clone());
+        }
     }
 }
 

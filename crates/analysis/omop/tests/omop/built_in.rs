@@ -37,6 +37,7 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
     let condition = |status: &str| {
         json!({
             "resourceType": "Condition", "subject": subject, "onsetDateTime": "2020-01-02",
+            "recordedDate": "2025-06-07",
             "code": concept("http://snomed.info/sct", "44054006"),
             "verificationStatus": concept("", status),
         })
@@ -63,7 +64,14 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
         json!({
             "resourceType": "MedicationRequest", "subject": subject, "authoredOn": "2021-03-05",
             "medicationReference": { "reference": "Medication/m" },
+            "dispenseRequest": { "expectedSupplyDuration": { "value": 2, "code": "wk" } },
         }),
+        json!({
+            "resourceType": "MedicationAdministration", "subject": subject,
+            "effectiveDateTime": "2021-03-06", "medicationReference": { "reference": "lost" },
+            "dosage": { "text": "once" },
+        }),
+        json!({ "resourceType": "Claim" }),
     ];
     let entry = |(resource, n)| json!({ "fullUrl": format!("urn:uuid:{n}"), "resource": resource });
     let entries = Vec::from_iter(resources.into_iter().zip(1..).map(entry));
@@ -71,11 +79,91 @@ fn a_bundle_gives_facts_and_components_but_nothing_that_is_refuted() {
     let hospital = Hospital::empty().file("data/bundle.json", &format!("{bundle:#}"));
     let said = hospital.map_by(&Mapping::reference("fhir")).unwrap();
     assert!(said.contains("left out, with an unknown status or modifier: 1"), "{said}");
+    for line in [
+        "Claim: 1 = 1 unread",
+        "Condition: 4 = 1 mapped + 2 filtered + 1 unreadable",
+        "MedicationAdministration: 1 = 1 unjoined",
+        "unread columns: MedicationAdministration.dosage\n",
+        "Observation: 1 = 1 mapped",
+    ] {
+        assert!(said.contains(line), "{said}");
+    }
     assert_eq!(hospital.rows("person"), ["p1,,1950,8532,0,0,,"]);
     assert_eq!(hospital.rows("condition_occurrence"), ["p1,2020-01-02,,0,44054006,SNOMED,"]);
-    assert_eq!(hospital.rows("drug_exposure"), ["p1,2021-03-05,2021-03-05,0,A10BA02,ATC,"]);
+    assert_eq!(
+        hospital.rows("drug_exposure"),
+        ["p1,2021-03-05,2021-03-18,0,A10BA02,ATC,,32838,14,,"]
+    );
     assert_eq!(
         hospital.rows("measurement"),
-        ["p1,2021-03-04,0,8480-6,LOINC,139,mm[Hg],,", "p1,2021-03-04,0,8462-4,LOINC,88,mm[Hg],,"]
+        [
+            "p1,2021-03-04,0,8480-6,LOINC,139,mm[Hg],,,,",
+            "p1,2021-03-04,0,8462-4,LOINC,88,mm[Hg],,,,"
+        ]
     );
+}
+
+fn omop(table: &str, rows: &str) -> Hospital {
+    let persons = "person_id,gender_concept_id,year_of_birth,race_concept_id,ethnicity_concept_id\n\
+                   7,8507,1950,0,0\n";
+    Hospital::empty().file("data/person.csv", persons).file(&format!("data/{table}.csv"), rows)
+}
+
+#[test]
+fn omop_results_keep_their_signs_units_and_answers_but_no_race() {
+    let rows = "person_id,visit_occurrence_id,measurement_date,measurement_concept_id,\
+                measurement_source_value,operator_concept_id,value_as_number,value_as_concept_id,\
+                unit_concept_id,unit_source_value,value_source_value\n\
+                7,,2021-03-04,301,,4171754,0.5,,8842,,\n7,,2021-03-04,301,,0,90,,,,>90\n\
+                7,,2021-03-04,302,,,,9191,,,\n7,,2021-03-04,303,,,,8515,,,\n";
+    let hospital = omop("measurement", rows);
+    hospital.map_by(&Mapping::reference("omop")).unwrap();
+    assert_eq!(
+        hospital
+            .columns("out/measurement.csv", "value_as_number unit_concept_id value_as_concept_id"),
+        ["<=0.5,8842,", ">90,,", ",,9191", ",,"]
+    );
+}
+
+#[test]
+fn a_code_of_two_classifications_gets_its_system_only_from_its_source_concept() {
+    let rows = "person_id,visit_occurrence_id,condition_start_date,condition_end_date,\
+                condition_concept_id,condition_source_value,condition_source_concept_id\n\
+                7,,2012-03-04,,0,E8859,401\n7,,2021-03-04,,0,E119,0\n";
+    let concepts = "concept_id,concept_name,domain_id,vocabulary_id,standard_concept,concept_code\n\
+                    401,Fall,Observation,ICD9CM,,E885.9\n";
+    let hospital = omop("condition_occurrence", rows).file("athena/CONCEPT.csv", concepts);
+    for (setting, first) in [("", "local:E8859,local"), ("vocabulary = 'athena'", "E885.9,ICD9CM")]
+    {
+        hospital.map_by(&(Mapping::reference("omop") + setting)).unwrap();
+        let columns = "condition_source_value code_system";
+        assert_eq!(
+            hospital.columns("out/condition_occurrence.csv", columns),
+            [first, "E11.9,ICD10"]
+        );
+    }
+}
+
+#[test]
+fn a_later_hl7_message_corrects_a_result() {
+    let message = |sent: &str, patient: &str, result: &str, status: &str| {
+        format!(
+            "MSH|^~\\&|LAB|H|EHR|H|{sent}||ORU^R01|{sent}|P|2.5\r\
+             PID|1||{patient}^^^H^MR||Doe^Jo||19600203|F\rPV1|1|I\r\
+             OBR|1||F1|2823-3^K^LN|||20240102\r\
+             OBX|1|NM|2823-3^K^LN||{result}|mmol/L|||||{status}\r"
+        )
+    };
+    let first = message("202401021000", "M1", "6.8", "F") + "DG1|1||I10^^I10\r";
+    let hospital = Hospital::empty()
+        .file("data/a.hl7", &message("202401031000", "M1", "4.1", "C"))
+        .file("data/b.hl7", &(first + &message("202401021100", "M2", "3.9", "F")));
+    let said = hospital.map_by(&Mapping::reference("hl7")).unwrap();
+    assert!(said.contains("Observation: 3 = 2 mapped + 1 filtered"), "{said}");
+    assert!(said.contains("HL7 segment PV1: 3 = 3 unread"), "{said}");
+    assert_eq!(
+        hospital.columns("out/measurement.csv", "person_id value_as_number"),
+        ["M1,4.1", "M2,3.9"]
+    );
+    assert_eq!(hospital.rows("condition_occurrence"), ["M1,2024-01-02,,0,I10,ICD10,"]);
 }

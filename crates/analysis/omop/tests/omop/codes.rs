@@ -26,10 +26,6 @@ fn hospital() -> Hospital {
     Hospital::new().file("data/labs.csv", labs)
 }
 
-fn binding(hospital: &Hospital) -> Binding {
-    Binding::parse(&Binding::text_in(&hospital.path("out")).unwrap().unwrap()).unwrap()
-}
-
 #[test]
 fn units_are_converted_and_what_is_not_is_stated() {
     let hospital = hospital();
@@ -37,13 +33,13 @@ fn units_are_converted_and_what_is_not_is_stated() {
     assert_eq!(
         hospital.rows("measurement")[..3],
         [
-            "A1,2024-01-02,0,14771-0,LOINC,5.6,mmol/L,100.8 mg/dL,",
+            "A1,2024-01-02,0,14771-0,LOINC,5.6,mmol/L,100.8 mg/dl,",
             "A2,2024-01-02,0,14771-0,LOINC,1.1,g/L,,",
             "A2,2024-01-02,0,local:JY31,local,7.2,%,,"
         ]
     );
-    let shares = binding(&hospital).coverage.shares();
-    assert_eq!(Shares::from_bytes(&shares.to_bytes()), shares);
+    let shares = hospital.binding().shares();
+    assert_eq!(Shares::from_bytes(&shares.to_bytes()), shares.clone().with_balance(None));
     assert_eq!(
         shares.lines()[0].to_string(),
         "measurement (LOINC): 50 % unmapped, 25 % in other units"
@@ -74,6 +70,7 @@ fn a_code_with_two_targets_or_an_invalid_one_is_refused() {
     for (rows, cause) in [
         ("JY7,LOINC,1558-6\nJY7,LOINC,14771-0\n", "more than one target: 1 (measurement `JY7`)"),
         ("JY7,LOINC,1558-6\nJY31,LOINC,4548-5\n", "record 2: the target is not a valid code"),
+        ("JY7,LONIC,1558-6\n", "`LONIC`; did you mean `LOINC`?"),
     ] {
         let hospital = hospital().file("codes.csv", &format!("{header}{rows}"));
         let error = hospital.map(&format!("{FROM_FILE}{LABS}")).unwrap_err();
@@ -114,7 +111,7 @@ fn an_auditor_finds_rows_that_contradict_the_bound_mapping() {
     let fault = |row: &str| {
         let cells =
             BTreeMap::from_iter(table.lines().next().unwrap().split(',').zip(row.split(',')));
-        binding(&hospital).contradiction("measurement", &|column| cells[column].to_owned())
+        hospital.binding().contradiction("measurement", &|column| cells[column].to_owned())
     };
     let rows = hospital.rows("measurement");
     assert!(rows.iter().all(|row| fault(row).is_none()));
@@ -126,4 +123,50 @@ fn an_auditor_finds_rows_that_contradict_the_bound_mapping() {
     ] {
         assert_eq!(fault(&rows[row].replace(old, new)), Some(column), "{new}");
     }
+}
+
+#[test]
+fn a_status_under_another_name_never_lets_unchecked_rows_apply() {
+    let map = |header: &str, status: &str| {
+        let codes = format!(
+            "sourceCode,targetVocabularyId,targetConceptCode,{header}\nJY7,LOINC,718-7,{status}\n"
+        );
+        hospital().file("codes.csv", &codes).map(&format!("{FROM_FILE}{LABS}"))
+    };
+    assert!(map("Mapping Status", "UNCHECKED").unwrap().contains("without a standard code: 4"));
+    for (header, status) in [("审核", "否"), ("stage", "UNCHECKED")] {
+        assert!(map(header, status).unwrap_err().contains(&format!("`{header}` seems")));
+    }
+}
+
+#[test]
+fn a_binding_of_version_1_still_opens_and_accepts_its_rows() {
+    let binding = Binding::parse(
+        "version = 1
+        coverage.measurement = { rows = 2, systems.LOINC = 2, issues.other-unit = 1 }
+        rules.person = [{ from = 'people', person = 'id' }]
+        terminology.units.'LOINC:14771-0' = { unit = 'mmol/L', convert.'mg/dL' = 0.05 }",
+    )
+    .unwrap();
+    assert_eq!(binding.shares().lines().len(), 1);
+    for (unit, origin) in [("mmol/L", "100 mg/dL"), ("m/mm3", ""), ("uM", "")] {
+        let row = BTreeMap::from([
+            ("code_system", "LOINC"),
+            ("measurement_source_value", "14771-0"),
+            ("value_as_number", "5"),
+            ("unit_source_value", unit),
+            ("value_source_value", origin),
+        ]);
+        assert_eq!(binding.contradiction("measurement", &|name| row[name].to_owned()), None);
+    }
+}
+
+#[test]
+fn a_formula_stays_text() {
+    let labs =
+        "id,day,code,name,result,unit\nA1,2024-01-02,X1,a,=1+1,\nA1,2024-01-02,X1,a,-2,@A1\n";
+    let hospital = Hospital::new().file("data/labs.csv", labs);
+    hospital.map(LABS).unwrap();
+    let columns = "value_as_number unit_source_value value_source_value";
+    assert_eq!(hospital.columns("out/measurement.csv", columns), [",,'=1+1", "-2,'@A1,"]);
 }

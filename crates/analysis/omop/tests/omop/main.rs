@@ -2,9 +2,12 @@
 
 #![allow(clippy::unwrap_used, reason = "these are tests")]
 
+mod balance;
 mod built_in;
 mod codes;
+mod conventions;
 mod rules;
+mod typed_cells;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -12,7 +15,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::job::Job;
-use medveil_omop::Mapping;
+use medveil_omop::{Binding, Mapped, Mapping};
 
 /// The rule for the two patients that every [`Hospital`] has.
 const PERSONS: &str = "version = 1
@@ -49,16 +52,29 @@ impl Hospital {
             .map_err(|error| error.to_string())
     }
 
-    /// Maps the source, and returns its coverage as text.
+    fn mapped(&self, text: &str) -> Result<Mapped, String> {
+        medveil_omop::map(&[self.path("data")], &self.mapping(text)?, &self.path("out"), &job())
+            .map_err(|error| error.to_string())
+    }
+
+    /// Maps the source, and returns its coverage and its balance as text.
     fn map_by(&self, text: &str) -> Result<String, String> {
-        let mapped = medveil_omop::map(
-            &[self.path("data")],
-            &self.mapping(text)?,
-            &self.path("out"),
-            &job(),
-        );
-        let lines = mapped.map_err(|error| error.to_string())?.coverage.lines();
-        Ok(lines.iter().map(|line| format!("{line}\n")).collect())
+        let Mapped { coverage, balance, .. } = self.mapped(text)?;
+        Ok(coverage.lines().iter().chain(&balance.lines()).map(|it| format!("{it}\n")).collect())
+    }
+
+    fn binding(&self) -> Binding {
+        Binding::parse(&Binding::text_in(&self.path("out")).unwrap().unwrap()).unwrap()
+    }
+
+    /// The rows of a file, with only these columns.
+    fn columns(&self, file: &str, names: &str) -> Vec<String> {
+        let text = std::fs::read_to_string(self.path(file)).unwrap();
+        let mut rows = text.lines().map(|line| Vec::from_iter(line.split(',')));
+        let header = rows.next().unwrap();
+        let position = |name| header.iter().position(|own| *own == name).unwrap();
+        rows.map(|row| Vec::from_iter(names.split(' ').map(|it| row[position(it)])).join(","))
+            .collect()
     }
 
     fn map(&self, rules: &str) -> Result<String, String> {

@@ -116,7 +116,7 @@ fn a_draft_maps_tables_and_columns_but_no_code() {
     let (declared, options) = Default::default();
     let scan =
         medveil_run::scan_extract(&[hospital.path("data")], &declared, options, &crate::job());
-    let said = hospital.map_by(&medveil_omop::draft(&scan.unwrap().schema)).unwrap();
+    let said = hospital.map_by(&medveil_omop::draft(&scan.unwrap().schema, None)).unwrap();
     assert!(
         said.starts_with("person: 18 rows\nmeasurement: 36 rows\n  without a standard code: 36"),
         "{said}"
@@ -137,11 +137,6 @@ fn a_patients_id_is_never_kept_as_a_code_or_a_unit() {
     let rows =
         ["MRN704,2024-01-05,0,local,local,1,g,,", "MRN704,2024-01-05,0,local:NA,local,140,,,"];
     assert_eq!(hospital.rows("measurement"), rows);
-
-    let error = hospital.map(&rule.replace("date = 'day'", "date = 'day - 1'")).unwrap_err();
-    assert!(error.contains("write `date(day)`"), "{error}");
-    hospital.map(&rule.replace("date = 'day'", "date = 'date(day) - 1'")).unwrap();
-    assert!(hospital.rows("measurement")[0].contains("2024-01-04"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::Texts;
 
 const MAPPING: &[(&str, &str)] = &[
-    ("inputs", "数据源：表、FHIR 文件或其所在的文件夹"),
+    ("inputs", "数据源：表、FHIR 或 HL7 文件，或其所在的文件夹"),
     ("mapping", "映射文件，或内置映射的名称"),
     ("out", "存放结果的文件夹"),
 ];

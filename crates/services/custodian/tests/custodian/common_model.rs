@@ -71,6 +71,7 @@ fn a_release_has_the_models_tables_of_consenting_patients_and_passes_its_audit()
     assert_eq!((results.lines().count(), results.matches(",14771-0,LOINC,").count()), (31, 15));
     assert!(results.contains(",5.05,mmol/L,101 mg/dL,") && !results.contains("P00"), "{results}");
     assert!(read("coverage.toml").contains("unmapped-percent = 50"));
+    assert!(read("coverage.toml").contains("[balance.percent-by-table.labs]\nmapped = 100"));
     assert_eq!(audited(&world, request, 100).findings, []);
 }
 
@@ -102,6 +103,12 @@ fn a_changed_mapping_is_a_new_version_whose_shares_all_members_can_read() {
 
     set_mapping(&world, &MAPPING.replace("'result'", "'gone'"));
     assert_eq!((turn(&world).as_deref(), version()), (Some("custodian.source"), 2));
+
+    let filter = "value = 'result'\nwhere = 'result < 120'";
+    set_mapping(&world, &MAPPING.replace("value = 'result'", filter));
+    assert_eq!((turn(&world), version()), (None, 3));
+    let balance = |of| stated_shares(&world.book, world.dataset, of).unwrap().unwrap().balance();
+    assert_eq!([2, 3].map(balance), [Some([100, 0, 0, 0, 0]), Some([98, 2, 0, 0, 0])]);
 }
 
 #[test]

@@ -132,6 +132,9 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         crate::command::left_out::report_unregistered(std::slice::from_ref(path));
     }
     let contents = check_source(args, &settings)?;
+    if let Some(mapped) = &contents.mapped {
+        mapped.balance.check_accepted().map_err(Failure::refusal)?;
+    }
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
         if args.key.is_none() && !dataset.key.exists() {

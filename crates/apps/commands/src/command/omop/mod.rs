@@ -70,7 +70,7 @@ pub struct DraftArgs {
 /// `medveil omop map` and `medveil omop propose`.
 #[derive(Args, Debug)]
 pub struct MapArgs {
-    /// The source: tables or FHIR files, or a folder of them
+    /// The source: tables, FHIR or HL7 files, or a folder of them
     #[arg(required = true, value_name = "INPUT")]
     inputs: Vec<PathBuf>,
     /// A mapping file, or the name of a built-in mapping
@@ -105,10 +105,9 @@ pub fn run(command: &OmopCommand, console: &Console) -> Result<(), Failure> {
 /// Tells what a mapping has covered.
 pub(super) fn report(mapped: &Mapped, console: &Console) {
     note_all(mapped.coverage.lines(), console);
-    if !mapped.unread.is_empty() {
-        let tables = mapped.unread.join(", ");
-        note_all([phrase!("tables without a rule: {tables}", "没有规则的表：{tables}")], console);
-    }
+    console.note(console.text("the rows of the source:", "数据源各行的去向："));
+    let indented = |line: &Message| line.map(|text| format!("  {text}"));
+    note_all(mapped.balance.lines().iter().map(indented), console);
     if mapped.coverage.has_unmapped() {
         console.note(console.text(
             "`medveil omop propose` lists the local codes that lack a standard one",
@@ -138,7 +137,9 @@ fn mappings(name: Option<&str>, console: &Console) -> Result<(), Failure> {
 fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
     let declared = load_schema(args.schema.as_deref())?;
     let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
-    write_new(&args.out, medveil_omop::draft(&scan.schema).as_bytes(), args.overwrite, false)?;
+    let dictionary = args.schema.as_deref().map(std::path::absolute).transpose();
+    let text = medveil_omop::draft(&scan.schema, dictionary.map_err(Failure::invalid)?.as_deref());
+    write_new(&args.out, text.as_bytes(), args.overwrite, false)?;
     let next = console.text(
         "a draft; check its rules, then run `medveil omop map`",
         "已生成草稿；请核对规则，再运行 `medveil omop map`",
@@ -187,6 +188,8 @@ fn map(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> 
         return console.json(&mapped);
     }
     report(&mapped, console);
+    let losses = mapped.balance.check_accepted().err();
+    note_all(losses.map(|losses| phrase!("warning: {losses}", "提醒：{losses}")), console);
     let warning = console
         .text("mapped; these tables still identify their patients", "已映射；这些表仍可识别患者");
     console.print(format_args!("{}: {warning}", args.out.display()))

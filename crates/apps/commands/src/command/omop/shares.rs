@@ -27,7 +27,7 @@ impl Statement {
         let mut all = BTreeMap::new();
         for folder in folders {
             let Some(text) = Binding::text_in(folder).map_err(Failure::invalid)? else { continue };
-            let shares = Binding::parse(&text).map_err(Failure::invalid)?.coverage.shares();
+            let shares = Binding::parse(&text).map_err(Failure::invalid)?.shares();
             let whole = folder.canonicalize().map_err(Failure::invalid)?;
             all.insert(whole.file_name().unwrap_or_default().to_string_lossy().into(), shares);
         }

@@ -84,7 +84,7 @@ pub(super) fn map(
     let folder = PrivateFolder::new().map_err(Failure::invalid)?;
     let mapped =
         medveil_omop::map(inputs, &mapping, folder.path(), job).map_err(Failure::invalid)?;
-    for line in mapped.coverage.shares().lines() {
+    for line in mapped.shares.lines() {
         console.note(line.in_language(console.language()));
     }
     Ok(folder)
