@@ -19,11 +19,10 @@ use crate::{
         Backend, CROSSWALK,
         library::{job, spawn},
     },
-    columns::PATIENCE,
     distribution::Distribution,
     editor::tabs,
     failure::FailurePage,
-    job::Job,
+    job::{Job, PAGE_TIMEOUT},
     parts::{self, Tone, mark},
     plan::trial::parse,
     run::{Output, Run, Setup},
@@ -63,11 +62,11 @@ struct Excerpt {
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
     let scan = visitor.scan(&work).await?;
-    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let title = look.say("Before and after", "处理前后对比");
     let at = visitor.table(&scan);
     let found = scan.tables.get(at).filter(|table| table.has_columns()).zip(scan.sources.get(at));
-    let (output, (table, source)) = match (run.job.outcome(PATIENCE).await, found) {
+    let (output, (table, source)) = match (run.job.outcome(PAGE_TIMEOUT).await, found) {
         (None, _) => return Ok(visitor.wait(&work, title, &run.job)),
         (Some(Ok(output)), Some(found)) => (output, found),
         _ => return Ok(work.redirect("/plan")),
@@ -77,7 +76,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         let progress = Arc::clone(&setup.input.progress);
         Job::tracked(progress, pseudonyms(visitor.desk.0.backend.clone(), setup))
     });
-    let Some(pseudonyms) = listing.outcome(PATIENCE).await else {
+    let Some(pseudonyms) = listing.outcome(PAGE_TIMEOUT).await else {
         return Ok(visitor.wait(&work, title, &listing));
     };
     // Earlier versions of plans cannot list their pseudonyms.

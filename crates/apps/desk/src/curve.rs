@@ -12,11 +12,11 @@ use medveil_web::Look;
 use crate::{
     Desk, Visitor,
     backend::Backend,
-    columns::PATIENCE,
     failure::{self, FailurePage},
     figures::Totals,
     form,
-    job::Job,
+    job::{Job, PAGE_TIMEOUT},
+    outcome,
     parts::{self, Tone, mark},
     reloading,
     run::{Run, Setup},
@@ -44,18 +44,23 @@ struct Summary {
 }
 
 impl Point {
+    fn totals(&self) -> Option<Totals> {
+        Some(self.outcome.as_ref().ok()?.totals)
+    }
+
     fn risk(&self) -> Option<f64> {
-        self.outcome.as_ref().ok()?.totals.risk
+        let totals = self.totals()?;
+        totals.lower_risk.or(totals.risk)
     }
 
     fn loss(&self) -> Option<f64> {
-        Some(1.0 - self.outcome.as_ref().ok()?.totals.information?)
+        Some(1.0 - self.totals()?.information?)
     }
 }
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
-    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let mut values: Vec<u32> = TRIED.into_iter().chain(run.plan.group()).collect();
     values.sort_unstable();
     values.dedup();
@@ -65,7 +70,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         Job::tracked(Arc::clone(&done), measure(backend, run.trial(&work), values, done))
     });
     let title = look.say("Risk and loss for each k", "不同 k 值下的风险与损失");
-    let Some(points) = job.outcome(PATIENCE).await else {
+    let Some(points) = job.outcome(PAGE_TIMEOUT).await else {
         let bar = parts::progress(look, job.seconds(), job.share(runs));
         return Ok(reloading(&visitor, title, &bar, &work.url("/stop")));
     };
@@ -78,6 +83,17 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
              full run of your plan.",
             "k 越大，每名患者混在越多的人当中，数据也越粗。每个点都是按当前方案完整运行的结果。"
         )) }
+        @if let Some(totals) = points.iter().find_map(Point::totals) {
+            @if let Some(knowledge) = totals.knowledge {
+                p { (look.say("Risk: patients ", "风险：")) (outcome::assumption(look, knowledge)) }
+            }
+            @if totals.lower_risk.is_some() {
+                p .notice { (look.say(
+                    "A draft's risk is a range. The chart shows its lower end.",
+                    "草稿的风险是一个区间，图中为其下限。"
+                )) }
+            }
+        }
         div .charts {
             (chart(look.say("Re-identification risk", "重标识风险"), &points, Point::risk))
             (chart(look.say("Information lost", "信息损失"), &points, Point::loss))
@@ -164,7 +180,7 @@ fn table(look: &Look, work: &Work, run: &Run, points: &[Point]) -> Markup {
         };
         let figures = [
             point.k.to_string(),
-            percent(point.risk()),
+            point.totals().and_then(Totals::stated_risk).unwrap_or_else(|| percent(None)),
             percent(point.loss()),
             count(|summary| summary.lost_columns as u64),
             count(|summary| summary.totals.records_out),

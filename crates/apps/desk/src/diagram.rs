@@ -1,10 +1,10 @@
 //! A diagram of the linked tables. The list below it has the same facts as text.
 
 use maud::{Markup, html};
-use medveil_schema::{Table, table_name};
+use medveil_schema::{Column, Table, table_name};
 use medveil_web::Look;
 
-use crate::{links::referenced, parts, scan::Scan};
+use crate::{parts, scan::Scan};
 
 /// With more tables, a diagram is harder to read than the list.
 const MAX_TABLES: usize = 40;
@@ -54,6 +54,19 @@ pub(crate) fn tables(look: &Look, scan: &Scan) -> Markup {
             }
         }
     } }
+}
+
+/// The primary column of the same key, or else its first column in another table.
+fn referenced<'a>(
+    scan: &'a Scan,
+    table: &Table,
+    column: &Column,
+) -> Option<(&'a Table, &'a Column)> {
+    let tables = scan.tables.iter().filter_map(|table| table.model.as_ref());
+    tables
+        .flat_map(|table| table.columns.iter().map(move |column| (table, column)))
+        .filter(|(other, it)| it.key == column.key && (it.primary || other.file != table.file))
+        .min_by_key(|(_, it)| !it.primary)
 }
 
 fn parents(scan: &Scan, table: &Table, all: &[(&Table, u64)]) -> Vec<usize> {

@@ -9,17 +9,22 @@ use std::{
     sync::Arc,
 };
 
+use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
 
 use crate::{
-    corrections::Corrections, images::ImageChoice, plan::Plan, reading::Reading, tools::Failed,
+    images::ImageChoice,
+    plan::{Plan, name_of},
+    reading::Reading,
+    scan::Scan,
+    tools::Failed,
 };
 
 /// Everything that determines a release, apart from the input files.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Draft {
     pub(crate) reading: Reading,
-    pub(crate) corrections: Corrections,
+    pub(crate) dictionary: Arc<Schema>,
     /// The chosen plan, before `actions`, `k` and `needed` are applied.
     pub(crate) base: Option<Arc<Plan>>,
     /// Actions by [`Column::rule_name`](crate::plan::Column::rule_name).
@@ -33,6 +38,13 @@ pub(crate) struct Draft {
     /// By input file name.
     pub(crate) images: BTreeMap<String, ImageChoice>,
     pub(crate) study: Option<String>,
+    pub(crate) recipient: String,
+    /// The study's aim, in the steward's words.
+    pub(crate) purpose: String,
+    /// The saved settings of the study that this draft continues.
+    pub(crate) inherited: Option<Arc<Draft>>,
+    /// Whether `actions` and `needed` still name columns as an earlier export did.
+    pub(crate) has_unfitted_edits: bool,
     /// Makes the default study name unique, so that two recipients get different pseudonyms.
     pub(crate) created: String,
     pub(crate) key: PathBuf,
@@ -40,6 +52,54 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
+    pub(crate) fn new(key: PathBuf) -> Self {
+        let created = chrono::Utc::now().format("%Y%m%d-%H%M%S-%3f").to_string();
+        Self { created, key, ..Self::default() }
+    }
+
+    /// Takes over what a study has saved since this draft last looked, unless this draft saved it.
+    /// Returns whether that overwrote a setting of the draft.
+    pub(crate) fn inherit(&mut self, study: Arc<Self>) -> bool {
+        if study.created == self.created {
+            return false;
+        }
+        let seen = self.inherited.replace(Arc::clone(&study)).unwrap_or_default();
+        self.has_unfitted_edits |= study.actions != seen.actions || study.needed != seen.needed;
+        self.merge(&seen, &study)
+    }
+
+    /// A respelt column keeps its entry in the dictionary, so it must keep its action too. The old
+    /// name stays among the actions, since the next export may return to it.
+    pub(crate) fn fit_edits(&mut self, scan: &Scan) {
+        let tables: BTreeSet<_> = scan.tables.iter().map(|it| table_name(&it.path)).collect();
+        let mut actions = BTreeMap::new();
+        for (name, action) in &self.actions {
+            actions.insert(header_key(name), action.clone());
+            // A table may have been renamed. In that doubt, only protection carries over.
+            if let Some((table, header)) = name.split_once('.')
+                && !tables.contains(table)
+                && name_of(action) != "keep"
+            {
+                actions.entry(header_key(header)).or_insert_with(|| action.clone());
+            }
+        }
+        let needed = std::mem::take(&mut self.needed);
+        let needed: BTreeMap<_, _> = needed.iter().map(|(it, is)| (header_key(it), *is)).collect();
+        for column in scan.columns() {
+            let key = header_key(&column.name);
+            let action = actions.get(&header_key(&column.rule_name())).or(actions.get(&key));
+            if let Some(action) = action.filter(|_| !self.actions.contains_key(&column.name)) {
+                self.actions.entry(column.rule_name()).or_insert_with(|| action.clone());
+            }
+            self.needed.extend(needed.get(&key).map(|is| (column.name.clone(), *is)));
+        }
+        self.has_unfitted_edits = false;
+    }
+
+    pub(crate) fn has_dictionary(&self) -> bool {
+        !self.dictionary.tables().is_empty()
+    }
+
     /// The plan with all adjustments; `None` before a purpose is chosen.
     pub(crate) fn plan(&self) -> Result<Option<Plan>, Failed> {
         let adjust = |base: &Plan| {
@@ -78,11 +138,9 @@ impl Draft {
             crosses_plans |= adjusts(self);
             (self.actions, self.k) = (old.actions.clone(), old.k);
         }
-        let (ours, theirs) = (&mut self.corrections, (&old.corrections, &new.corrections));
         [
             crosses_plans,
-            merge_map(&mut ours.columns, &theirs.0.columns, &theirs.1.columns),
-            merge_map(&mut ours.tables, &theirs.0.tables, &theirs.1.tables),
+            merge_value(&mut self.dictionary, &old.dictionary, &new.dictionary),
             merge_value(&mut self.reading, &old.reading, &new.reading),
             merge_value(&mut self.base, &old.base, &new.base),
             merge_map(&mut self.actions, &old.actions, &new.actions),
@@ -92,6 +150,14 @@ impl Draft {
             merge_value(&mut self.known, &old.known, &new.known),
             merge_map(&mut self.images, &old.images, &new.images),
             merge_value(&mut self.study, &old.study, &new.study),
+            merge_value(&mut self.recipient, &old.recipient, &new.recipient),
+            merge_value(&mut self.purpose, &old.purpose, &new.purpose),
+            merge_value(&mut self.inherited, &old.inherited, &new.inherited),
+            merge_value(
+                &mut self.has_unfitted_edits,
+                &old.has_unfitted_edits,
+                &new.has_unfitted_edits,
+            ),
             merge_value(&mut self.key, &old.key, &new.key),
             merge_value(&mut self.earlier, &old.earlier, &new.earlier),
         ]
@@ -134,6 +200,16 @@ mod tests {
         assert!(!latest.merge(&old, &with_action("a", "redact")));
         assert_eq!(latest.actions.len(), 2);
         assert!(latest.merge(&old, &with_action("a", "keep")));
+    }
+
+    #[test]
+    fn a_study_passes_on_each_edit_once() {
+        let study = Arc::new(with_action("surgery", "redact"));
+        let mut next = Draft { created: "november".into(), ..with_action("ward", "redact") };
+        assert!(!next.inherit(Arc::clone(&study)));
+        assert_eq!(next.actions.len(), 2);
+        next.actions.clear();
+        assert!(!next.inherit(study) && next.actions.is_empty());
     }
 
     #[test]

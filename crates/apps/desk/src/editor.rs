@@ -13,17 +13,16 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    columns::PATIENCE,
-    corrections::is_identifier,
     draft::Draft,
     failure::FailurePage,
     figures::Figures,
     form::{self, Fields},
+    job::PAGE_TIMEOUT,
     outcome,
     plan::{Column, Plan, action},
     purpose,
     run::Run,
-    scan::{Scan, Table},
+    scan::{Scan, Table, is_identifier},
     steps,
     tools::Failed,
     work::Work,
@@ -40,9 +39,9 @@ const MAX_K: u32 = 1000;
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
     let scan = visitor.scan(&work).await?;
-    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let at = visitor.table(&scan);
-    let result = run.job.outcome(PATIENCE).await;
+    let result = run.job.outcome(PAGE_TIMEOUT).await;
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
     let title = look.say("Adjust the plan", "调整方案");
     Ok(visitor.page(title).script("plan.js").body(html! {

@@ -14,10 +14,9 @@ use medveil_web::Look;
 use super::{
     Desk, Visitor,
     backend::Backend,
-    columns::PATIENCE,
     failure::{self, FailurePage},
     files::{Item, links, list, send_all, send_one},
-    job::{Job, Outcome},
+    job::{Job, Outcome, PAGE_TIMEOUT},
     sample::words,
     tools::Failed,
     waiting,
@@ -156,7 +155,7 @@ async fn fetch(
 async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage> {
     let fetch = visitor.fetch(id)?;
     let look = &visitor.look;
-    let fetched = match fetch.job.outcome(PATIENCE).await {
+    let fetched = match fetch.job.outcome(PAGE_TIMEOUT).await {
         None => {
             let title = look.say("Opening the release", "正在打开发布包");
             let seconds = fetch.job.seconds();
@@ -240,7 +239,7 @@ impl Visitor {
 
     /// The fetched release, if it has arrived.
     async fn fetched(&self, fetch: &Fetch) -> Result<Arc<Fetched>, FailurePage> {
-        let outcome: Option<Outcome<Fetched>> = fetch.job.outcome(PATIENCE).await;
+        let outcome: Option<Outcome<Fetched>> = fetch.job.outcome(PAGE_TIMEOUT).await;
         outcome.and_then(Result::ok).ok_or_else(|| FailurePage::gone(self.look.clone()))
     }
 }

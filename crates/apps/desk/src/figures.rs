@@ -6,11 +6,12 @@ use medveil_deid_core::assess::Joined;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::search::SearchedColumn;
 use medveil_identifiers::kind::Kind;
-use medveil_report::Conclusion;
+use medveil_report::{Conclusion, Manifest, knowledge};
 use medveil_web::Look;
+use medveil_words::Text;
 use serde::Deserialize;
 
-use crate::{corrections::is_identifier, scan::Table};
+use crate::scan::{Table, is_identifier};
 
 /// The maps are keyed by the file's name in the release.
 #[derive(Default, Deserialize)]
@@ -19,6 +20,7 @@ pub(crate) struct Figures {
     pub(crate) files: Vec<FileReceipt>,
     risk: BTreeMap<String, FileRisk>,
     pub(crate) conclusion: Option<Conclusion>,
+    pub(crate) manifest: Option<Manifest>,
     pub(crate) utility: BTreeMap<String, Utility>,
     linked: Vec<Joined>,
     pub(crate) lost_columns: BTreeMap<String, Vec<String>>,
@@ -86,6 +88,10 @@ impl Note {
 pub(crate) struct Totals {
     /// The share of patients who are found with the knowledge that the plan assumes.
     pub(crate) risk: Option<f64>,
+    /// In a draft, that share if no unconfirmed column is known.
+    pub(crate) lower_risk: Option<f64>,
+    /// The assumed knowledge in words.
+    pub(crate) knowledge: Option<Text>,
     /// The plan's limit on that share.
     pub(crate) limit: Option<f64>,
     /// The smallest class in any table, or over linked tables.
@@ -96,7 +102,22 @@ pub(crate) struct Totals {
     pub(crate) information: Option<f64>,
 }
 
+impl Totals {
+    /// The risk as a percentage, or as a draft's range.
+    pub(crate) fn stated_risk(self) -> Option<String> {
+        let upper = self.risk? * 100.0;
+        Some(match self.lower_risk.map(|share| share * 100.0).filter(|it| upper - it >= 0.1) {
+            Some(lower) => format!("{lower:.1}–{upper:.1} %"),
+            None => format!("{upper:.1} %"),
+        })
+    }
+}
+
 impl Figures {
+    pub(crate) fn is_draft(&self) -> bool {
+        self.conclusion.as_ref().is_some_and(Conclusion::is_draft)
+    }
+
     pub(crate) fn totals(&self) -> Totals {
         let measured = || self.risk.values().filter_map(|file| file.after.as_ref());
         let guess = self.conclusion.as_ref().and_then(|conclusion| conclusion.guess);
@@ -113,6 +134,12 @@ impl Figures {
         let identifies = !self.identifiers().is_empty();
         Totals {
             risk: if identifies { Some(1.0) } else { guess },
+            lower_risk: self
+                .conclusion
+                .as_ref()
+                .and_then(|it| it.lower_guess)
+                .filter(|_| !identifies),
+            knowledge: self.conclusion.as_ref().map(|conclusion| knowledge(conclusion.knows)),
             limit: self.conclusion.as_ref().and_then(|conclusion| conclusion.limit),
             smallest_class: if identifies { Some(1) } else { classes.min() },
             records_in: self.files.iter().map(|file| file.input.records).sum(),

@@ -7,7 +7,7 @@ use std::{
 
 use axum::{
     body::Body,
-    http::{HeaderMap, HeaderValue, header},
+    http::header,
     response::{IntoResponse as _, Response},
 };
 use maud::{Markup, html};
@@ -97,15 +97,21 @@ async fn send(path: &Path, name: &str) -> Result<Response, Failed> {
         piece.truncate(read);
         Ok::<_, io::Error>((read > 0).then_some((piece, file)))
     });
-    let mut headers = HeaderMap::new();
-    let named = format!("attachment; filename*=UTF-8''{}", part(name));
-    headers
-        .insert(header::CONTENT_DISPOSITION, HeaderValue::from_str(&named).map_err(Failed::new)?);
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
-    headers.insert(header::CONTENT_LENGTH, length.into());
-    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-store"));
-    Ok((headers, Body::from_stream(pieces)).into_response())
+    let mut response = attachment(name, Body::from_stream(pieces));
+    response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
+    Ok(response)
+}
+
+/// A response that the browser saves under this name.
+pub(super) fn attachment(name: &str, content: impl Into<Body>) -> Response {
+    let disposition = format!("attachment; filename*=UTF-8''{}", part(name));
+    let headers = [
+        (header::CONTENT_DISPOSITION, disposition.as_str()),
+        (header::CONTENT_TYPE, "application/octet-stream"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    (headers, content.into()).into_response()
 }
 
 /// A number of bytes, for people.

@@ -29,6 +29,12 @@ impl Fields {
         (self.find(&format!("{name}.was"))? != value).then_some(value)
     }
 
+    /// The rows `PREFIX0.`, `PREFIX1.` and so on, each with the value of its field `name`.
+    pub(crate) fn rows(&self, prefix: &str, name: &str) -> Vec<(String, &str)> {
+        let rows = (0_usize..).map(|at| format!("{prefix}{at}."));
+        rows.map_while(|row| self.find(&format!("{row}{name}")).map(|value| (row, value))).collect()
+    }
+
     pub(crate) fn revision(&self) -> Option<usize> {
         self.get("revision").parse().ok()
     }

@@ -13,6 +13,9 @@ use tokio::{sync::watch, task::AbortHandle, time::timeout};
 
 use super::tools::Failed;
 
+/// How long a page waits for a job before it shows the progress.
+pub(super) const PAGE_TIMEOUT: Duration = Duration::from_millis(1500);
+
 /// The result of a job.
 pub(super) type Outcome<T> = Result<Arc<T>, Failed>;
 

@@ -10,15 +10,15 @@
 //!                                           ^--preview--'
 //! ```
 //!
-//! Pages show patient values only on request, and no URL contains one.
+//! Pages that show patient values say so, and no URL contains one.
 //!
 //! | module | subject |
 //! |---|---|
-//! | `upload`, `columns`, `purpose`, `editor`, `review`, `release` | the pages, in order |
-//! | `questions` | the open questions about columns |
+//! | `upload`, `dictionary`, `purpose`, `editor`, `review`, `release` | the pages, in order |
+//! | `study` | saved settings, deliveries and their differences |
 //! | `comparison`, `distribution`, `curve` | the consequences of a plan |
-//! | `links`, `diagram`, `reading`, `outcome`, `sample`, `phrases`, `images` | sections |
-//! | `work`, `draft`, `corrections`, `form` | inputs, settings and concurrent edits |
+//! | `inventory`, `diagram`, `reading`, `outcome`, `sample`, `phrases`, `images` | sections |
+//! | `work`, `draft`, `form` | inputs, settings and concurrent edits |
 //! | `scan`, `run`, `figures`, `job` | background work and its results |
 //! | `backend`, [`tools`] | calls of the library and of the program |
 //! | `plan` | the plan editor, shared with a node's console |
@@ -26,11 +26,10 @@
 //! | `guard`, `failure`, `files` | access, error pages and downloads |
 
 mod backend;
-mod columns;
 mod comparison;
-mod corrections;
 mod curve;
 mod diagram;
+mod dictionary;
 mod distribution;
 mod draft;
 mod editor;
@@ -42,8 +41,8 @@ mod files;
 mod form;
 mod guard;
 mod images;
+mod inventory;
 mod job;
-mod links;
 mod outcome;
 mod parts;
 mod phrases;
@@ -52,7 +51,6 @@ mod phrases;
 pub mod plan;
 mod publication;
 mod purpose;
-mod questions;
 mod reading;
 mod release;
 mod review;
@@ -60,6 +58,7 @@ mod run;
 mod sample;
 mod scan;
 mod site;
+mod study;
 pub mod tools;
 mod upload;
 mod work;
@@ -94,6 +93,7 @@ use fetch::Fetch;
 use job::Job;
 use run::Run;
 use scan::Scan;
+use study::Studies;
 use tools::{Failed, Tools};
 use work::Work;
 
@@ -101,7 +101,7 @@ use work::Work;
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
-    /// The folder of `medveil.key`; by default the user's home folder.
+    /// The folder of `medveil.key` and its studies; by default the user's home folder.
     pub home: Option<PathBuf>,
     /// The folder of a node on this machine.
     pub node_folder: Option<PathBuf>,
@@ -119,14 +119,14 @@ pub fn desk(tools: Arc<dyn Tools>) -> Router {
 fn router(backend: Backend, options: Options) -> Router {
     Router::new()
         .merge(upload::routes())
-        .merge(columns::routes())
+        .merge(dictionary::routes())
         .merge(purpose::routes())
         .merge(editor::routes())
         .merge(reading::routes())
         .merge(sample::routes())
         .merge(comparison::routes())
         .merge(curve::routes())
-        .merge(questions::routes())
+        .merge(study::page::routes())
         .merge(review::routes())
         .merge(release::routes())
         .merge(publication::routes())
@@ -138,6 +138,7 @@ fn router(backend: Backend, options: Options) -> Router {
         .layer(from_fn(explain_refusals))
         .with_state(Desk(Arc::new(State {
             backend,
+            studies: Studies::new(options.home.clone().unwrap_or_else(|| release::place(""))),
             options,
             next_id: AtomicU64::new(1),
             works: Mutex::default(),
@@ -218,6 +219,7 @@ struct Desk(Arc<State>);
 struct State {
     backend: Backend,
     options: Options,
+    studies: Studies,
     /// Ids are never reused, so that an old tab cannot edit other files.
     next_id: AtomicU64,
     works: Mutex<BTreeMap<u64, Arc<Work>>>,
@@ -288,7 +290,11 @@ impl Visitor {
         job.finished().await.map_err(|failed| self.failure(failed, Some(work)))
     }
 
-    fn run(&self, work: &Work) -> Result<Option<Arc<Run>>, FailurePage> {
+    async fn run(&self, work: &Work) -> Result<Option<Arc<Run>>, FailurePage> {
+        if work.draft().1.has_unfitted_edits {
+            let scan = self.scan(work).await?;
+            work.edit(None, true, |draft| draft.fit_edits(&scan));
+        }
         let run = work.run(&self.desk.0.backend, self.language);
         run.map_err(|failed| self.failure(failed, Some(work)))
     }
@@ -314,19 +320,27 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
     let steps = [
         ("", look.say("Data", "数据")),
         ("/purpose", look.say("Purpose", "用途")),
+        ("/columns", look.say("Columns", "各列")),
         ("/plan", look.say("Plan", "方案")),
         ("/review", look.say("Review", "审核")),
         ("/release", look.say("Release", "发布包")),
     ];
-    let has_plan = work.draft().1.base.is_some();
+    let draft = work.draft().1;
+    let has_plan = draft.base.is_some();
     html! {
+        @if draft.inherited.is_some() {
+            p .kicker.name {
+                (look.say("Continues the study ", "沿用已有研究："))
+                bdi { (draft.study()) }
+            }
+        }
         nav .steps aria-label=(look.say("Steps", "步骤")) {
             ol {
                 @for (path, name) in steps {
                     li {
                         @if path == here {
                             a href={ "/data/" (work.id) (path) } aria-current="step" { (name) }
-                        } @else if has_plan || matches!(path, "" | "/purpose") {
+                        } @else if has_plan || matches!(path, "" | "/purpose" | "/columns") {
                             a href={ "/data/" (work.id) (path) } { (name) }
                         } @else {
                             a role="link" aria-disabled="true" { (name) }
@@ -393,7 +407,9 @@ mod tests {
         let (tell, told) = mpsc::channel();
         let ready = move |address: &str| tell.send(address.to_owned()).unwrap();
         std::thread::spawn(move || {
-            listen(0, Backend { tools: Arc::new(Broken), in_process }, Options::default(), ready)
+            let home = tempfile::tempdir().unwrap().path().to_owned();
+            let options = Options { home: Some(home), ..Options::default() };
+            listen(0, Backend { tools: Arc::new(Broken), in_process }, options, ready)
         });
         told.recv().unwrap()
     }

@@ -2,8 +2,9 @@
 
 use maud::{Markup, html};
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::{Conclusion, IDENTIFIERS_REMOVED, LocalRecoding, Sharing, Warning, Words};
+use medveil_report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning, html::verdict_panel};
 use medveil_web::Look;
+use medveil_words::Text;
 
 use crate::{
     backend::REFUSED_REPORT,
@@ -12,7 +13,6 @@ use crate::{
     job::Outcome,
     parts::{self, Tone, mark},
     plan::effect::{meter, named_people, treatment_name},
-    questions,
     run::{Output, Run},
     tools::Failed,
     work::Work,
@@ -46,6 +46,7 @@ pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> M
             strong { (failure::title(look, failed)) }
             (failure::explained(look, failed))
             p .links {
+                a href=(work.url("/columns")) { (look.say("Check the columns", "核对各列")) }
                 a href=(work.url("/purpose")) { (look.say("Change the purpose", "更换用途")) }
                 @if run.path(REFUSED_REPORT).exists() {
                     a href=(work.url("/release/refused")) target="_blank" {
@@ -72,15 +73,12 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
     };
     let read = format!("{}{}", look.say("of ", "原始记录数："), parts::number(now.records_in));
     let limit = now.limit.map_or_else(|| look.say("none", "无").to_owned(), percent);
-    let found = look.say(
-        "patients found with the assumed knowledge; limit: ",
-        "按假定的背景知识可找出的患者；上限：",
-    );
+    let found = now.knowledge.map(|it| assumption(look, it)).unwrap_or_default();
     parts::figures([
         figure(
             look.say("Re-identification risk", "重标识风险"),
-            &format!("{found}{limit}"),
-            &|it| it.risk.map(percent),
+            &format!("{found}{}{limit}", look.say("; limit: ", "；上限：")),
+            &Totals::stated_risk,
         ),
         figure(
             look.say("Smallest group", "最小等价类"),
@@ -98,6 +96,12 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
     ])
 }
 
+/// What a percentage of risk means. None is shown without this.
+pub(crate) fn assumption(look: &Look, knowledge: Text) -> String {
+    let Text { en, zh } = knowledge;
+    look.say(&format!("found by someone who knows {en}"), &format!("知道{zh}即可找出的患者")).into()
+}
+
 /// What the steward must know before handing the release over.
 pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let figures = &output.figures;
@@ -105,17 +109,19 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let lost = figures.lost_columns.iter();
     let lost = lost.map(|(file, columns)| line(file, &columns.join(look.say(", ", "、"))));
     let (mut urgent, mut other) = (Vec::new(), Vec::new());
+    let mut has_open_columns = figures.is_draft();
     let empty = figures.files.iter().filter(|file| file.input.records == 0);
     let empty: Vec<&String> = empty.map(|file| &file.path).collect();
     for (file, notes) in figures.review.iter().chain(&figures.notes) {
         let repeats = ["note", "hidden", "join-checked", Warning::LOOSE_KEY, Warning::COLUMNS_LOST];
-        // The page of questions replaces the lists of columns to review.
-        let questions = [Warning::QUESTION, Warning::QUESTIONS_OPEN, "unrecognised-kept"];
-        let is_shown = |note: &&Note| {
+        // The sheet shows these beside their columns.
+        let doubts = [Warning::QUESTION, Warning::QUESTIONS_OPEN];
+        for note in notes {
             let code = note.code.as_str();
-            !repeats.contains(&code) && (output.questions.is_empty() || !questions.contains(&code))
-        };
-        for note in notes.iter().filter(is_shown) {
+            has_open_columns |= doubts.contains(&code) || code == WITHHELD_COLUMNS;
+            if repeats.contains(&code) || doubts.contains(&code) {
+                continue;
+            }
             let is_urgent =
                 is_urgent(note) && !empty.contains(&file) || figures.skipped.contains(file);
             let list = if is_urgent { &mut urgent } else { &mut other };
@@ -125,8 +131,15 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let images = output.images.len() as u64 + output.omitted_images;
     html! {
         (named_people(look, &figures.identifiers()))
-        (questions::notice(look, work, output.questions.len()))
-        @if let Some(conclusion) = &figures.conclusion { (verdict(look, conclusion)) }
+        @if let Some(it) = &figures.conclusion { (verdict_panel(it, look.language)) }
+        @if has_open_columns {
+            p {
+                a .button href=(work.url("/columns")) {
+                    (look.say("Confirm the open columns", "处理待确认的列"))
+                }
+                " " small { (look.say("Shows patient data", "将显示患者数据")) }
+            }
+        }
         (parts::notices(
             look.say("Columns that lose most of their information", "丢失大部分信息的列"),
             &lost.collect::<Vec<_>>(), 3
@@ -145,24 +158,13 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     }
 }
 
-/// The decision and its reasons, in the words of the report.
-fn verdict(look: &Look, conclusion: &Conclusion) -> Markup {
-    let class = match conclusion.sharing() {
-        sharing if sharing.is_refusal() => "panel alarm",
-        Sharing::LowRisk => "notice good",
-        _ => "notice",
-    };
-    let say = |words: Words| html! { (look.say(&words.en, &words.zh).replace('`', "")) };
-    html! { div class=(class) {
-        strong .sentence { (say(conclusion.headline())) }
-        ul .notes { @for sentence in conclusion.findings() { li { (say(sentence)) } } }
-        @for step in conclusion.advice() { p { (say(step)) } }
-    } }
-}
+/// The warning that names new and changed columns.
+const WITHHELD_COLUMNS: &str = "unconfirmed-withheld";
 
 fn is_urgent(note: &Note) -> bool {
     const OTHERS: &[&str] = &[
         IDENTIFIERS_REMOVED,
+        WITHHELD_COLUMNS,
         Warning::INCOMPLETE_STUDY,
         Warning::STUDY_DIFFERS,
         Warning::STUDY_RECORD,

@@ -19,6 +19,7 @@ use crate::{
     parts::{self, Tone, mark},
     plan::{Column, Plan, name_of},
     steps,
+    study::naming::{self, Naming},
     tools::Failed,
     work::{Folder, Work},
 };
@@ -61,9 +62,16 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
                 "更换用途后，已调整的 k 值和各列处理方式将恢复默认。"
             )) }
         }
-        ul .cards {
-            @for purpose in groups.into_iter().flatten() {
-                li { (card(look, &work, purpose, &columns)) }
+        form method="post" action=(work.url("/purpose")) {
+            (form::revision(revision))
+            input type="hidden" name="next" value=[visitor.parameters.get("next")];
+            // Enter in a text field would press the first button, and so choose a purpose.
+            button hidden disabled {}
+            (naming::fields(look, &draft))
+            ul .cards {
+                @for purpose in groups.into_iter().flatten() {
+                    li { (card(look, &work, purpose, &columns)) }
+                }
             }
         }
         details .panel {
@@ -82,11 +90,10 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 
 fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Markup {
     let Some(plan) = builtin::find(purpose.plan).map(Plan::built_in) else { return html! {} };
-    let (revision, draft) = work.draft();
+    let draft = work.draft().1;
     let basis: Vec<String> = parts::items(plan.head("basis")).iter().map(parts::text).collect();
     html! {
-        form .panel.card method="post" action=(work.url("/purpose")) {
-            (form::revision(revision))
+        div .panel.card {
             h2 { (look.text(&purpose.title)) }
             p { (look.text(&purpose.about)) }
             p {
@@ -96,7 +103,7 @@ fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Mark
                         (look.say(" patients", " 名患者"))
                     })) " "
                 }
-                @if draft.base.as_deref() == Some(&plan) {
+                @if draft.base.as_ref().is_some_and(|base| base.is_version_of(&plan)) {
                     (mark(Tone::Good, look.say("Current", "当前用途")))
                 }
             }
@@ -157,9 +164,12 @@ async fn choose(
     let Some(plan) = builtin::find(fields.get("plan")).map(Plan::built_in) else {
         return Err(FailurePage::gone(visitor.look));
     };
-    Ok(visitor.save(&work, &fields, "/plan", |draft| {
-        // Choosing the same purpose again keeps the adjustments.
-        if draft.base.as_deref() != Some(&plan) {
+    let naming = Naming::read(&visitor, &work, &fields)?;
+    let next = if fields.get("next") == "columns" { "/columns" } else { "/plan" };
+    Ok(visitor.save(&work, &fields, next, |draft| {
+        naming.apply(draft);
+        // Choosing the same purpose again keeps the adjustments, and the study's version.
+        if draft.base.as_ref().is_none_or(|base| !base.is_version_of(&plan)) {
             draft.set_plan(plan);
         }
     }))

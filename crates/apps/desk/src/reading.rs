@@ -8,6 +8,7 @@ use medveil_deid_core::code::calendar::Order;
 use medveil_errors::message;
 use medveil_table::{Encoding, Hints};
 use medveil_web::Look;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     Desk, Visitor,
@@ -22,7 +23,7 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 /// Empty values are detected.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Reading {
     pub(super) encoding: String,
     pub(super) skip_rows: String,
@@ -148,6 +149,7 @@ async fn save(
         ["encoding", "skip_rows", "date_order"].map(|name| fields.get(name).to_owned());
     let no_header = fields.find("no_header").is_some();
     work.state().scan.take_if(|scan| scan.job.has_failed());
+    work.state().sheet.take_if(|(_, job)| job.has_failed());
     Ok(visitor.save(&work, &fields, "", |draft| {
         draft.reading = Reading { encoding, skip_rows, no_header, date_order };
     }))

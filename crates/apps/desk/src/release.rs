@@ -10,21 +10,26 @@ use axum::{
     routing::get,
 };
 use maud::{Markup, html};
+use medveil_report::html::manifest_table;
 use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
     backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
-    columns::PATIENCE,
     draft::Draft,
     failure::FailurePage,
     files::{Item, links, list, send_all, send_one},
     form::{self, Fields},
+    job::PAGE_TIMEOUT,
     outcome,
     parts::{Tone, mark},
     purpose,
     run::{Output, Run},
     steps,
+    study::{
+        delivery,
+        naming::{self, Naming},
+    },
     work::Work,
 };
 
@@ -37,15 +42,19 @@ pub(super) fn routes() -> Router<Desk> {
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
-    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let Some(job) = run.release.get() else { return Ok(confirm(&visitor, &work, &run).await) };
-    let Some((files, output)) = job.outcome(PATIENCE).await.zip(run.job.peek()) else {
+    let Some((files, output)) = job.outcome(PAGE_TIMEOUT).await.zip(run.job.peek()) else {
         let title = look.say("Creating the release", "正在生成发布包");
         return Ok(visitor.wait(&work, title, &run.job));
     };
     let (status, title, content) = match (files, output) {
         (Ok(files), Ok(output)) => {
-            let title = look.say("The release is ready", "发布包已生成");
+            let title = if output.figures.is_draft() {
+                look.say("The draft is ready", "草稿已生成")
+            } else {
+                look.say("The release is ready", "发布包已生成")
+            };
             (200, title, ready(look, &work, &run, &output, &files))
         }
         (Err(failed), _) | (_, Err(failed)) => {
@@ -65,7 +74,12 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
-    let (look, result) = (&visitor.look, run.job.outcome(PATIENCE).await);
+    let (look, result) = (&visitor.look, run.job.outcome(PAGE_TIMEOUT).await);
+    // A later delivery starts here, and must not be approved before its differences are known.
+    if result.is_none() && run.draft.inherited.is_some() {
+        return visitor.wait(work, look.say("Preparing the delivery", "正在准备交付"), &run.job);
+    }
+    let output = result.as_ref().and_then(|result| result.as_deref().ok());
     let title = look.say("Confirm the release", "确认并生成");
     visitor.page(title).script("plan.js").body(html! {
         (steps(look, work, "/release"))
@@ -73,13 +87,20 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
         p .lead { bdi { (purpose::title(look, &run.plan)) } }
         @if visitor.parameters.contains_key("changed") {
             p .notice role="alert" { (look.say(
-                "The settings were changed in another tab. Check them before you continue.",
-                "设置已在其他标签页中修改，请核对后再生成。"
+                "The study's saved settings or another tab changed your settings. Check them.",
+                "您的设置已被该研究保存的设置或其他标签页修改，请核对后再生成。"
             )) }
         }
         form #outcome method="post" data-result {
+            @if let Some(it) = output.and_then(|it| it.differences.as_ref()) { (it.render(look)) }
             (outcome::status(look, work, run, result.as_ref()))
-            @if let Some(Ok(output)) = &result { (outcome::findings(look, work, output)) }
+            @if let Some(output) = output {
+                (outcome::findings(look, work, output))
+                @if let Some(manifest) = &output.figures.manifest {
+                    h2 { (look.say("What leaves", "发布的内容")) }
+                    (manifest_table(manifest, look.language))
+                }
+            }
         }
         form method="post" action=(work.url("/release")) { (fields(look, run)) }
     })
@@ -96,6 +117,7 @@ fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -
     };
     html! {
         p { (mark(tone, verdict)) }
+        @if let Some(differences) = &output.differences { (differences.render(look)) }
         (outcome::totals(look, totals, None))
         (outcome::findings(look, work, output))
         h2 { (look.say("Check before sharing", "交付前检查")) }
@@ -115,12 +137,19 @@ fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -
         }
         h2 { (look.say("Files to share", "待交付的文件")) }
         (links(look, files, &at))
+        @if let Some(it) = output.differences.as_ref().filter(|it| !it.next.deletions.is_empty()) {
+            p { (look.say(
+                "Send this list too. The recipient must delete its patients from earlier copies.",
+                "请一并交付删除清单，接收方须从以往收到的数据中删除这些患者。"
+            )) }
+            p { (delivery::deletion_link(look, &it.next, &format!("{at}/deletions"))) }
+        }
         p { a .button.quiet href=(work.url("/publish")) {
             (look.say("Publish to the consortium", "登记到联盟"))
         } }
         h2 { (look.say("For your records", "本院留存")) }
         p {
-            (look.say("Name to reuse for follow-up releases: ", "追加数据时须沿用的名称："))
+            (look.say("Next time, choose on the start page: ", "下一次交付时，请在首页选择："))
             code .name { (run.scope.study) }
         }
         p { (look.say("Key file: ", "密钥文件：")) code .name { (run.draft.key.display()) } }
@@ -158,17 +187,7 @@ fn key_advice(look: &Look) -> &'static str {
 fn fields(look: &Look, run: &Run) -> Markup {
     html! {
         (form::revision(run.revision))
-        label .field {
-            strong { (look.say("Study name", "研究名称")) }
-            input name="study" required maxlength="200" value=(run.scope.study);
-            small { (look.say(
-                "A patient has the same pseudonym throughout a study. Use a different name for \
-                 each recipient, and the earlier name for a follow-up. A new name also \
-                 changes date shifts, so figures can vary.",
-                "同一研究中，患者的假名保持不变。不同接收方应使用不同名称，追加数据则沿用原名称。\
-                 更换名称后日期平移量也会改变，各项指标可能略有出入。"
-            )) }
-        }
+        (naming::fields(look, &run.draft))
         details .more {
             summary { (look.say("Key and earlier releases", "密钥与既往发布包")) }
             label .field {
@@ -182,7 +201,9 @@ fn fields(look: &Look, run: &Run) -> Markup {
                     @for folder in &run.draft.earlier { (folder.display()) "\n" }
                 }
                 small { (look.say(
-                    "One per line. Their combined risk is checked.", "每行一个，将合并评估风险。"
+                    "Unzipped, one per line. Needed only if the study's page gives no patient \
+                     counts for them.",
+                    "填写解压后的目录，每行一个。仅当研究页面未列出其患者人数时才需要。"
                 )) }
             }
         }
@@ -202,17 +223,13 @@ async fn create(
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let mut confirmed = Draft::default();
+    let naming = Naming::read(&visitor, &work, &fields)?;
+    let mut confirmed = None;
     let response = visitor.save(&work, &fields, "/release", |draft| {
-        if !fields.get("study").is_empty() && fields.get("study") != draft.study() {
-            draft.study = Some(fields.get("study").to_owned());
-        }
-        if !fields.get("key").is_empty() {
-            draft.key = place(fields.get("key"));
-        }
+        let is_overwritten = naming.apply(draft);
         let folders = fields.get("earlier").lines().filter(|line| !line.trim().is_empty());
         draft.earlier = folders.map(place).collect();
-        confirmed.clone_from(draft);
+        confirmed = (!is_overwritten).then(|| draft.clone());
     });
     if !response.status().is_redirection() {
         return Ok(response);
@@ -224,8 +241,10 @@ async fn create(
             || run.language != visitor.language
             || !run.draft.key.exists()
     });
-    match visitor.run(&work)? {
-        Some(run) if *run.draft == confirmed => run.approve(&visitor.desk.0.backend),
+    match visitor.run(&work).await? {
+        Some(run) if confirmed.as_ref() == Some(&*run.draft) => {
+            run.approve(&visitor.desk.0.backend, &visitor.desk.0.studies)
+        }
         _ => return Ok(work.redirect("/release?changed=1")),
     }
     Ok(response)
@@ -233,7 +252,7 @@ async fn create(
 
 /// The files of the release, if it was created and verified.
 async fn verified(run: &Run) -> Option<Arc<Vec<Item>>> {
-    run.release.get()?.outcome(PATIENCE).await?.ok()
+    run.release.get()?.outcome(PAGE_TIMEOUT).await?.ok()
 }
 
 /// A report or an archive.
@@ -250,6 +269,11 @@ async fn document(
         ("steward", Some(_)) => STEWARD_REPORT,
         ("zip", Some(files)) => {
             return send_all(files.to_vec(), run.path("release.zip")).await.map_err(failure);
+        }
+        ("deletions", Some(_)) => {
+            let output = run.job.finished().await.map_err(failure)?;
+            let differences = output.differences.as_ref().ok_or_else(gone)?;
+            return Ok(delivery::deletion_list(&differences.next));
         }
         ("settings", Some(_)) => {
             let files = list(&run.path(SETTINGS));

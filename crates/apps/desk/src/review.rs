@@ -7,10 +7,11 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    columns::PATIENCE,
     failure::FailurePage,
     form::{self, Fields},
-    images, outcome, parts, phrases,
+    images,
+    job::PAGE_TIMEOUT,
+    outcome, parts, phrases,
     run::{Output, Run},
     steps,
     work::Work,
@@ -26,8 +27,8 @@ const IMAGES_PER_PAGE: usize = 24;
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
-    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
-    let Some(result) = run.job.outcome(PATIENCE).await else {
+    let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
+    let Some(result) = run.job.outcome(PAGE_TIMEOUT).await else {
         return Ok(visitor.wait(&work, look.say("Updating the preview", "正在更新预览"), &run.job));
     };
     let (output, page) = (result.clone().unwrap_or_default(), visitor.number("page"));

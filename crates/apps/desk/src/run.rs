@@ -12,7 +12,6 @@ use std::{
 
 use medveil_deid_core::image_review::PendingImage;
 use medveil_errors::phrase;
-use medveil_run::Question;
 use medveil_words::Language;
 
 use crate::{
@@ -26,6 +25,7 @@ use crate::{
     job::{Job, OnDemand},
     phrases::Removal,
     plan::Plan,
+    study::{Studies, delivery::Differences},
     tools::Failed,
     work::{Folder, Work},
 };
@@ -51,8 +51,7 @@ pub(crate) struct Run {
 pub(crate) struct Output {
     pub(crate) figures: Figures,
     pub(crate) removals: Vec<Removal>,
-    /// The open questions about columns, with sample values.
-    pub(crate) questions: Vec<Question>,
+    pub(crate) differences: Option<Differences>,
     /// Covered or withheld images without a decision.
     pub(crate) images: Vec<Arc<PendingImage>>,
     /// The number of further such images.
@@ -82,6 +81,8 @@ impl Run {
             folder: folder.clone(),
             key: scope.key.clone(),
             study: scope.study.clone(),
+            recipient: Some(draft.recipient.clone()).filter(|text| !text.is_empty()),
+            purpose: Some(draft.purpose.clone()).filter(|text| !text.is_empty()),
             earlier: draft.earlier.clone(),
             lists_pseudonyms,
             language,
@@ -89,8 +90,10 @@ impl Run {
         fs::create_dir(deid.path(SETTINGS))?;
         deid.write_setting(Deid::PLAN, &plan.text())?;
         deid.write_setting(Deid::KNOWN, &draft.known_list())?;
-        if !draft.corrections.is_empty() {
-            deid.write_setting(Deid::SCHEMA, &draft.corrections.schema().to_toml())?;
+        // A plan without `infer` refuses a dictionary, rather than ignore decisions on columns.
+        let mut columns = draft.dictionary.tables().iter().flat_map(|table| &table.columns);
+        if draft.has_dictionary() && (plan.infers_schema() || columns.any(|it| it.is_confirmed())) {
+            deid.write_setting(Deid::SCHEMA, &draft.dictionary.to_toml())?;
         }
         let progress = Arc::clone(&input.progress);
         let task = execute(backend.clone(), input, deid, draft.images.clone(), scope.clone());
@@ -125,16 +128,21 @@ impl Run {
         }
     }
 
-    /// Verifies the output as soon as it is complete, whether or not a page is open.
-    pub(crate) fn approve(&self, backend: &Backend) {
+    /// Verifies the finished output and records the delivery, whether or not a page is open.
+    pub(crate) fn approve(&self, backend: &Backend, studies: &Studies) {
+        let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));
         let (backend, job, folder) = (backend.clone(), Arc::clone(&self.job), self.folder.clone());
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
                 job.finished().await?;
                 backend.verify(&folder.aside()).await?;
-                library::spawn(move |_| Ok(medveil_run::deliver_trial(&key, &choices).ok()))
-                    .await?;
+                library::spawn(move |_| {
+                    let settings = studies.stage(&draft)?;
+                    medveil_run::deliver_trial(&key, &choices).map_err(Failed::coded)?;
+                    Ok(settings.commit()?)
+                })
+                .await?;
                 Ok(list(&folder.aside().join("release")))
             })
         });
@@ -166,7 +174,8 @@ async fn execute(
         deid.write_setting(Deid::IMAGES, &lines.concat())?;
         let output = backend.deidentify(input.clone(), deid.clone()).await?;
         if lines.len() == choices.len() {
-            return Ok(output);
+            let read = move || Differences::read(&deid.key, &deid.study, &deid.path(TRIAL_CHOICES));
+            return library::spawn(move |_| Ok(Output { differences: read(), ..output })).await;
         }
         let mut has_progressed = false;
         for image in &output.images {

@@ -38,7 +38,7 @@ async fn show(
         h1 { (title) }
         (parts::patient_data_notice(look))
         (table(look, &source.name, &sample))
-        p { a .button href=(work.url(&format!("?table={at}"))) { (look.say("Back", "返回")) } }
+        p { a .button href=(work.url("")) { (look.say("Back", "返回")) } }
     }))
 }
 

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_identifiers::kind::Kind;
+use medveil_identifiers::kind::{Class, Kind};
 use medveil_run::{
     Source,
     formats::{Format, Structure},
 };
-use medveil_schema::{Join, Schema, table_name};
+use medveil_schema::{Schema, table_name};
 use serde::Deserialize as _;
 use serde_json::Value;
 
@@ -22,8 +22,6 @@ pub(crate) struct Scan {
     pub(crate) skipped: Vec<String>,
     /// File names with the reasons.
     pub(crate) unreadable: BTreeMap<String, String>,
-    /// The checked foreign keys. Only a scan in this process has them.
-    pub(crate) joins: Vec<Join>,
     /// The unpacked content, in the order of `tables`.
     pub(crate) sources: Vec<Source>,
 }
@@ -99,4 +97,8 @@ impl Table {
         let rows = |column: &Column| column.facts["statistics"]["rows"].as_u64();
         self.columns.iter().filter_map(rows).max().unwrap_or_default()
     }
+}
+
+pub(crate) fn is_identifier(kind: Option<Kind>) -> bool {
+    kind.map(Kind::class) == Some(Class::DirectIdentifier)
 }

@@ -60,6 +60,10 @@ impl Failed {
         Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message: message.into() }
     }
 
+    pub(crate) fn empty() -> Self {
+        Self::coded(message!("input.empty", "the file is empty", "文件为空"))
+    }
+
     pub(crate) fn stopped() -> Self {
         Self::coded(message!("run.interrupted", "the work has stopped", "处理已中止"))
     }

@@ -1,4 +1,4 @@
-//! The first page: files are dropped, chosen, or named by their path.
+//! The start page, and the files of a delivery: dropped, chosen, or named by their path.
 
 use std::{
     collections::BTreeSet,
@@ -19,12 +19,13 @@ use tokio::{fs::File, io::AsyncWriteExt as _};
 
 use super::{
     Desk, Visitor,
+    draft::Draft,
     failure::FailurePage,
     files::{files_under, size},
     job::Job,
     parts::{Tone, mark},
     publication::Publication,
-    release::place,
+    study,
     tools::Failed,
     work::{self, Folder, Work},
 };
@@ -48,24 +49,16 @@ async fn files(visitor: Visitor) -> Response {
     visitor.page(title).script("drop.js").body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "Add an export, check what was detected, and choose a purpose. You get a \
+            "Add an export, choose a purpose, and confirm what each column holds. You get a \
              de-identified release and a report.",
-            "添加导出的数据，核对识别结果并选择用途，即可生成去标识化的发布包和报告。"
+            "添加导出的数据，选择用途并确认各列，即可生成去标识化的发布包和报告。"
         )) }
-        (drop_zone(look))
+        (study::page::list(&visitor))
+        h2 { (look.say("New study", "新建研究")) }
+        (forms(look, ""))
         @if !works.is_empty() {
             h2 { (look.say("Your files", "已添加的数据")) }
             ul .works { @for work in &works { li { (row(look, work)) } } }
-        }
-        details .panel {
-            summary { (look.say("Open by path, with no size limit", "按本机路径打开（不限大小）")) }
-            form .filters method="post" action="/folder" {
-                label {
-                    (look.say("File or folder path", "文件或文件夹路径"))
-                    input .wide name="path" required placeholder="/data/extract";
-                }
-                button { (look.say("Open", "打开")) }
-            }
         }
         p .links {
             a href="/fetch" { (look.say("Download a consortium release", "下载联盟交付的发布包")) }
@@ -76,9 +69,26 @@ async fn files(visitor: Visitor) -> Response {
     })
 }
 
-fn drop_zone(look: &Look) -> Markup {
+/// The forms that take files. `query` may name the study that they are for.
+pub(crate) fn forms(look: &Look, query: &str) -> Markup {
     html! {
-        form .drop method="post" action="/files" enctype="multipart/form-data" data-most=(MAX_BYTES)
+        (drop_zone(look, &format!("/files{query}")))
+        details .panel {
+            summary { (look.say("Open by path, with no size limit", "按本机路径打开（不限大小）")) }
+            form .filters method="post" action={ "/folder" (query) } {
+                label {
+                    (look.say("File or folder path", "文件或文件夹路径"))
+                    input .wide name="path" required placeholder="/data/extract";
+                }
+                button { (look.say("Open", "打开")) }
+            }
+        }
+    }
+}
+
+fn drop_zone(look: &Look, url: &str) -> Markup {
+    html! {
+        form .drop method="post" action=(url) enctype="multipart/form-data" data-most=(MAX_BYTES)
             data-busy=(look.say("Copying. Keep this tab open: ", "正在复制，请勿关闭此页："))
             data-large=(look.say(
                 "This is more than 4 GB. Open it by path below.", "超过 4 GB，请在下方按路径打开。"
@@ -131,7 +141,7 @@ fn status(look: &Look, work: &Work) -> (&'static str, Tone, &'static str) {
     let state = work.state();
     let release = run.as_ref().and_then(|run| run.release.get()).map(Job::succeeded);
     let publication = state.publication.as_deref().map(Publication::succeeded);
-    let draft = look.say("Draft", "草稿");
+    let draft = look.say("Not released yet", "尚未生成");
     let (page, succeeded, done) = match (release, publication) {
         (Some(succeeded), _) => ("/release", succeeded, look.say("Release ready", "已生成")),
         (_, Some(succeeded)) => ("/publish", succeeded, look.say("Published", "已登记")),
@@ -161,7 +171,7 @@ async fn receive(visitor: Visitor, mut form: Multipart) -> Result<Redirect, Fail
     } else {
         names.iter().map(PathBuf::from).collect()
     };
-    Ok(visitor.desk.begin(names, bytes, inputs, folder))
+    visitor.begin(names, bytes, inputs, folder)
 }
 
 async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed> {
@@ -179,7 +189,7 @@ async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed
         names.push(name);
     }
     if names.is_empty() {
-        return Err(Failed::coded(message!("input.empty", "the file is empty", "文件为空")));
+        return Err(Failed::empty());
     }
     Ok((folder, names, bytes))
 }
@@ -244,24 +254,29 @@ async fn open(
     };
     let (path, bytes, folder) = opened.await.map_err(|failed| visitor.failure(failed, None))?;
     let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-    Ok(visitor.desk.begin(vec![name], bytes, vec![path], folder))
+    visitor.begin(vec![name], bytes, vec![path], folder)
 }
 
-impl Desk {
-    /// Begins a piece of work, and leads to its first page.
+impl Visitor {
+    /// Begins a piece of work, and leads to the first page that needs the steward.
     fn begin(
         &self,
         names: Vec<String>,
         bytes: u64,
         inputs: Vec<PathBuf>,
         folder: Folder,
-    ) -> Redirect {
-        let id = self.0.next_id.fetch_add(1, Ordering::Relaxed);
-        let key = self.0.options.home.clone().unwrap_or_else(|| place("")).join("medveil.key");
-        let state = Mutex::new(work::State::new(key));
+    ) -> Result<Redirect, FailurePage> {
+        let (mut draft, mut page) = (Draft::new(self.desk.0.studies.default_key()), "");
+        if let Some(id) = self.parameters.get("study") {
+            let study = self.study(id)?;
+            page = if study.has_saved_settings { "/release" } else { "/plan" };
+            draft.inherit(study.settings);
+        }
+        let id = self.desk.0.next_id.fetch_add(1, Ordering::Relaxed);
+        let state = Mutex::new(work::State::new(draft));
         let work = Arc::new(Work { id, names, bytes, inputs, folder, state });
-        self.works(|works| works.insert(id, work));
-        Redirect::to(&format!("/data/{id}"))
+        self.desk.works(|works| works.insert(id, work));
+        Ok(Redirect::to(&format!("/data/{id}{page}")))
     }
 }
 

@@ -10,13 +10,15 @@ use std::{
 };
 
 use axum::response::{IntoResponse as _, Redirect, Response};
+use medveil_run::sheet::Sheet;
+use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::{
     backend::{Backend, Input},
-    corrections::Corrections,
+    dictionary::read_sheet,
     draft::Draft,
     figures::Totals,
     files::files_under,
@@ -47,6 +49,10 @@ pub(super) struct State {
     /// The earlier drafts. A revision is an index here, and the latest is the length.
     history: Vec<Arc<Draft>>,
     pub(super) scan: Option<Scanning>,
+    /// The sheet of the latest draft, with the stamp of the files that it read.
+    pub(super) sheet: Option<(u64, Arc<Job<Sheet>>)>,
+    /// The name that was last entered to confirm.
+    pub(super) confirmer: String,
     pub(super) run: Option<Arc<Run>>,
     totals: Option<Totals>,
     /// The images that review pages have shown, by id.
@@ -55,14 +61,13 @@ pub(super) struct State {
 }
 
 pub(super) struct Scanning {
-    basis: (Reading, Corrections, u64),
+    basis: (Reading, Arc<Schema>, u64),
     pub(super) job: Arc<Job<Scan>>,
 }
 
 impl State {
-    pub(super) fn new(key: PathBuf) -> Self {
-        let created = chrono::Utc::now().format("%Y%m%d-%H%M%S-%3f").to_string();
-        Self { draft: Arc::new(Draft { created, key, ..Draft::default() }), ..Self::default() }
+    pub(super) fn new(draft: Draft) -> Self {
+        Self { draft: Arc::new(draft), ..Self::default() }
     }
 
     fn discard_run(&mut self) {
@@ -97,10 +102,10 @@ impl Work {
         (state.history.len(), Arc::clone(&state.draft))
     }
 
-    pub(super) fn previous_corrections(&self) -> Option<Corrections> {
+    pub(super) fn previous_dictionary(&self) -> Option<Arc<Schema>> {
         let state = self.state();
-        let mut earlier = state.history.iter().map(|draft| &draft.corrections);
-        earlier.rfind(|corrections| **corrections != state.draft.corrections).cloned()
+        let mut earlier = state.history.iter().map(|draft| &draft.dictionary);
+        earlier.rfind(|dictionary| **dictionary != state.draft.dictionary).cloned()
     }
 
     /// Applies an edit of `revision`, by default the latest. Returns false, and changes nothing, if
@@ -121,7 +126,8 @@ impl Work {
         if merged != *state.draft {
             let replaced = std::mem::replace(&mut state.draft, Arc::new(merged));
             state.history.push(replaced);
-            // INVARIANT: a run always belongs to the latest draft.
+            // INVARIANT: a run and a sheet always belong to the latest draft.
+            state.sheet = None;
             state.discard_run();
         }
         true
@@ -140,11 +146,11 @@ impl Work {
     /// The scan for the latest draft, which starts if necessary.
     pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Scan>> {
         let (stamp, mut state) = (self.stamp(), self.state());
-        let basis = (state.draft.reading.clone(), state.draft.corrections.clone(), stamp);
+        let basis = (state.draft.reading.clone(), state.draft.dictionary.clone(), stamp);
         state.scan.take_if(|scan| scan.basis != basis);
         let scan = state.scan.get_or_insert_with(|| {
             let (backend, input, schema) =
-                (backend.clone(), self.input(&basis.0), basis.1.schema());
+                (backend.clone(), self.input(&basis.0), Schema::clone(&basis.1));
             let progress = Arc::clone(&input.progress);
             let job = Job::tracked(progress, async move { backend.scan(input, schema).await });
             Scanning { basis, job: Arc::new(job) }
@@ -152,10 +158,26 @@ impl Work {
         Arc::clone(&scan.job)
     }
 
+    /// The sheet for the latest draft, which starts if necessary.
+    pub(super) fn sheet(&self, backend: &Backend) -> Arc<Job<Sheet>> {
+        let (stamp, mut state) = (self.stamp(), self.state());
+        let draft = Arc::clone(&state.draft);
+        state.sheet.take_if(|(read, _)| *read != stamp);
+        let (_, job) = state.sheet.get_or_insert_with(|| {
+            let input = self.input(&draft.reading);
+            (stamp, Arc::new(Job::start(read_sheet(backend.clone(), input, draft))))
+        });
+        Arc::clone(job)
+    }
+
+    /// The finished scan, which may be that of an earlier draft.
+    pub(super) fn last_scan(&self) -> Option<Arc<Scan>> {
+        self.state().scan.as_ref()?.job.peek()?.ok()
+    }
+
     /// The size that progress is measured against.
     pub(super) fn unpacked_bytes(&self) -> u64 {
-        let scan = self.state().scan.as_ref().and_then(|scan| scan.job.peek()?.ok());
-        scan.map_or(self.bytes, |scan| scan.bytes())
+        self.last_scan().map_or(self.bytes, |scan| scan.bytes())
     }
 
     /// The run for the latest draft, unless an input file has changed since it began.
@@ -195,6 +217,7 @@ impl Work {
     pub(super) fn stop(&self) {
         let mut state = self.state();
         state.scan.take_if(|scan| scan.job.peek().is_none());
+        state.sheet.take_if(|(_, job)| job.peek().is_none());
         state.run.take_if(|run| run.is_busy());
         if let Some(run) = &state.run {
             run.curve.stop();
@@ -212,8 +235,9 @@ impl Work {
         for path in
             paths.flat_map(|it| if it.is_dir() { files_under(it) } else { vec![it.clone()] })
         {
-            // A run may create its key and code table beside the data.
-            if path.extension().is_none_or(|end| end != "key" && end != "codes") {
+            // A run may create its key, code table and study record beside the data.
+            let is_record = path.iter().any(|it| it.as_encoded_bytes().ends_with(b".key.studies"));
+            if !is_record && path.extension().is_none_or(|end| end != "key" && end != "codes") {
                 (path.metadata().ok().map(|it| (it.len(), it.modified().ok())), path)
                     .hash(&mut hasher);
             }

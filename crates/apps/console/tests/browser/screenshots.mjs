@@ -3,6 +3,7 @@
 
 import { execFileSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
+import { choose } from "./desk.mjs";
 import { task } from "./harness.mjs";
 
 const { IMAGES = "", MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_START = "" } = process.env;
@@ -28,9 +29,7 @@ task("console", "pictures of the console", async ({ actAs }) => {
 task("desk", "a picture of the desk's preview", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(["Choose files", "选择文件"], `${HOSPITAL}/patients/visits.csv`);
-  await u.click(["Choose a purpose", "选择用途"]);
-  await u.click(["Share with a research partner", "提供给合作单位做研究"]);
-  await u.see(["Records released", "输出记录数"]);
+  await choose(u);
   await save(u, "desk", 1120, 760);
   await u.click(["Compare before and after", "对比处理前后"]);
   await u.see(["Next patient", "下一名患者"]);

@@ -5,6 +5,8 @@ import assert from "node:assert/strict";
 import { execFileSync, execSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
+import { CONFIRM, KEEP, LEAVES, NAME, NEXT, PARTNER, PREVIEW } from "./desk.mjs";
+import { choose, confirmColumns, confirmTables } from "./desk.mjs";
 import * as data from "./exports.mjs";
 import { task } from "./harness.mjs";
 import { key, startDesk } from "./visitor.mjs";
@@ -14,22 +16,15 @@ import { key, startDesk } from "./visitor.mjs";
 const { MEDVEIL = "", MEDVEIL_URL = "" } = process.env;
 const FILES = ["Choose files", "选择文件"];
 const FOLDER = ["Choose a folder", "选择文件夹"];
-const PARTNER = ["Share with a research partner", "提供给合作单位做研究"];
+const COHORT = ["Study patients over time", "开展队列研究"];
+const MEANING = ["What it is", "含义"];
 const K = ["Minimum group size", "每组最少人数"];
 const NEEDED = ["Needed for the study", "研究必需"];
 const UPDATED = ["The preview is up to date.", "预览已更新。"];
-const NEXT = ["Continue", "下一步"];
 const CREATE = ["Create the release", "生成发布包"];
 const ZIP = ["Download all", "全部下载"];
 const COMPARE = ["Compare before and after", "对比处理前后"];
 const SAVE = ["Save corrections", "保存更正"];
-
-/** @param {User} u */
-async function choose(u, purpose = PARTNER) {
-  await u.click(["Choose a purpose", "选择用途"]);
-  await u.click(purpose);
-  await u.see(["Records released", "输出记录数"]);
-}
 
 /** Creates, downloads and verifies the release. @param {User} u */
 async function release(u, study = "") {
@@ -57,8 +52,10 @@ const smallestGroup = async (u) =>
 task(1, "a workbook is released with a corrected kind", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FILES, data.workbook());
-  await u.select("X1", ["Postal address", "住址"]);
-  await choose(u);
+  await confirmTables(u);
+  await u.click(PARTNER);
+  await u.within("X1").select(MEANING, ["Postal address", "住址"]);
+  await confirmColumns(u);
   const folder = await release(u);
   const sheet = [...data.contents(data.unzip(`${folder}/出院记录.xlsx`), ".xml").values()].join();
   assert.ok(sheet.includes("E11") && !sheet.includes("东片"));
@@ -90,7 +87,8 @@ task(2, "needed columns stay usable at a higher k", async ({ actAs, say }) => {
 task(3, "linked GB18030 files are released as previewed", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FOLDER, data.linkedFiles());
-  await u.see("病案号 → 患者.病案号");
+  const parent = u.scope.getByLabel(/^就诊.病案号/).locator("option:checked");
+  assert.equal(await parent.textContent(), "患者.病案号");
   await choose(u);
   const previewed = await smallestGroup(u);
   const folder = await release(u);
@@ -107,7 +105,8 @@ task(4, "image decisions apply, also under a new study name", async ({ actAs, un
   execFileSync(MEDVEIL, [...synth, "--seed", "7"], { stdio: "pipe" });
   const u = await actAs("desk");
   await u.upload(FILES, data.zip(images, "images.zip"));
-  await choose(u, ["Use images for research", "影像科研"]);
+  await u.click(["Choose a purpose", "选择用途"]);
+  await u.click(["Use images for research", "影像科研"]);
   await u.click(["Review images", "审核图像"]);
   await u.check(["Leave out", "不纳入发布包"]);
   const released = data.contents(await release(u, unique), ".dcm");
@@ -176,21 +175,17 @@ task("curve", "k is chosen from its risk and loss", async ({ actAs }) => {
   assert.ok((await smallestGroup(u)) >= 20 && (await u.text()).includes(risk));
 });
 
-task("links", "a corrected link gives the command line's release", async ({ actAs }) => {
+task("links", "a corrected link gives the command line's release", async ({ actAs, unique }) => {
   const [u, input] = [await actAs("desk"), data.linkedFiles("F7")];
   await u.upload(FOLDER, input);
-  await u.click("检验.csv");
-  await u.select(["Link this column", "本表关联列"], "F7");
+  await u.click(["Add a join", "添加关联"]);
+  await u.select(["Join this column", "关联列"], "检验.F7");
   await u.select(["To this column", "目标列"], "就诊.就诊号");
-  await u.click(SAVE);
-  await u.within("检验.csv").see(["via F7", "经 F7 关联"]);
-  await u.select(["Patient column", "患者编号列"], "F7");
-  await u.click(SAVE);
-  await u.within("检验.csv").see(/^F7$/);
-  assert.doesNotMatch(await u.within("检验.csv").text(), /via|经/);
-  await u.select(["Patient column", "患者编号列"], ["Look up via F7", "经关联查找：F7"]);
+  await confirmTables(u);
+  const patient = u.within("检验.csv").scope.locator("option:checked").first();
+  await patient.filter({ hasText: /through F7|通过 F7/ }).waitFor({ state: "attached" });
   await choose(u);
-  const folder = await release(u, "it's $HOME");
+  const folder = await release(u, `it's $HOME ${unique}`);
   const visits = new Set(data.column(`${folder}/就诊.csv`, "就诊号"));
   assert.ok(data.column(`${folder}/检验.csv`, "F7").every((id) => id && visits.has(id)));
   assert.deepEqual(data.contents(await repeat(u, input), ".csv"), data.contents(folder, ".csv"));
@@ -238,9 +233,99 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
   assert.deepEqual([models, need], [["k=7"], ["科室"]]);
 });
 
+task("sheet", "a column that may identify leaves only by a decision", async ({ actAs, say }) => {
+  const rows = data.PATIENTS.map(({ id, age, phone }) => [id, age, 7000 - 3 * age, phone]);
+  const table = data.csv([["patient_id", "age", "zq", "phone"], ...rows]);
+  const u = await actAs("desk");
+  await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
+  await confirmTables(u);
+  await u.click(["Share freely under US rules", "按美国法规公开"]);
+  await u.see(CONFIRM);
+  await u.fill(NAME, "Wang Fang");
+  await u.press("Enter");
+  await u.see(["1 of 4 columns", "1 列待确认"]);
+  await u.within("visits.zq").see(["May identify someone", "可能识别出个人"]);
+  await u.within("visits.zq").select(LEAVES, KEEP);
+  await u.click(CONFIRM);
+  await u.see(["Stops the release", "未通过核查"]);
+  await u.within("visits.zq").fill(["Reason", "理由"], "a dose by age");
+  await u.click(SAVE);
+  await u.see(["All columns are confirmed", "各列均已确认"]);
+
+  // The spreadsheet carries all decisions to other files of the same source.
+  const exchange = ["Spreadsheet or earlier dictionary", "用电子表格确认"];
+  await u.click(exchange);
+  const spreadsheet = await u.download(["with masked examples", "样例已遮盖"]);
+  const cells = [...data.contents(data.unzip(spreadsheet), ".xml").values()].join();
+  assert.ok(data.PATIENTS.every(({ phone }) => !cells.includes(phone)));
+  const other = await actAs("desk");
+  await other.upload(FOLDER, data.folderOf({ "visits.csv": table }));
+  await other.click(exchange);
+  await other.upload(["Completed spreadsheet", "填好的表格"], spreadsheet);
+  await other.click(["Upload", "上传"]);
+  await other.click(NEXT);
+  await other.click(["Share freely under US rules", "按美国法规公开"]);
+  await other.see(PREVIEW);
+  const folder = await release(other);
+  assert.ok((await other.text()).includes(say("The release is ready", "发布包已生成")));
+  assert.ok(data.column(`${folder}/visits.csv`, "zq").includes(`${rows[0][2]}`));
+  assert.match(fs.readFileSync(`${folder}/receipt.json`, "utf8"), /a dose by age/);
+});
+
+task("study", "the next delivery keeps its study's edits, in five steps", async ({ actAs }) => {
+  const rows = data.PATIENTS.map((p) => [p.id, p.sex, `${2024 - p.age}-03-17`, p.diagnosis]);
+  const head = ["patient_id", "sex", "birth_date", "diagnosis_code"];
+  const october = [[...head, "GP_Surgery"], ...rows.slice(0, 200).map((it) => [...it, "Elm"])];
+  // Three patients are gone, a header and the file are respelt, and a column is new.
+  const november = [
+    [...head, "gp surgery", "smoker"],
+    ...rows.slice(3, 240).map((it, at) => [...it, "Elm", ["yes", "no"][at % 2]]),
+  ];
+  const home = data.scratch();
+  let desk = await startDesk(home);
+  try {
+    let u = await actAs("desk", { url: desk.address });
+    await u.upload(FOLDER, data.folderOf({ "patients_oct.csv": data.csv(october) }));
+    await confirmTables(u);
+    await u.fill(["Study name", "研究名称"], "heart <i>");
+    await u.fill(["Recipient", "接收方"], "North <b>Institute");
+    await u.click(COHORT);
+    await confirmColumns(u);
+    await u.within(/^GP_Surgery/).scope.locator("select").first().selectOption("redact");
+    await u.see(UPDATED);
+    const first = data.column(`${await release(u)}/patients_oct.csv`, "patient_id");
+
+    await desk.stop();
+    desk = await startDesk(home);
+    u = await actAs("desk", { url: desk.address });
+    const start = u.run.steps;
+    await u.within("North <b>Institute").click(["Next delivery", "下一次交付"]);
+    await u.see(["Deliveries", "历次交付"]);
+    await u.upload(FOLDER, data.folderOf({ "patients_nov.csv": data.csv(november) }));
+    await u.see(["Since the last delivery", "与上次交付相比"]);
+    assert.match(await u.text(), /(Added|新增)\s+40\s.*(Gone|退出)\s+3\s.*smoker/s);
+    await u.click(CREATE);
+    const file = `${data.unzip(await u.download(ZIP))}/patients_nov.csv`;
+    const deletions = fs.readFileSync(await u.download(["Deletion list", "删除清单"]), "utf8");
+    assert.equal(u.run.steps - start, 5);
+    assert.doesNotMatch(fs.readFileSync(file, "utf8"), /,Elm|,yes/);
+    assert.ok(data.column(file, "diagnosis_code").includes("E11.9"));
+    const second = data.column(file, "patient_id");
+    const gone = first.filter((id) => !second.includes(id));
+    assert.deepEqual([gone.length, first.filter((id) => deletions.includes(id))], [3, gone]);
+
+    await u.click(["Create it again", "重新生成"]);
+    await u.fill(["Recipient", "接收方"], "South Institute");
+    await u.click(CREATE);
+    await u.see(["choose a new study name", "请另取研究名称"]);
+  } finally {
+    await desk.stop();
+  }
+});
+
 /** Opens a table at a desk without a node. @param {import("node:test").TestContext} t */
 async function openByPath(t, folder = data.linkedFiles()) {
-  const desk = await startDesk();
+  const desk = await startDesk(data.scratch());
   t.after(desk.stop);
   const entry = await fetch(desk.address, { redirect: "manual" });
   const { origin } = new URL(desk.address);
@@ -269,18 +354,6 @@ test("a changed input or plan discards the release", async (t) => {
     await change();
     assert.deepEqual(await statuses(), [404, 404, 404]);
   }
-});
-
-test("an answer closes its question, and decides about its column", async (t) => {
-  const rows = data.PATIENTS.map(({ id, age }) => [id, age, 7000 - 3 * age]);
-  const table = data.csv([["patient_id", "age", "zq"], ...rows]);
-  const { ask } = await openByPath(t, data.folderOf({ "就诊.csv": table }));
-  await ask("/data/1/purpose", { plan: "hipaa-safe-harbor" }, "manual");
-  const page = await (await ask("/data/1/questions")).text();
-  assert.ok(page.includes("就诊.zq") && page.includes(`${rows[0][2]} (${rows[0][1]})`));
-  const revision = page.match(/name="revision" value="(\d+)"/)?.[1] ?? "";
-  const next = await ask("/data/1/questions", { revision, "answer.就诊.zq": "keep" });
-  assert.ok(next.ok && !(await next.text()).includes("就诊.zq"));
 });
 
 test("a desk without a node registers a fingerprint, once", async (t) => {

@@ -114,14 +114,16 @@ export async function giveKey(page, organisation) {
 }
 
 /** Starts the pages for files alone. Gives their address, with its secret, and what ends them.
+ * @param {string} home the folder of its key and studies
  * @returns {Promise<{ address: string, stop: () => Promise<unknown> }>} */
-export async function startDesk() {
-  const program = spawn(MEDVEIL, ["--lang", "en", "desk"], { stdio: ["ignore", "pipe", "ignore"] });
+export async function startDesk(home) {
+  const command = ["--lang", "en", "desk", "--home", home];
+  const program = spawn(MEDVEIL, command, { stdio: ["ignore", "pipe", "ignore"] });
   const address = await new Promise((found) => {
     program.stdout.once("data", (line) => found(line.toString().trim()));
   });
+  const ended = new Promise((done) => program.once("exit", done));
   const stop = () => {
-    const ended = new Promise((done) => program.once("exit", done));
     program.kill("SIGINT");
     return ended;
   };

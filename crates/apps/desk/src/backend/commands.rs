@@ -50,6 +50,9 @@ pub(super) async fn deidentify(
         arguments.extend([name.into(), path.into()]);
     }
     arguments.push(format!("--study={}", deid.study).into());
+    for (flag, value) in [("--recipient-name", &deid.recipient), ("--purpose", &deid.purpose)] {
+        arguments.extend(value.iter().map(|value| OsString::from(format!("{flag}={value}"))));
+    }
     let figures = serde_json::from_value(run(tools, arguments, input).await?);
     Ok(Output { figures: figures.map_err(Failed::new)?, ..Output::default() })
 }

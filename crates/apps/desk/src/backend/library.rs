@@ -17,15 +17,18 @@ use medveil_dicom as dicom;
 use medveil_errors::Coded;
 use medveil_fhir::FhirExecutor;
 use medveil_hl7 as hl7;
-use medveil_report::{Document, Report, Warning};
-use medveil_run::{self as dataset, DatasetError, Released, Run, RunOptions};
+use medveil_report::{Document, Report};
+use medveil_run::{self as dataset, DatasetError, Released, Run, RunOptions, sheet::Sheet};
 use medveil_schema::Schema;
 use medveil_table::{Hints, Job};
+use medveil_words::Language;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::{CROSSWALK, Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
-use crate::{figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed};
+use crate::{
+    draft::Draft, figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed,
+};
 
 /// Cancels a run when its caller stops waiting.
 #[derive(Default)]
@@ -63,10 +66,28 @@ pub(super) fn scan(
     Ok(Scan {
         skipped: scan.inputs.skipped,
         unreadable: scan.inputs.unreadable.into_iter().collect(),
-        joins: scan.joins,
         sources: scan.inputs.sources,
         ..Scan::from_json(&described)
     })
+}
+
+pub(crate) fn sheet(
+    input: &Input,
+    plan: &str,
+    draft: &Draft,
+    cancelled: &AtomicBool,
+) -> Result<Sheet, Failed> {
+    let _turn = input.owner.lock();
+    let mut options = RunOptions::default();
+    options.schema = draft.has_dictionary().then(|| Schema::clone(&draft.dictionary));
+    if draft.key.exists() && !draft.study().is_empty() {
+        (options.key, options.study) = (Some(draft.key.clone()), Some(draft.study()));
+    }
+    let plan = Plan::from_toml(plan).map_err(Failed::coded)?;
+    let (run, paths) = (Run::new(plan, options).map_err(Failed::coded)?, input.resolved());
+    let request = run.request(&paths, Language::En).map_err(Failed::coded)?;
+    let job = job(input.reading.hints()?, cancelled);
+    Sheet::new(&request, &job).map_err(|error| input.failure(&error))
 }
 
 pub(super) fn deidentify(
@@ -99,15 +120,11 @@ pub(super) fn deidentify(
     }
     let released = outcome.map_err(|error| input.failure(&error))?;
     let figures = figures(&released, &write_report(STEWARD_REPORT, &released.report)?)?;
-    let questions = match released.report.warnings(Warning::QUESTION).next() {
-        Some(_) => dataset::questions(&request, &job).map_err(|error| input.failure(&error))?,
-        None => Vec::new(),
-    };
     let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
     let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
     tally.drain(&decisions);
     Ok(Output {
-        questions,
+        differences: None,
         removals: tally.most_frequent(&figures.files),
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),
@@ -126,6 +143,7 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
     (options.plan_folder, options.known) = (Some(deid.path(SETTINGS)), deid.setting(Deid::KNOWN));
     (options.key, options.study) = (Some(deid.key.clone()), Some(deid.study.clone()));
     (options.decisions, options.review_images) = (Some(Arc::clone(decisions)), true);
+    (options.recipient_name, options.purpose) = (deid.recipient.clone(), deid.purpose.clone());
     options.earlier.clone_from(&deid.earlier);
     options.crosswalk = deid.lists_pseudonyms.then(|| deid.path(CROSSWALK));
     options.trial = Some(deid.path(TRIAL_CHOICES));
@@ -139,7 +157,7 @@ fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> 
     let described = json!({
         "files": figures.files, "risk": figures.risk, "utility": figures.utility,
         "linked": released.receipt.linked, "lost_columns": document.lost_columns,
-        "conclusion": document.conclusion,
+        "conclusion": document.conclusion, "manifest": document.manifest,
         "notes": notes, "review": review, "skipped": released.skipped,
     });
     serde_json::from_value(described).map_err(Failed::new)

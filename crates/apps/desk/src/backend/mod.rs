@@ -53,6 +53,8 @@ pub(crate) struct Deid {
     pub(crate) folder: Folder,
     pub(crate) key: PathBuf,
     pub(crate) study: String,
+    pub(crate) recipient: Option<String>,
+    pub(crate) purpose: Option<String>,
     pub(crate) earlier: Vec<PathBuf>,
     /// Whether to write [`CROSSWALK`]. Only the library does.
     pub(crate) lists_pseudonyms: bool,

@@ -21,7 +21,7 @@ pub mod trial;
 use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::plan::builtin::Builtin;
+use medveil_deid_core::plan::builtin::{self, Builtin};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
@@ -170,6 +170,12 @@ impl Plan {
 
     pub fn name(&self) -> String {
         parts::text(self.head("name"))
+    }
+
+    /// Whether this is an unedited version of a built-in plan.
+    pub(crate) fn is_version_of(&self, built_in: &Self) -> bool {
+        let text = builtin::text(&format!("{}@{}", built_in.name(), self.head("version")));
+        text.and_then(|text| Self::read(text).ok()).is_some_and(|plan| plan.parsed == self.parsed)
     }
 
     /// The action for a column, or `null` if the column is left out.
@@ -387,7 +393,7 @@ mod tests {
 
     #[test]
     fn a_plan_in_canonical_json_opens_with_the_same_digest() {
-        for builtin in medveil_deid_core::plan::builtin::all() {
+        for builtin in builtin::all() {
             let opened = Plan::read(&builtin.plan().to_json().to_string()).unwrap();
             let again = medveil_deid_core::plan::Plan::read(opened.text().as_bytes()).unwrap();
             assert_eq!(again.digest(), builtin.plan().digest(), "{}", builtin.name);

@@ -137,10 +137,9 @@ fn field(file: &str, column: Option<&str>) -> String {
 
 /// The class that the steward's correction of a column's kind suggests.
 fn corrected<'a>(draft: &'a Draft, file: &str, column: &str) -> Option<&'a str> {
-    let mut columns = draft.corrections.columns.iter();
-    let (_, found) =
-        columns.find(|((path, name), _)| table_name(path) == table_name(file) && name == column)?;
-    match found.kind? {
+    let mut tables = draft.dictionary.tables().iter();
+    let table = tables.find(|table| table_name(&table.file) == table_name(file))?;
+    match table.columns[table.position(column)?].kind? {
         Kind::Diagnosis | Kind::DiagnosisCode => Some("conditions"),
         Kind::Procedure => Some("procedures"),
         Kind::Drug => Some("medications"),

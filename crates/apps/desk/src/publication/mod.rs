@@ -18,10 +18,9 @@ use self::{classes::Unclassified, snapshot::Snapshot};
 use crate::{
     Desk, Visitor,
     backend::library::spawn,
-    columns::PATIENCE,
     failure::{self, FailurePage},
     form::Fields,
-    job::Job,
+    job::{Job, PAGE_TIMEOUT},
     parts,
     sample::words,
     scan::Scan,
@@ -69,7 +68,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             let title = look.say("Publish to the consortium", "登记到联盟");
             (200, title, form(&visitor, &work, &scan, &Fields::default(), &Unclassified::default()))
         }
-        Some(Publication { fields, job, asked }) => match job.outcome(PATIENCE).await {
+        Some(Publication { fields, job, asked }) => match job.outcome(PAGE_TIMEOUT).await {
             None => return Ok(visitor.wait(&work, look.say("Publishing", "正在登记"), job)),
             Some(Err(failed)) => {
                 let form = form(&visitor, &work, &scan, fields, asked);
@@ -157,12 +156,22 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
         })
     };
     let unread = scan.unreadable.keys().filter(|name| !is_copied(name));
+    let models = scan.tables.iter().filter_map(|table| table.model.clone());
     html! {
-        @if draft.base.is_some() || !draft.corrections.is_empty() {
+        @if !medveil_schema::Schema::new(models.collect()).is_confirmed() {
+            p .notice {
+                (look.say(
+                    "Contracts normally require a confirmed source dictionary. ",
+                    "合同通常要求源数据字典已经确认。"
+                ))
+                a href=(work.url("/columns")) { (look.say("Confirm the columns", "确认各列")) }
+            }
+        }
+        @if draft.base.is_some() || draft.has_dictionary() {
             p .note { (look.say(
-                "The node keeps your corrections, and new contracts begin with your plan. \
+                "The node keeps your dictionary, and new contracts begin with your plan. \
                  Decisions on single phrases and images stay here.",
-                "节点沿用您的更正，新合同默认采用您的方案。对个别词句和图像的审核决定不随之转移。"
+                "节点沿用您的字典，新合同默认采用您的方案。对个别词句和图像的审核决定不随之转移。"
             )) }
         }
         (parts::notices(look.say("Left out", "不予登记"), &Vec::from_iter(unread.cloned()), 10))
@@ -245,9 +254,11 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     arguments.push(option("dir", &node));
     arguments.extend(options.node.iter().map(|node| option("node", node)));
     arguments.extend(options.account.iter().map(|key| option("account", key)));
-    let tables = snapshot.draft.corrections.tables.values();
+    let tables = snapshot.draft.dictionary.tables().iter();
     let patients: BTreeSet<_> = tables.filter_map(|table| table.patient.as_ref()).collect();
-    arguments.extend(patients.first().map(|column| option("patient", column)));
+    arguments.extend(
+        patients.first().filter(|_| patients.len() == 1).map(|column| option("patient", column)),
+    );
     let fields = fields.clone();
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
         let folder = snapshot.input.owner.clone();

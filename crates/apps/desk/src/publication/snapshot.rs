@@ -35,7 +35,7 @@ pub(super) struct Snapshot {
 
 impl Snapshot {
     /// Writes the copy into a new private folder under `parent`. Also returns the steward's
-    /// corrections, for the files as the copy names them.
+    /// dictionary, for the files as the copy names them.
     pub(super) fn write(
         &self,
         parent: &Path,
@@ -45,14 +45,16 @@ impl Snapshot {
         let copy = private_folder("dataset-", parent)?;
         let hints = self.draft.reading.hints()?;
         let date_order = Some(hints.dates).filter(|order| *order != Default::default());
-        let (job, corrected) = (job(hints, cancelled), self.draft.corrections.schema());
+        let (job, corrected) = (job(hints, cancelled), &self.draft.dictionary);
         let mut tables = Vec::new();
-        for source in &self.scan.sources {
+        for (source, scanned) in self.scan.sources.iter().zip(&self.scan.tables) {
             job.check().map_err(|_| Failed::stopped())?;
             let path = write_source(source, copy.path(), &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
-            let table = corrected.table(&source.name).cloned();
+            // The scan has found the entries of a file that a later export renamed.
+            let confirmed = scanned.model.as_ref().filter(|model| model.confirmed_by.is_some());
+            let table = corrected.table(&source.name).or(confirmed).cloned();
             if let Some(mut table) = table.or_else(|| is_dated.then(Table::default)) {
                 let parts = path.strip_prefix(copy.path()).unwrap_or(&path).iter();
                 table.file = Vec::from_iter(parts.map(|part| part.to_string_lossy())).join("/");

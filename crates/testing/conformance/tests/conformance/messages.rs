@@ -14,7 +14,7 @@ const MAY_RECALL: &[(&str, &str)] = &[
     ("apps/steward/src/parser/chinese_errors.rs", "clap's errors"),
     ("apps/steward/src/command/verify.rs", "Check"),
     ("apps/steward/src/console.rs", "the strings of this list, to print them"),
-    ("apps/desk/src/columns.rs", "ScannedInputs"),
+    ("apps/desk/src/inventory.rs", "ScannedInputs"),
     ("apps/desk/src/tools.rs", "Failed, DatasetError"),
     ("chain/protocol/src/refusal.rs", "Refusal"),
     ("deid/anonymity/src/model/mod.rs", "ModelError"),

@@ -1,0 +1,119 @@
+//! Shows how a delivery differs from the one before it.
+
+use std::path::Path;
+
+use axum::response::Response;
+use maud::{Markup, html};
+use medveil_deid_core::delivery::DeliveryCounts;
+use medveil_report::knowledge;
+use medveil_run::{Delivery, StudyHistory, trial_delivery};
+use medveil_web::Look;
+use medveil_words::Text;
+
+use crate::{files::attachment, outcome, parts};
+
+/// What a run would record, beside the study's last delivery.
+pub(crate) struct Differences {
+    pub(crate) next: Delivery,
+    last: Delivery,
+}
+
+impl Differences {
+    /// `None` for a study's first delivery.
+    pub(crate) fn read(key: &Path, study: &str, trial: &Path) -> Option<Self> {
+        let (next, history) = (trial_delivery(key, trial)?, StudyHistory::read(key, study).ok()??);
+        // Another run on the same export takes the place of the latest delivery.
+        let last = history.deliveries.into_iter().rfind(|made| made.number < next.number)?;
+        Some(Self { next, last })
+    }
+
+    pub(crate) fn render(&self, look: &Look) -> Markup {
+        let Self { next, last } = self;
+        let figure = |count: &'static Count| {
+            (look.text(&count.title), count.shown(next), html! { (look.text(&count.remark)) })
+        };
+        let columns = |names: &[String]| match names {
+            [] => html! { (look.say("None", "无")) },
+            _ => html! { strong .wrong { bdi { (names.join(look.say(", ", "、"))) } } },
+        };
+        let facts = [
+            (look.say("Columns that newly leave", "新增发布的列"), columns(&next.added_columns)),
+            (
+                look.say("Columns that no longer leave", "不再发布的列"),
+                columns(&next.removed_columns),
+            ),
+            (look.say("Risk last time", "上次的风险"), risk(look, last)),
+            (look.say("Risk now", "本次的风险"), risk(look, next)),
+        ];
+        html! { section .panel {
+            h2 { (look.say("Since the last delivery", "与上次交付相比")) " " small { (last.time) } }
+            @if next.counts.is_some() { (parts::figures(COUNTS.iter().map(figure))) }
+            (parts::facts(facts.map(|(name, value)| (name.to_owned(), value))))
+        } }
+    }
+}
+
+pub(super) fn risk(look: &Look, delivery: &Delivery) -> Markup {
+    match delivery.risk.zip(delivery.knows) {
+        Some((share, knows)) => html! {
+            @if delivery.draft { (look.say("Draft: up to ", "草稿：至多 ")) }
+            (format!("{:.1} % ", share * 100.0))
+            small { (outcome::assumption(look, knowledge(knows))) }
+        },
+        None => html! { (look.say("not measured", "未评估")) },
+    }
+}
+
+/// The link to the pseudonyms that the recipient must delete, if there are any.
+pub(crate) fn deletion_link(look: &Look, delivery: &Delivery, url: &str) -> Markup {
+    html! { @if !delivery.deletions.is_empty() {
+        a .button.quiet href=(url) {
+            (look.say("Deletion list", "删除清单")) " (" (delivery.deletions.len()) ")"
+        }
+    } }
+}
+
+pub(crate) fn deletion_list(delivery: &Delivery) -> Response {
+    attachment(&format!("deletions-{}.csv", delivery.number), delivery.deletion_list())
+}
+
+/// One of a delivery's numbers of patients.
+pub(super) struct Count {
+    pub(super) title: Text,
+    remark: Text,
+    value: fn(&DeliveryCounts) -> u64,
+}
+
+impl Count {
+    pub(super) fn shown(&self, delivery: &Delivery) -> String {
+        delivery.counts.as_ref().map(self.value).map_or_else(|| "–".to_owned(), parts::number)
+    }
+}
+
+pub(super) const COUNTS: &[Count] = &[
+    Count {
+        title: Text::new("Patients", "患者"),
+        remark: Text::new("in this delivery", "本次交付的人数"),
+        value: |counts| counts.patients,
+    },
+    Count {
+        title: Text::new("Added", "新增"),
+        remark: Text::new("not in the last delivery", "上次交付中没有"),
+        value: |counts| counts.added,
+    },
+    Count {
+        title: Text::new("Waiting", "暂缓"),
+        remark: Text::new("too few to form a group yet", "人数不足一组，留待以后"),
+        value: |counts| counts.waiting,
+    },
+    Count {
+        title: Text::new("Gone", "退出"),
+        remark: Text::new("the recipient must delete them", "接收方须删除其数据"),
+        value: |counts| counts.gone,
+    },
+    Count {
+        title: Text::new("Corrected", "有更正"),
+        remark: Text::new("keep their first demographics", "人口学信息沿用首次的取值"),
+        value: |counts| counts.corrected,
+    },
+];

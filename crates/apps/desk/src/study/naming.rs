@@ -1,0 +1,86 @@
+//! The fields that name a study. Naming an existing one continues it.
+
+use std::sync::Arc;
+
+use maud::{Markup, html};
+use medveil_errors::phrase;
+use medveil_web::Look;
+
+use crate::{
+    Visitor, draft::Draft, failure::FailurePage, form::Fields, release::place, tools::Failed,
+    work::Work,
+};
+
+pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
+    html! {
+        div .fields {
+            label .field {
+                (look.say("Study name", "研究名称"))
+                input name="study" required maxlength="200" value=(draft.study());
+            }
+            label .field {
+                (look.say("Recipient", "接收方"))
+                input name="recipient" maxlength="200" value=(draft.recipient);
+            }
+            label .field {
+                (look.say("Aim of the study", "研究目的"))
+                input name="purpose" maxlength="500" value=(draft.purpose);
+            }
+        }
+        p .note { (look.say(
+            "A patient keeps one pseudonym throughout a study, so each recipient needs a study \
+             of its own.",
+            "同一研究中患者的假名保持不变，因此每个接收方应单独建立一项研究。"
+        )) }
+    }
+}
+
+/// The study that a submitted form names.
+pub(crate) struct Naming<'a> {
+    fields: &'a Fields,
+    existing: Option<Arc<Draft>>,
+}
+
+impl<'a> Naming<'a> {
+    pub(crate) fn read(
+        visitor: &Visitor,
+        work: &Work,
+        fields: &'a Fields,
+    ) -> Result<Self, FailurePage> {
+        let mut named = Draft::clone(&work.draft().1);
+        rename(&mut named, fields);
+        let (name, failure) = (named.study(), |failed| visitor.failure(failed, Some(work)));
+        let existing = visitor.desk.0.studies.find(&named.key, &name).map_err(failure)?;
+        let existing = existing.map(|study| study.settings);
+        let recipient = existing.as_ref().map_or("", |study| study.recipient.as_str());
+        if !recipient.is_empty() && !["", recipient].contains(&named.recipient.as_str()) {
+            return Err(failure(Failed::coded(phrase!(
+                "the study `{name}` delivers to {recipient}; choose a new study name, or both \
+                 recipients could join their data",
+                "研究 `{name}` 的接收方是{recipient}；请另取研究名称，否则双方的数据可以相互关联"
+            ))));
+        }
+        Ok(Self { fields, existing })
+    }
+
+    /// Returns whether the study's settings have replaced some that the steward chose here.
+    pub(crate) fn apply(self, draft: &mut Draft) -> bool {
+        rename(draft, self.fields);
+        self.existing.is_some_and(|study| draft.inherit(study))
+    }
+}
+
+fn rename(draft: &mut Draft, fields: &Fields) {
+    let (name, key) = (fields.get("study"), fields.get("key"));
+    if !name.is_empty() && name != draft.study() {
+        (draft.study, draft.inherited) = (Some(name.to_owned()), None);
+    }
+    if !key.is_empty() && place(key) != draft.key {
+        (draft.key, draft.inherited) = (place(key), None);
+    }
+    for (name, value) in [("recipient", &mut draft.recipient), ("purpose", &mut draft.purpose)] {
+        if let Some(typed) = fields.find(name) {
+            typed.trim().clone_into(value);
+        }
+    }
+}

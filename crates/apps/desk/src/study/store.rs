@@ -1,0 +1,276 @@
+//! The settings of studies, in `medveil.key.studies/desk`. A backup of the records includes them.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use medveil_deid_core::plan::builtin;
+use medveil_errors::{Coded as _, message};
+use medveil_run::StudyHistory;
+use medveil_schema::{Schema, Table};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+use tempfile::NamedTempFile;
+
+use super::Study;
+use crate::{draft::Draft, plan::Plan, reading::Reading, tools::Failed};
+
+/// The studies of a desk's home folder.
+#[derive(Clone)]
+pub(crate) struct Studies {
+    home: PathBuf,
+}
+
+/// Settings that are on disk, but do not yet replace the study's.
+pub(crate) struct StagedSettings {
+    file: NamedTempFile,
+    target: PathBuf,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SettingsFile {
+    format: String,
+    study: String,
+    recipient: String,
+    purpose: String,
+    /// Relative to the home folder if it is in there, so that the folder can move.
+    key: PathBuf,
+    created: String,
+    reading: Reading,
+    plan: String,
+    actions: BTreeMap<String, Value>,
+    k: Option<u32>,
+    needed: BTreeMap<String, bool>,
+    phrases: BTreeMap<String, bool>,
+    known: String,
+    dictionary: Vec<Table>,
+}
+
+impl Studies {
+    pub(crate) fn new(home: PathBuf) -> Self {
+        Self { home }
+    }
+
+    pub(crate) fn default_key(&self) -> PathBuf {
+        self.home.join("medveil.key")
+    }
+
+    /// All studies by name, and the reasons why others cannot be opened.
+    pub(crate) fn list(&self) -> (Vec<Study>, Vec<Failed>) {
+        let (mut studies, mut failures, saved) = (Vec::new(), Vec::new(), self.saved_ids());
+        for id in &saved {
+            match self.get(id) {
+                Ok(study) => studies.extend(study),
+                Err(failed) => failures.push(failed),
+            }
+        }
+        match self.recorded() {
+            Ok(all) => studies.extend(all.into_iter().filter(|study| !saved.contains(&study.id))),
+            Err(failed) => failures.push(failed),
+        }
+        studies.sort_by_cached_key(|study| study.settings.study());
+        (studies, failures)
+    }
+
+    /// The readable settings by id, without opening any record.
+    pub(crate) fn saved(&self) -> Vec<(String, Draft)> {
+        let read = |id: String| self.read(&id).ok().flatten().map(|settings| (id, settings));
+        self.saved_ids().into_iter().filter_map(read).collect()
+    }
+
+    pub(super) fn get(&self, id: &str) -> Result<Option<Study>, Failed> {
+        if !id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            return Ok(None);
+        }
+        match self.read(id)? {
+            Some(settings) => self.find(&settings.key, &settings.study()),
+            None => Ok(self.recorded()?.into_iter().find(|study| study.id == id)),
+        }
+    }
+
+    /// The study of this name. Without its key or its record, a further delivery would give the
+    /// patients other pseudonyms or labels, so that is an error.
+    pub(super) fn find(&self, key: &Path, name: &str) -> Result<Option<Study>, Failed> {
+        let saved = self.read(&self.id(key, name))?;
+        let history = key.exists().then(|| StudyHistory::read(key, name)).transpose();
+        match history.map_err(Failed::coded)?.flatten() {
+            Some(history) => Ok(Some(self.assemble(key, history, saved))),
+            None if saved.is_none() => Ok(None),
+            None => Err(Failed::coded(message!(
+                "study.record",
+                "the key or the record of the study `{name}` is missing; restore {} and its \
+                 `.studies` folder from a backup",
+                "研究 `{name}` 的密钥或研究记录缺失；请从备份恢复 {} 及其 `.studies` 文件夹",
+                key.display()
+            ))),
+        }
+    }
+
+    /// Writes a draft's settings, so that a full disk stops its delivery before it is recorded.
+    pub(crate) fn stage(&self, draft: &Draft) -> Result<StagedSettings, Failed> {
+        let content = SettingsFile {
+            format: FORMAT.to_owned(),
+            study: draft.study(),
+            recipient: draft.recipient.clone(),
+            purpose: draft.purpose.clone(),
+            key: self.relative(&draft.key).to_owned(),
+            created: draft.created.clone(),
+            reading: draft.reading.clone(),
+            plan: draft.base.as_deref().map(Plan::text).unwrap_or_default(),
+            actions: draft.actions.clone(),
+            k: draft.k,
+            needed: draft.needed.clone(),
+            phrases: draft.phrases.clone(),
+            known: draft.known.clone(),
+            dictionary: draft.dictionary.tables().to_vec(),
+        };
+        let write = || -> io::Result<NamedTempFile> {
+            fs::create_dir_all(self.folder())?;
+            // Only its owner can read a temporary file, and `known` has people's names.
+            let mut file = NamedTempFile::new_in(self.folder())?;
+            file.write_all(&serde_json::to_vec_pretty(&content)?)?;
+            file.as_file().sync_all().map(|()| file)
+        };
+        let file =
+            write().map_err(|error| Failed::coded(error.located(self.folder().display())))?;
+        Ok(StagedSettings { file, target: self.path(&self.id(&draft.key, &content.study)) })
+    }
+
+    fn read(&self, id: &str) -> Result<Option<Draft>, Failed> {
+        let path = self.path(id);
+        let bytes = match fs::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            read => read.map_err(|error| Failed::coded(error.located(path.display())))?,
+        };
+        // The parser's message could quote a name.
+        self.parse(&bytes).map(Some).ok_or_else(|| {
+            Failed::coded(message!(
+                "study.record",
+                "{}: the study's settings are damaged or from a later version; restore the file, \
+                 or upgrade Medveil",
+                "{}：研究的设置已损坏或由更新的版本生成；请从备份恢复该文件，或升级 Medveil",
+                path.display()
+            ))
+        })
+    }
+
+    fn parse(&self, bytes: &[u8]) -> Option<Draft> {
+        let text = medveil_deid_core::input::decode(bytes).ok()?;
+        let file = serde_json::from_str::<SettingsFile>(&text).ok()?;
+        (file.format == FORMAT).then_some(Draft {
+            study: Some(file.study),
+            recipient: file.recipient,
+            purpose: file.purpose,
+            key: self.home.join(file.key),
+            created: file.created,
+            reading: file.reading,
+            base: Some(Arc::new(Plan::read(&file.plan).ok()?)),
+            actions: file.actions,
+            k: file.k,
+            needed: file.needed,
+            phrases: file.phrases,
+            known: file.known,
+            dictionary: Arc::new(Schema::new(file.dictionary)),
+            ..Draft::default()
+        })
+    }
+
+    /// The studies of the default key, as their records alone describe them.
+    fn recorded(&self) -> Result<Vec<Study>, Failed> {
+        let key = self.default_key();
+        let all = key.exists().then(|| StudyHistory::list(&key)).transpose();
+        let all = all.map_err(Failed::coded)?.into_iter().flatten();
+        Ok(all.map(|history| self.assemble(&key, history, None)).collect())
+    }
+
+    fn assemble(&self, key: &Path, history: StudyHistory, saved: Option<Draft>) -> Study {
+        let (id, has_saved_settings) = (self.id(key, &history.study), saved.is_some());
+        let mut settings = saved.unwrap_or_default();
+        (settings.study, settings.key) = (Some(history.study), key.to_owned());
+        settings.recipient = history.recipient.unwrap_or(settings.recipient);
+        settings.purpose = history.purpose.unwrap_or(settings.purpose);
+        // The record has the version of a built-in plan, which `medveil study upgrade` changes.
+        let text = history.plan.and_then(|plan| builtin::text(&plan.replace("-adapted@", "@")));
+        if let Some(recorded) = text.and_then(|text| Plan::read(text).ok())
+            && settings.base.as_ref().is_none_or(|own| own.is_version_of(&recorded))
+        {
+            settings.base = Some(Arc::new(recorded));
+        }
+        let (settings, deliveries) = (Arc::new(settings), history.deliveries);
+        Study { id, settings, has_saved_settings, deliveries }
+    }
+
+    fn saved_ids(&self) -> BTreeSet<String> {
+        let id = |it: fs::DirEntry| Some(it.file_name().to_str()?.strip_suffix(".json")?.into());
+        fs::read_dir(self.folder()).into_iter().flatten().flatten().filter_map(id).collect()
+    }
+
+    fn id(&self, key: &Path, name: &str) -> String {
+        hex::encode(&Sha256::digest(format!("{}\0{name}", self.relative(key).display()))[..8])
+    }
+
+    fn relative<'a>(&self, key: &'a Path) -> &'a Path {
+        key.strip_prefix(&self.home).unwrap_or(key)
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.home.join("medveil.key.studies").join("desk")
+    }
+
+    fn path(&self, id: &str) -> PathBuf {
+        self.folder().join(format!("{id}.json"))
+    }
+}
+
+impl StagedSettings {
+    pub(crate) fn commit(self) -> io::Result<()> {
+        self.file.persist(&self.target)?;
+        match self.target.parent().filter(|_| cfg!(unix)) {
+            Some(folder) => fs::File::open(folder)?.sync_all(),
+            None => Ok(()),
+        }
+    }
+}
+
+const FORMAT: &str = "medveil-desk-study-v1";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn save(studies: &Studies) -> Draft {
+        let mut draft = Draft::new(studies.default_key());
+        draft.set_plan(Plan::built_in(builtin::find("research-cohort").unwrap()));
+        (draft.study, draft.k) = (Some("../心脏".into()), Some(7));
+        draft.actions.insert("surgery".into(), "redact".into());
+        studies.stage(&draft).unwrap().commit().unwrap();
+        draft
+    }
+
+    #[test]
+    fn settings_move_with_their_home_folder() {
+        let folder = tempfile::tempdir().unwrap();
+        let [old, new] = ["old", "new"].map(|name| Studies::new(folder.path().join(name)));
+        let draft = Draft { key: new.default_key(), ..save(&old) };
+        fs::rename(&old.home, &new.home).unwrap();
+        assert!(new.saved() == [(new.id(&draft.key, &draft.study()), draft)]);
+    }
+
+    #[test]
+    fn a_study_without_its_key_or_with_damaged_settings_does_not_start_afresh() {
+        let folder = tempfile::tempdir().unwrap();
+        let studies = Studies::new(folder.path().to_owned());
+        let draft = save(&studies);
+        let error = || studies.find(&draft.key, &draft.study()).err().unwrap().message;
+        assert!(error().contains("is missing"));
+        fs::write(studies.path(&studies.saved()[0].0), "{").unwrap();
+        assert!(error().contains("damaged"));
+        assert_eq!(studies.list().1.len(), 1);
+    }
+}
