@@ -195,7 +195,7 @@ impl<'a> Import<'a> {
                 self.holds.push(hold);
             }
         }
-        self.holds.extend(self.doubts.iter().map(|doubt| doubt.hold.clone()));
+        self.hold_doubts()?;
         self.store.replace_holds(&[], &self.holds)?;
         self.batch.take().expect("an import is stored once").store(accept_loss)
     }
@@ -207,7 +207,6 @@ impl<'a> Import<'a> {
     pub fn finish(mut self, summary: &Summary) -> Result<Findings, RegisterError> {
         let open = self.store.holds()?;
         self.store.replace_holds(&self.corrected(&open), &[])?;
-        self.settle_doubts()?;
         let mut narrowed = HashSet::new();
         if summary.recorded > 0 && !self.keeps_broader {
             self.recorder.database.changed(summary.batch - 1, summary.batch, |person| {
@@ -232,7 +231,7 @@ impl<'a> Import<'a> {
     /// [`RegisterError`] if the holds cannot be stored.
     pub fn reject(mut self) -> Result<Issues, RegisterError> {
         let suspects = self.parts.iter().filter(|(part, _)| part.is_suspect);
-        self.holds.extend(self.doubts.iter().map(|doubt| doubt.hold.clone()));
+        self.holds.extend(self.doubts.drain(..).map(|doubt| doubt.hold));
         self.holds.extend(suspects.map(|(_, hold)| hold.clone()));
         for row in self.rows.iter().filter(|row| row.is_new && row.effect == Effect::Deny) {
             self.holds.push(self.hold(HoldCause::NotImported, row.place, &row.patient, None, ""));
@@ -312,9 +311,8 @@ impl<'a> Import<'a> {
         // A row without a patient is held as unreadable.
         for (patient, note) in origin.possible_refusals.iter().filter(|(id, _)| !id.is_empty()) {
             let (patient, subject) = (identity(patient), format!("{}:{}", note.column, note.text));
-            let mut hold =
+            let hold =
                 self.hold(HoldCause::SkippedPart, place, &patient, Some(note.column), &subject);
-            hold.possible_ids.insert(loose(&patient).into_owned());
             let consent = match row {
                 Row::Valid(own, decision) if *own == patient => Some(decision.clone()),
                 _ => None,
@@ -323,24 +321,19 @@ impl<'a> Import<'a> {
         }
     }
 
-    /// Ends the holds on notes whose consent a recorded refusal has ended, and reports the others.
-    fn settle_doubts(&mut self) -> Result<(), RegisterError> {
+    /// Holds each suspect note, unless it was dismissed or a refusal has ended its row's consent.
+    fn hold_doubts(&mut self) -> Result<(), RegisterError> {
         let dismissed = self.store.dismissed_holds()?;
-        let (mut settled, mut open) = (BTreeSet::new(), BTreeSet::new());
         for Doubt { hold, place, consent } in &self.doubts {
-            if dismissed.contains(&hold.id) {
-                continue;
-            }
             let patient = hold.patient.as_deref().unwrap_or_default();
             let recorded = self.recorder.database.decisions(patient, u64::MAX)?;
-            if consent.iter().any(|consent| recorded.iter().any(|other| ends(other, consent))) {
-                settled.insert(hold.id.as_str());
-            } else {
-                open.insert(hold.id.as_str());
+            let has_ended = |consent| recorded.iter().any(|other| ends(other, consent));
+            if !dismissed.contains(&hold.id) && !consent.as_ref().is_some_and(has_ended) {
                 note(&mut self.issues, Issue::RefusalInNote, *place);
+                self.holds.push(hold.clone());
             }
         }
-        Ok(self.store.replace_holds(&Vec::from_iter(&settled - &open), &[])?)
+        Ok(())
     }
 
     fn add_valid(
@@ -415,7 +408,7 @@ impl<'a> Import<'a> {
                 HoldCause::UnreadableFile | HoldCause::MissingPages => {
                     file.is_some() || hold.file.iter().any(|it| self.reads_workbook(it.as_ref()))
                 }
-                HoldCause::SkippedPart => {
+                HoldCause::SkippedPart if patient.is_none() => {
                     let ids = &hold.possible_ids;
                     self.reads_sheet_of(hold)
                         || !ids.is_empty() && ids.iter().all(|id| refusers.contains(id.as_str()))
