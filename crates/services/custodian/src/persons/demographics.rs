@@ -93,7 +93,7 @@ impl Demographics {
         });
     }
 
-    fn add_message(&mut self, record: &[u8]) {
+    pub(super) fn add_message(&mut self, record: &[u8]) {
         let Ok(message) = Reading::open(record, None) else { return };
         let pid = |field, component| {
             message.values(&Place { segment: *b"PID", field, component, subcomponent: 1 })

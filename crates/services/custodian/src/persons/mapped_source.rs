@@ -7,6 +7,7 @@ use std::path::Path;
 
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::detect::ColumnFinding;
+use medveil_hl7::Reading;
 use medveil_omop::{Mapped, Mapping};
 use medveil_run::{DatasetError, Discovery, Format, Source};
 use medveil_schema::table_name;
@@ -41,9 +42,11 @@ impl MappedSource<'_> {
         let mut files = list(self.input)?;
         files.sort_by_key(|file| !self.mapping.reads_persons_from(table_name(&file.name)));
         for file in &files {
+            let fault = |error| Reason::Source { fault: format!("{}: {error}", file.name) };
             if matches!(file.format, Format::FhirJson | Format::FhirNdjson) {
-                read_resources(file, patients)
-                    .map_err(|error| Reason::Source { fault: format!("{}: {error}", file.name) })?;
+                read_resources(file, patients).map_err(fault)?;
+            } else if file.format == Format::Hl7 {
+                read_messages(file, patients).map_err(fault)?;
             } else if let Some(column) = self.patient_column(file, job) {
                 read_table(file, &column, patients, job).map_err(unreadable)?;
             }
@@ -106,6 +109,28 @@ fn read_resources(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> 
                 known.add_patient(&patient);
             }
         }
+    }
+    Ok(())
+}
+
+fn read_messages(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> {
+    const CHUNK: u64 = 4 << 20;
+    let (mut reader, mut bytes, mut is_last) = (file.open()?, Vec::new(), false);
+    while !is_last {
+        is_last = reader.by_ref().take(CHUNK).read_to_end(&mut bytes)? == 0;
+        let mut messages = medveil_hl7::split(&bytes);
+        // The last message may continue in the next chunk.
+        let rest = messages.pop_if(|_| !is_last).map_or(bytes.len(), |last| last.start);
+        for message in messages.into_iter().map(|range| &bytes[range]) {
+            let mut ids = Reading::open(message, None).map(|it| it.patients()).unwrap_or_default();
+            ids.dedup();
+            if let [id] = &ids[..]
+                && let Some(known) = patients.get_mut(&*identity(id))
+            {
+                known.add_message(message);
+            }
+        }
+        bytes.drain(..rest);
     }
     Ok(())
 }

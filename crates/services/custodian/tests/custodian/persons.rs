@@ -161,6 +161,11 @@ fn an_identity_number_joins_the_records_of_a_mapped_dataset_whether_it_is_mapped
     let ssn = table("ssn", |n| format!("078-05-11{n:02}"));
     assert_eq!(absent_when_mapped(&[("people.csv", &ssn)], rule), [1, 2]);
     let (people, cards) = (table("ward", |_| "B".into()), table("resident_id", identity_number));
+    let message = |id| {
+        format!("MSH|^~\\&|ADT|H|||20250105||ADT^A08|1|P|2.5\rPID|1||{id}{:|>27}\r", "078-05-1120")
+    };
+    let feed = ["P0001", "P0002"].map(message).concat();
+    assert_eq!(absent_when_mapped(&[("people.csv", &people), ("adt.hl7", &feed)], rule), [1, 2]);
     for (unread, expected) in [("cards.csv", &[1, 2][..]), ("guardians.csv", &[1])] {
         let files = [("people.csv", people.as_str()), (unread, cards.as_str())];
         assert_eq!(absent_when_mapped(&files, rule), expected, "{unread}");
