@@ -33,6 +33,8 @@ def test_a_release_waits_until_its_questions_are_answered(visits, key, tmp_path,
     assert not review.questions
     release = plan.apply(data, key=key, schema=review.schema, require_reviewed=True)
     assert release.figures["open_questions"] == 0
+    with pytest.raises(medveil.Refused, match="draft"):
+        plan.apply(data, key=key, schema=review.schema, require_confirmed=True)
 
 
 def test_the_questions_of_a_later_release_are_answered_with_its_key(key, tmp_path):

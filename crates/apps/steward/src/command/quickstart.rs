@@ -20,10 +20,13 @@ pub struct QuickstartArgs {
 }
 
 /// The commands of a first release, as a user would type them.
-const STEPS: [&str; 4] = [
+const STEPS: [&str; 5] = [
     "synth --patients 200 --seed 1 --formats csv --out extract",
     "key new --out hospital.key",
-    "deid extract --plan research-cohort --key hospital.key --out release",
+    "review extract --plan research-cohort --schema dictionary.toml --by quickstart \
+     --set diagnoses.note=remove --confirm all",
+    "deid extract --plan research-cohort --schema dictionary.toml --require-confirmed \
+     --key hospital.key --out release",
     "verify release/receipt.json --raw extract --key hospital.key",
 ];
 

@@ -13,6 +13,7 @@ use medveil_words::Words;
 
 use super::export::{FIELDS, FORMULA, Field};
 use super::{Aspect, Choice, Edit, Entry, Patient, Sheet, SheetError, TableLine};
+use crate::intake::comments;
 
 /// The cells of a row. A column that the file lacks has none.
 struct Row {
@@ -47,11 +48,11 @@ impl Sheet {
             ));
         }
         let (mut edit, titles) = (Edit::unsigned(self), titles());
-        for (row, entry) in &columns {
-            edit.import_join(row, entry).map_err(|error| row.locate(error))?;
-        }
         for (row, table) in tables {
             edit.import_table(row, table).map_err(|error| row.locate(error))?;
+        }
+        for (row, entry) in &columns {
+            edit.import_join(row, entry).map_err(|error| row.locate(error))?;
         }
         for (row, entry) in columns {
             edit.import_column(row, entry, &titles).map_err(|error| row.locate(error))?;
@@ -66,7 +67,7 @@ impl Edit<'_> {
         let shown = shown.and_then(|join| join.parent.as_deref()).unwrap_or_default();
         let parent = row.cells.get(&Field::Joins).filter(|it| header_key(it) != header_key(shown));
         let Some(parent) = parent else { return Ok(()) };
-        self.sign(row.get(Field::ConfirmedBy))?;
+        self.sign(row.signature()?)?;
         self.set_join(&entry.id, Some(parent.as_str()).filter(|parent| !parent.is_empty()))
     }
 
@@ -83,7 +84,7 @@ impl Edit<'_> {
         if !is_changed && (table.status.is_confirmed() || row.get(Field::ConfirmedBy).is_empty()) {
             return Ok(());
         }
-        self.sign(row.get(Field::ConfirmedBy))?;
+        self.sign(row.signature()?)?;
         patient.iter().try_for_each(|patient| self.set_patient(&table.file, patient))?;
         self.confirm_table(&table.file)
     }
@@ -110,7 +111,7 @@ impl Edit<'_> {
         if !is_changed && (entry.status.is_confirmed() || row.get(Field::ConfirmedBy).is_empty()) {
             return Ok(());
         }
-        self.sign(row.get(Field::ConfirmedBy))?;
+        self.sign(row.signature()?)?;
         self.confirm(&entry.id, &choices)?;
         days.iter().try_for_each(|days| self.set_placeholders(&entry.id, days))?;
         reason.map_or(Ok(()), |reason| self.overrule(&entry.id, reason))
@@ -120,6 +121,16 @@ impl Edit<'_> {
 impl Row {
     fn get(&self, field: Field) -> &str {
         self.cells.get(&field).map_or("", String::as_str)
+    }
+
+    fn signature(&self) -> Result<&str, SheetError> {
+        Some(self.get(Field::ConfirmedBy)).filter(|name| !name.is_empty()).ok_or_else(|| {
+            message!(
+                "sheet.no_name",
+                "it differs from the present proposal, but has no name under `Confirmed by`",
+                "该行与当前的建议不同，却未填写“确认人”"
+            )
+        })
     }
 
     fn locate(&self, error: SheetError) -> SheetError {
@@ -133,9 +144,19 @@ fn read_rows(bytes: &[u8]) -> Result<Vec<Row>, SheetError> {
     let open = || {
         let mut file = tempfile::NamedTempFile::new()?;
         file.write_all(bytes)?;
-        List::open(file.path(), MAX_BYTES)
+        // The hidden sheet with the choices is not reported as skipped.
+        let (list, workbooks) = List::collect_workbooks(|| List::open(file.path(), MAX_BYTES));
+        list.map(|list| (list, !workbooks.is_empty() && comments::may_exist(file.reopen())))
     };
-    let list = open().map_err(|error| error.to_message())?;
+    let (list, has_comments) = open().map_err(|error| error.to_message())?;
+    if has_comments {
+        return Err(message!(
+            "sheet.invalid",
+            "it has comments or text boxes, which may qualify an answer; act on them, and delete \
+             them",
+            "文件含有批注或文本框，其中可能有对回答的补充；请处理后删除"
+        ));
+    }
     let mut lines = list.rows();
     let fields = lines.by_ref().take(10).find_map(|(_, cells)| fields(&cells)).ok_or_else(|| {
         message!(

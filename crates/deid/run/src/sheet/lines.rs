@@ -85,15 +85,27 @@ impl Bulk {
 /// A person reads so many lines in a few minutes.
 const MOST_LINES: usize = 70;
 
-/// Counts, dates and categories deserve lines of their own, unless there are too many.
+/// The most columns that share a line because they share a doubt.
+const MOST_DOUBTFUL: usize = 8;
+
+/// Ever denser layouts: the first sort in bulk, and whether columns with one doubt share a line.
+const LAYOUTS: [(Bulk, bool); 5] = [
+    (Bulk::Flags, false),
+    (Bulk::WholeNumbers, false),
+    (Bulk::Dates, false),
+    (Bulk::Categories, false),
+    (Bulk::Categories, true),
+];
+
+/// Uses the loosest layout that fits.
 pub(super) fn group(entries: Vec<(Entry, Option<Bulk>)>, tables: usize) -> Vec<Line> {
-    let fits = |least: &Bulk| {
-        positions(&entries, *least).into_iter().max().unwrap_or(0) + tables < MOST_LINES
+    let fits = |layout: &(Bulk, bool)| {
+        positions(&entries, *layout).into_iter().max().unwrap_or(0) + tables < MOST_LINES
     };
-    let least = [Bulk::Flags, Bulk::WholeNumbers, Bulk::Dates].into_iter().find(fits);
-    let least = least.unwrap_or(Bulk::Categories);
+    let [.., densest] = LAYOUTS;
+    let layout @ (least, _) = LAYOUTS.into_iter().find(fits).unwrap_or(densest);
     let mut lines: Vec<Line> = Vec::new();
-    for (at, (entry, bulk)) in positions(&entries, least).into_iter().zip(entries) {
+    for (at, (entry, bulk)) in positions(&entries, layout).into_iter().zip(entries) {
         match lines.get_mut(at) {
             Some(line) => line.entries.push(entry),
             None => lines.push(Line { bulk: bulk.filter(|it| *it >= least), entries: vec![entry] }),
@@ -112,14 +124,24 @@ pub(super) fn group(entries: Vec<(Entry, Option<Bulk>)>, tables: usize) -> Vec<L
     lines
 }
 
-/// The index of each entry's line, if the sorts from `least` on are confirmed in bulk.
-fn positions(entries: &[(Entry, Option<Bulk>)], least: Bulk) -> Vec<usize> {
+/// The index of each entry's line.
+fn positions(entries: &[(Entry, Option<Bulk>)], (least, joins_doubts): (Bulk, bool)) -> Vec<usize> {
+    let mut doubtful: BTreeMap<_, BTreeMap<String, usize>> = BTreeMap::new();
     let (mut lines, mut positions) = (BTreeMap::new(), Vec::with_capacity(entries.len()));
     for (entry, bulk) in entries {
         let sort = bulk.filter(|bulk| *bulk >= least).ok_or_else(|| {
             let choices: Vec<&str> = entry.choices.iter().map(|choice| choice.name()).collect();
             let concern = (entry.is_disputed, entry.doubts.is_empty());
-            (header_family(&entry.header), choices, &entry.treatment.en, concern)
+            let family = header_family(&entry.header);
+            let name = match entry.doubts.first().filter(|_| joins_doubts) {
+                Some(doubt) => {
+                    let families = doubtful.entry((&doubt.en, choices.clone())).or_default();
+                    let next = families.len();
+                    (doubt.en.clone(), *families.entry(family).or_insert(next) / MOST_DOUBTFUL)
+                }
+                None => (family, 0),
+            };
+            (name, choices, &entry.treatment.en, concern)
         });
         let next = lines.len();
         positions.push(*lines.entry((sort, &entry.status)).or_insert(next));

@@ -102,7 +102,8 @@ pub struct JoinLine {
 #[derive(Clone, Serialize)]
 #[non_exhaustive]
 pub struct Line {
-    /// `None` for namesakes and numbered siblings, which have the same choices.
+    /// `None` for columns with the same choices: namesakes, numbered siblings, or those with one
+    /// doubt.
     pub bulk: Option<Bulk>,
     pub entries: Vec<Entry>,
 }

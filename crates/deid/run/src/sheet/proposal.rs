@@ -29,6 +29,7 @@ impl Sheet {
     pub fn new(request: &Request<'_>, job: &Job<'_>) -> Result<Sheet, DatasetError> {
         let record = StudyRecord::open(request)?;
         let mut sources = crate::prepare::for_run(request, job)?;
+        let unreadable = sources.take_unreadable();
         let (Decision { model, findings, fitted }, samples) =
             pipeline::propose(request, &mut sources, record.as_ref(), job)?;
         let (sources, preview) =
@@ -47,6 +48,7 @@ impl Sheet {
             parents: parents(model.tables()),
         };
         let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
+        notes.extend(unreadable.iter().map(|(file, reason)| Words::from(reason.located(file))));
         for (at, table) in model.tables().iter().enumerate() {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));

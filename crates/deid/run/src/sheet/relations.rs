@@ -68,6 +68,11 @@ impl Edit<'_> {
                     "`{id}` 不能与自身关联"
                 ));
             }
+            // The codes of a code list join as they are. Pseudonyms would destroy them.
+            Some(parent)
+                if self.tables[parent.place.0].reference
+                    && !self.is_link(child)
+                    && [child, parent.place].iter().all(|it| !is_identifier(self.column(*it))) => {}
             Some(parent) => {
                 self.ensure_key(parent.place);
                 // The columns that reference the child follow it.

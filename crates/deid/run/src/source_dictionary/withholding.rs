@@ -1,13 +1,16 @@
 //! Keeps what nobody has confirmed out of a release.
 
+use std::collections::BTreeSet;
+
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::{Report, Warning};
 use medveil_schema::{Inference, Schema};
 use medveil_words::{Text, Words, words};
 
-use super::{Fitted, Novelty, is_closed};
+use super::{Fitted, Novelty, is_closed, series};
 use crate::check::Findings;
 use crate::error::DatasetError;
+use crate::formats::Format;
 use crate::request::Request;
 use crate::source::{Source, Sources};
 
@@ -20,6 +23,7 @@ impl Fitted {
         sources: &mut Sources,
         inference: &mut Inference,
     ) -> Result<Vec<String>, DatasetError> {
+        self.refuse_misread(&sources.files)?;
         let Some(first) = self.unseen_tables.keys().next() else { return Ok(Vec::new()) };
         if self.describes_nothing() {
             return Err(invalid(message!(
@@ -52,6 +56,21 @@ impl Fitted {
             names.push(source.name);
         }
         Ok(names)
+    }
+
+    /// A confirmed table that is taken for a note would leave without its entry, or be emptied.
+    fn refuse_misread(&self, sources: &[Source]) -> Result<(), DatasetError> {
+        let name = |file: &str| (series(file), file.rsplit('.').next().map(str::to_lowercase));
+        let missing: BTreeSet<_> = self.missing.iter().map(|file| name(file)).collect();
+        let mut notes =
+            sources.iter().filter(|it| it.format == Format::Text).map(Source::input_name);
+        notes.find(|file| missing.contains(&name(file))).map_or(Ok(()), |file| {
+            Err(invalid(message!(
+                "schema.no_table",
+                "{file} is confirmed as a table, but is read as a note; give its --delimiter",
+                "{file} 已确认为表，却被当作病历文本读取；请用 --delimiter 指定分隔符"
+            )))
+        })
     }
 
     /// Whether the dictionary is confirmed, but for none of the export's tables.
@@ -102,9 +121,9 @@ impl Fitted {
 
 /// Leaves out the tables that a repeated run had withheld: its schema lacks them.
 pub(crate) fn withhold_as_recorded(request: &Request<'_>, schema: &Schema, sources: &mut Sources) {
-    let is_confirmed = schema.tables().iter().any(is_closed);
-    if is_confirmed && request.settled.is_empty() {
-        sources.files.retain(|it| it.format.table().is_none() || schema.table(&it.name).is_some());
+    if schema.tables().iter().any(is_closed) && !request.is_partial() {
+        let is_listed = |source: &Source| schema.table(&source.name).is_some();
+        sources.files.retain(|it| it.format.table().is_none() || it.as_stored || is_listed(it));
     }
 }
 

@@ -11,7 +11,7 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::MasterKey;
 use medveil_report::Warning;
 use medveil_run::sheet::{Aspect, Choice, Edit, Patient, Sheet, SheetError, Status, Values};
-use medveil_run::{DatasetError, Released, Run, RunOptions};
+use medveil_run::{DatasetError, Released, Rerun, Run, RunOptions, key_file};
 use medveil_schema::Schema;
 
 use crate::common::runs::job;
@@ -208,6 +208,10 @@ fn new_and_changed_columns_and_tables_are_withheld_and_named() {
     );
     assert!(["score", "arm"].iter().all(|header| source.released("patients", header).is_empty()));
     assert!(!source.path("out/labs.csv").exists());
+    let (inputs, key) = (&[source.path("in")], &key_file::read(&source.path("key")).unwrap());
+    let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+    let (receipt, never) = (source.path("out/receipt.json"), AtomicBool::new(false));
+    assert!(medveil_run::verify(&receipt, Some(&rerun), &job(&never)).unwrap().holds());
     assert_eq!(source.sheet().entry("patients.score").unwrap().status, Status::Changed);
 
     source.answer(|edit| edit.confirm("patients.arm", &[choice("keep")])).unwrap();
@@ -254,6 +258,19 @@ fn a_standard_confirms_only_the_columns_whose_values_fit() {
     let open = sheet.entries().filter(|entry| !entry.status.is_confirmed());
     assert_eq!(BTreeSet::from_iter(open.map(|it| &*it.header)), ["range_low", "site"].into());
     assert!(sheet.tables[0].status.is_confirmed());
+}
+
+#[test]
+fn an_objection_is_shown_on_its_line_until_it_is_overruled() {
+    let mut source = Source::empty();
+    source.write("patients", "patient_id,phone,zq", |n| {
+        format!("P{},617-555-{1},555{1}", 40_100 + 7 * n, 1000 + n * 271 % 8999)
+    });
+    source.answer(|it| it.confirm("patients.zq", &[choice("code"), choice("keep")])).unwrap();
+    source.confirm_rest();
+    assert!(source.sheet().lines[0].first().is_disputed && source.release().is_err());
+    source.answer(|edit| edit.overrule("patients.zq", "invented numbers")).unwrap();
+    assert!(source.sheet().is_confirmed() && source.release().is_ok());
 }
 
 #[test]

@@ -51,17 +51,25 @@ pub(super) fn line(number: usize, line: &Line, console: &Console) -> String {
     block(&title, &line.first().status, &rows, console)
 }
 
-/// Columns with the same choices. Each that may identify shows its own values.
+/// Columns with the same choices. Each doubtful one shows its own values.
 pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> String {
     let (first, language) = (&entries[0], console.language());
     let mut rows = Vec::from_iter(first.label.clone());
-    let shown = entries.iter().take(if first.needs_answer { entries.len() } else { 1 });
-    rows.extend(shown.map(|entry| examples(entry, console)));
+    match entries {
+        [_, _, ..] if !first.doubts.is_empty() => {
+            rows.extend(
+                entries.iter().map(|it| format!("{}: {}", it.header, examples(it, console))),
+            );
+        }
+        _ => rows.push(examples(first, console)),
+    }
     let choices = first.choices.iter().filter(|choice| !choice.is_usual()).map(|choice| {
         let title = choice.title().in_language(language);
         match choice.aspect() {
-            Aspect::KnownAs => console
-                .say(format!("known to {}", title.to_lowercase()), format!("{title}可能知道")),
+            Aspect::KnownAs => console.say(
+                format!("who could know: {}", title.to_lowercase()),
+                format!("知情者：{title}"),
+            ),
             _ => title.to_owned(),
         }
     });

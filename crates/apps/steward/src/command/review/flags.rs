@@ -37,12 +37,12 @@ pub(super) fn join(edit: &mut Edit<'_>, id: &str, parent: &str) -> Result<(), Sh
 
 fn relate(sheet: &Sheet, args: &ReviewArgs, by: &str) -> Result<Schema, SheetError> {
     let mut edit = sheet.edit(by)?;
-    for (id, parent) in pairs(&args.join, sheet)? {
-        join(&mut edit, id, parent)?;
-    }
     for (table, patient) in pairs(&args.patient, sheet)? {
         edit.set_patient(table, &Patient::from_name(patient))?;
         edit.confirm_table(table)?;
+    }
+    for (id, parent) in pairs(&args.join, sheet)? {
+        join(&mut edit, id, parent)?;
     }
     edit.finish()
 }
