@@ -100,9 +100,13 @@ impl<'a> Row<'a> {
     fn examples(&self, look: &Look) -> Markup {
         let round = |at: usize| self.entries.iter().filter_map(move |entry| entry.examples.get(at));
         html! {
-            ul .values {
-                @for example in (0..MAX_EXAMPLES).flat_map(round).take(MAX_EXAMPLES) {
-                    li { (pair(look, example)) }
+            @if self.entries.len() > 1 && !self.entries[0].doubts.is_empty() {
+                (self.members(look))
+            } @else {
+                ul .values {
+                    @for example in (0..MAX_EXAMPLES).flat_map(round).take(MAX_EXAMPLES) {
+                        li { (pair(look, example)) }
+                    }
                 }
             }
             small { (look.text(&self.entries[0].treatment)) }
@@ -110,7 +114,7 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// Every column of a bulk row, so that none is confirmed unseen.
+    /// Every column of a bulk or doubtful row, so that none is confirmed unseen.
     fn members(&self, look: &Look) -> Markup {
         html! { ul .values { @for entry in self.entries { li {
             bdi { (entry.id) } (look.say(": ", "："))

@@ -144,6 +144,11 @@ impl Samples {
         self.table(file)[column].distinct
     }
 
+    /// The number of sampled rows in which a column has a value.
+    pub(crate) fn filled(&self, file: &str, column: usize) -> usize {
+        filled(&self.table(file)[column]).count()
+    }
+
     pub(crate) fn is_unique(&self, file: &str, column: usize) -> bool {
         self.table(file)[column].values.is_unique
     }

@@ -85,8 +85,9 @@ impl<'a> Edit<'a> {
         let mut answer = self.answers.get(&entry.place).cloned().unwrap_or_default();
         answer.choices.extend(given);
         answer.choices.retain(|aspect, choice| entry.choice(*aspect) != Some(*choice));
-        let is_answered =
-            [Aspect::Leaves, Aspect::Meaning].iter().any(|it| answer.choices.contains_key(it));
+        let is_answered = [Aspect::Leaves, Aspect::Meaning, Aspect::Precision]
+            .iter()
+            .any(|it| answer.choices.contains_key(it));
         if entry.needs_answer && !is_answered && !self.related.contains(&entry.place) {
             return Err(message!(
                 "sheet.unanswered",

@@ -8,13 +8,14 @@ use std::io::{Seek, Write};
 
 use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::error::TableError;
-use medveil_deid_core::extract::Extract;
+use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
 use medveil_errors::io_error;
 use medveil_schema::{Cells, Schema, Table};
 use medveil_table::{Beside, Csv, Dialect, Hints, Protection, TableFormat, Terms};
+use medveil_words::{Words, words};
 
 use super::Example;
 use crate::check::Samples;
@@ -75,6 +76,17 @@ impl Preview {
             rows.take(EXAMPLES).map(example).collect()
         };
         ((0..table.columns.len()).map(examples).collect(), error)
+    }
+
+    /// What the examples of a table have shown against its confirmed entries, by header.
+    pub(super) fn objections(&self, file: &str) -> BTreeMap<String, Words> {
+        let notices = self.study.extract().into_iter().flat_map(|extract| extract.notices(file));
+        let objection = |(header, notice, _): (String, Notice, u64)| {
+            let Notice::Contradiction(kind) = notice else { return None };
+            let title = kind.title().zh;
+            Some((header, words!("has a value of the kind `{kind}`", "含有“{title}”")))
+        };
+        notices.filter_map(objection).collect()
     }
 
     /// The released rows, with empty cells for dropped rows and columns.

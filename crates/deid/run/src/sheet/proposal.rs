@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::action::Change;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::Coded;
@@ -53,8 +54,10 @@ impl Sheet {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
             tables.push(proposer.table(at, &examples));
+            let objections = preview.objections(&table.file);
             let columns = examples.into_iter().enumerate();
-            entries.extend(columns.map(|(column, it)| proposer.entry((at, column), it)));
+            entries
+                .extend(columns.map(|(column, it)| proposer.entry((at, column), it, &objections)));
         }
         let (lines, mut by_id) = (lines::group(entries, tables.len()), BTreeMap::new());
         for (line, entries) in lines.iter().map(|line| &line.entries).enumerate() {
@@ -161,7 +164,12 @@ impl<'a> Proposer<'a> {
         })
     }
 
-    fn entry(&self, place: Place, examples: Vec<Example>) -> (Entry, Option<Bulk>) {
+    fn entry(
+        &self,
+        place: Place,
+        examples: Vec<Example>,
+        objections: &BTreeMap<String, Words>,
+    ) -> (Entry, Option<Bulk>) {
         let (table, file) = (&self.models[place.0], &self.names[place.0].0);
         let model = &table.columns[place.1];
         let handling = Handling::new(self.request.plan, table, model);
@@ -176,10 +184,16 @@ impl<'a> Proposer<'a> {
         let is_exposed = handling.is_readable && distinct > 0 && !status.is_confirmed();
         let is_rare = !table.reference && self.samples.is_rare(&table.file, place.1);
         let suspicion = suspicion(model, &forms, is_rare).filter(|_| is_exposed);
+        let is_stamp = handling.change == Change::Shifted
+            && distinct == 1
+            && !model.export_stamp
+            && self.samples.filled(&table.file, place.1) >= MANY_ROWS;
+        let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then_some(ONE_DAY));
+        let objection = objections.get(&model.name).filter(|_| model.is_confirmed_by_person());
         let may_leak = doubt.is_some_and(|it| matches!(it.subject, Subject::Leak | Subject::Join));
         let needs_answer = suspicion.is_some() || is_exposed && may_leak;
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
-        let evidence = doubt.map(|doubt| doubt.in_input(self.sources));
+        let evidence = doubt.map(|doubt| doubt.in_input(self.sources)).or(objection.cloned());
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
@@ -190,7 +204,8 @@ impl<'a> Proposer<'a> {
             doubts: Vec::from_iter(evidence.or(suspicion.map(Words::from))),
             needs_answer,
             is_disputed: model.overruled.is_none()
-                && doubt.is_some_and(|doubt| doubt.subject == Subject::Objection),
+                && (objection.is_some()
+                    || doubt.is_some_and(|it| it.subject == Subject::Objection)),
             overruled: model.overruled.clone(),
             placeholders: model.placeholders.iter().cloned().collect(),
             status,
@@ -256,6 +271,12 @@ fn names(tables: &[Table], sources: &[Source]) -> Vec<(String, String)> {
     files().map(|file| (file.to_owned(), name(file).to_owned())).collect()
 }
 
+const MANY_ROWS: usize = 20;
+
+const ONE_DAY: Text = Text::new(
+    "has one date for all patients, which reveals their shifts; it may be the time of the export",
+    "所有患者的日期相同，会暴露各自的平移量；可能是导出时间",
+);
 const FOREIGN: Text = Text::new(
     "the source dictionary describes none of these tables; it may be that of another source",
     "源数据字典与这些表均不对应，可能属于其他数据源",

@@ -73,6 +73,10 @@ impl Fitted {
         if is_confirmed {
             own.keep_removals(&earlier);
         } else {
+            if earlier.describes_nothing() {
+                // One key and plan may serve several sources. This one is released as a draft.
+                earlier = earlier.into_removals();
+            }
             earlier.override_with(own);
             own = earlier;
         }
@@ -183,6 +187,14 @@ impl Fitted {
         }
     }
 
+    fn into_removals(mut self) -> Fitted {
+        self.tables.retain(|_, table| {
+            table.columns.retain(|column| column.remove);
+            !table.columns.is_empty()
+        });
+        Fitted { tables: self.tables, ..Fitted::default() }
+    }
+
     fn keep_removals(&mut self, earlier: &Fitted) {
         for (file, table) in &mut self.tables {
             let old = earlier.tables.get(file).into_iter().flat_map(|table| &table.columns);
@@ -211,7 +223,7 @@ impl Fitted {
                         old.remove |= column.remove;
                     }
                     Some(old) => *old = column,
-                    None if column.reviewed => {
+                    None if column.reviewed || table.confirmed_by.is_none() => {
                         self.unseen_columns.remove(&(file.clone(), column.name.clone()));
                         table.columns.push(column);
                     }

@@ -247,6 +247,17 @@ fn the_dictionary_of_another_source_is_refused() {
 }
 
 #[test]
+fn another_source_under_the_same_key_is_a_draft() {
+    let mut source = Source::confirmed();
+    source.release().unwrap();
+    fs::remove_file(source.path("in/visits.csv")).unwrap();
+    source.write("patients", "mrn,sex,weight", |n| format!("{},F,7{n}.5", 500_100 + n));
+    source.dictionary = Schema::default();
+    assert!(source.sheet().entries().all(|entry| entry.status == Status::Open));
+    assert!(matches!(source.release(), Err(DatasetError::Refused { .. })));
+}
+
+#[test]
 fn a_standard_confirms_only_the_columns_whose_values_fit() {
     let source = Source::empty();
     source.write(
