@@ -90,3 +90,13 @@ task("hospital", "a hospital's overview begins with its own flows", async ({ act
   await u.within(["latest: ", "最近一次："]).see([/First People's Hospital/, /第一人民医院/]);
   assert.doesNotMatch(await u.text(), /Open alerts|待处理预警/);
 });
+
+task("verdict", "a regulator reads a release's verdict and all that left", async ({ actAs }) => {
+  const u = await actAs("regulator");
+  await u.page.goto(new URL("/releases", u.page.url()).href);
+  const known = u.scope.locator("tr", { hasText: /one visit|一次就诊/ });
+  await known.last().locator("a").first().click();
+  await u.see(["Someone who knows demographics and one visit", "若掌握人口学信息和一次就诊"]);
+  assert.match(await u.scope.locator(".manifest").innerText(), /(Haibin|海滨)[^]+diagnosis_code/);
+  assert.doesNotMatch(await u.text(), /Draft|草稿/);
+});
