@@ -15,7 +15,7 @@ use medveil_ledger::{
 };
 use medveil_protocol::{Event, List, Record};
 use medveil_report::knowledge;
-use medveil_words::Text;
+use medveil_words::{Text, words};
 use tokio::time::Instant;
 
 use super::{
@@ -254,7 +254,12 @@ async fn assumed_knowledge(visit: &Visit, context: &Context, figures: &Figures) 
 
 /// What a figure of the ledger assumes. Of a draft's range, it is the lower end.
 pub(super) fn assuming(look: &Look, knows: Text) -> String {
-    format!("{}{}", look.say("if the recipient knows only ", "假定接收方仅掌握"), look.text(&knows))
+    let Text { en, zh } = knows;
+    words!(
+        "if the recipient knows only {en}, in recognised columns",
+        "假定接收方仅掌握已识别各列中的{zh}"
+    )
+    .into_language(look.language)
 }
 
 fn figures(look: &Look, figures: &Figures, knows: Text) -> Markup {
