@@ -431,6 +431,13 @@ fn with_schema(mut utility: Value, study: &Study) -> Value {
         let mut bare = table.clone();
         bare.file.clear();
         bare.columns.iter_mut().for_each(|column| column.label = None);
+        // The name of the person who confirmed stays in the hospital, where a patient may share it.
+        let confirmers = bare.columns.iter_mut().map(|column| &mut column.confirmed_by);
+        for name in confirmers.chain([&mut bare.confirmed_by]).flatten() {
+            if !name.trim().is_empty() && !name.starts_with("standard:") {
+                "steward".clone_into(name);
+            }
+        }
         let model = serde_json::json!(bare);
         let first = *firsts.entry(model.to_string()).or_insert(table.file.as_str());
         utility[&table.file]["schema"] = if first == table.file { model } else { first.into() };

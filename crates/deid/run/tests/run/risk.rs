@@ -77,9 +77,9 @@ impl Release {
         let receipt = Receipt::parse(&self.text("out/receipt.json")).unwrap();
         let mut tables = receipt.schema().unwrap().tables().to_vec();
         for table in &mut tables {
-            table.confirmed_by = Some("Steward".into());
+            table.confirmed_by = Some("Ada Quill".into());
             for column in &mut table.columns {
-                column.confirmed_by = Some("Steward".into());
+                column.confirmed_by = Some("Ada Quill".into());
                 if demographics.contains(&column.name.as_str()) {
                     column.known_as = Some(KnownAs::Demographic);
                 }
@@ -476,4 +476,13 @@ fn safe_harbor_removes_days_since_a_calendar_day_and_keeps_durations() {
         let rows = Release::of_tables("hipaa-safe-harbor", table).rows("out/patients.csv");
         assert!(rows.iter().all(|row| row[2].is_empty() == is_date), "{header}");
     }
+}
+
+#[test]
+fn a_steward_may_have_the_name_of_a_patient() {
+    let table = look_alikes("patient_name", |n| ["Ada Quill", "Tom Ashby"][n as usize % 2].into());
+    let release = Release::of_tables("research-cohort", table).confirmed(&[]);
+    assert!(!release.conclusion.is_draft() && !release.text("out/receipt.json").contains("Quill"));
+    let (home, cancelled) = (release.home.path(), AtomicBool::new(false));
+    runs::prove(&[home.join("raw")], &home.join("out"), &runs::job(&cancelled));
 }
