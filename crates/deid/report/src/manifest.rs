@@ -6,7 +6,7 @@ use std::ops::Not;
 use medveil_deid_core::assess::{Measurement, PatientCount};
 use serde::{Deserialize, Serialize};
 
-use crate::treated::{Treatment, short_name, table_name};
+use crate::treated::{Treatment, table_name};
 use crate::{Conclusion, FileReport, Item, Report};
 
 /// The parts of `report.json` by which people decide on a release.
@@ -38,7 +38,7 @@ pub struct ManifestEntry {
     pub is_table: bool,
     /// `None` for a reader who must not learn exact sizes.
     pub records: Option<u64>,
-    /// The columns that leave with values. For other formats, what the rules have matched.
+    /// The columns that leave with values. Other formats than tables leave as whole records.
     pub columns: Vec<ManifestColumn>,
 }
 
@@ -54,16 +54,16 @@ pub struct ManifestColumn {
 impl Manifest {
     /// It needs the steward's report, because the counts in a release are rounded.
     pub(crate) fn new(report: &Report, measurement: Option<&Measurement>) -> Manifest {
-        let (mut contents, mut positions) = (Vec::new(), BTreeMap::new());
+        let (mut contents, mut positions) = (Vec::<ManifestEntry>::new(), BTreeMap::new());
         for file in report.files.iter().filter(|file| file.has_output()) {
             let unconfirmed = measurement.and_then(|all| all.unconfirmed.columns.get(&file.path));
-            let columns = leaving_columns(file, unconfirmed);
-            let key = (&file.format, table_name(file).map(|_| columns.clone()));
-            let at = *positions.entry(key).or_insert_with(|| {
-                contents.push(ManifestEntry::default());
-                contents.len() - 1
-            });
-            contents[at].add(file, columns);
+            let columns = table_name(file).map(|_| leaving_columns(file, unconfirmed));
+            let at = *positions.entry((&file.format, columns.clone())).or_insert(contents.len());
+            match contents.get_mut(at) {
+                Some(entry) => entry.files.push(file.path.clone()),
+                None => contents.push(ManifestEntry::new(&file.path, columns)),
+            }
+            *contents[at].records.get_or_insert(0) += file.records_out;
         }
         let patients = measurement.and_then(|measurement| measurement.patients);
         Manifest { recipient: None, purpose: None, patients, contents }
@@ -85,15 +85,6 @@ impl ManifestEntry {
             .for_each(|column| groups.entry(column.treatment).or_default().push(column));
         groups.into_iter().rev()
     }
-
-    fn add(&mut self, file: &FileReport, mut columns: Vec<ManifestColumn>) {
-        self.is_table = table_name(file).is_some();
-        self.files.push(file.path.clone());
-        *self.records.get_or_insert(0) += file.records_out;
-        let mut listed: BTreeSet<_> = self.columns.iter().cloned().collect();
-        columns.retain(|column| listed.insert(column.clone()));
-        self.columns.append(&mut columns);
-    }
 }
 
 impl ManifestColumn {
@@ -108,13 +99,8 @@ fn leaving_columns(
     unconfirmed: Option<&BTreeSet<String>>,
 ) -> Vec<ManifestColumn> {
     let column = |item: &Item| {
-        let name = match table_name(file) {
-            Some(_) => item.place.clone(),
-            None if item.place.contains(" | ") => short_name(&item.place) + " …",
-            None => short_name(&item.place),
-        };
         let is_unconfirmed = unconfirmed.is_some_and(|names| names.contains(&item.place));
-        ManifestColumn::new(name, Treatment::new(file, item)?, is_unconfirmed)
+        ManifestColumn::new(item.place.clone(), Treatment::new(file, item)?, is_unconfirmed)
     };
     file.items.iter().filter_map(column).collect()
 }

@@ -51,7 +51,7 @@ pub(crate) fn table_name(file: &FileReport) -> Option<&str> {
 }
 
 /// A column's name, or the element that a FHIR rule is about.
-pub(crate) fn short_name(place: &str) -> String {
+fn short_name(place: &str) -> String {
     let Some(paths) = place.strip_prefix("fhir ") else { return place.to_owned() };
     let path = paths.split(" | ").next().unwrap_or(paths);
     path.replace("nodesByType('", "").replace("')", "")

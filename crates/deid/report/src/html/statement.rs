@@ -74,7 +74,7 @@ fn row(entry: &ManifestEntry, say: Say<'_>) -> Markup {
     let files: Vec<&str> = entry.files.iter().map(String::as_str).collect();
     html! { tr {
         td { div .name {
-            (names(&files, 3))
+            (names(&files, 8))
             @if let Some(records) = entry.records.map(count) {
                 " " small {
                     (say(&counted(&records, "record", "records"), &format!("{records} 条记录")))
@@ -90,8 +90,11 @@ fn row(entry: &ManifestEntry, say: Say<'_>) -> Markup {
                     @if column.unconfirmed { "†" }
                 }
             } }
-            @if entry.columns.is_empty() {
-                (say("The records, as the plan leaves them", "按方案处理后的记录"))
+            @if !entry.is_table {
+                (say(
+                    "Whole records with their clinical content, less what the plan removes",
+                    "含临床内容的完整记录，方案删除的部分除外",
+                ))
             }
         } }
     } }

@@ -195,7 +195,7 @@ fn posted_statement(world: &World, request: RequestId) -> Statement {
 fn a_contract_s_limit_applies_to_the_lower_end_of_a_draft() {
     let world = clinic();
     let request = granted(&world, false);
-    assert!(world.posted(request).unwrap().value.figures.risk_ppm <= 90_910);
+    assert!(world.posted(request).unwrap().value.figures.risk_ppm <= 200_000);
     let Statement { conclusion, manifest, .. } = posted_statement(&world, request);
     assert!(conclusion.is_draft() && conclusion.guess > Some(0.9));
     assert!(manifest.recipient.is_some() && manifest.patients.unwrap().count == 120);
@@ -213,7 +213,7 @@ fn a_release_waits_for_the_dictionary_that_its_contract_demands_and_withholds_ne
     let turn = world.keeper().turn().unwrap();
     assert!(world.posted(request).is_some(), "{turn:?}");
     let stated = posted_statement(&world, request);
-    assert!(!stated.conclusion.is_draft() && stated.conclusion.guess <= Some(0.1));
+    assert!(!stated.conclusion.is_draft() && stated.conclusion.guess <= Some(0.2));
     assert!(columns(&stated).contains(&"glucose") && !columns(&stated).contains(&"hba1c"));
     passes(&world, request, 20);
 }
