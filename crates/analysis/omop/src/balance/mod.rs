@@ -34,8 +34,8 @@ pub(crate) struct Account {
     pub(crate) filled: BTreeSet<String>,
     /// The columns that a rule reads, by their [`sql_name`].
     pub(crate) read: BTreeSet<String>,
-    /// The rules whose `where` applies to it.
-    pub(crate) filters: BTreeSet<String>,
+    /// For each rule with a `where`, the rows that it excludes.
+    pub(crate) filters: BTreeMap<String, u64>,
 }
 
 /// What has become of each table of a source. Its counts and names stay with the hospital.
@@ -51,7 +51,7 @@ struct TableBalance {
     #[serde(flatten)]
     totals: Totals,
     reasons: BTreeMap<Fate, u64>,
-    filters: BTreeSet<String>,
+    filters: BTreeMap<String, u64>,
     unread_columns: Vec<String>,
     /// The losses that exceed what the mapping accepts.
     unaccepted: Vec<Outcome>,
@@ -131,6 +131,14 @@ impl TableBalance {
 
     fn lines(&self, name: &str) -> Vec<Message> {
         let mut lines = self.counts(name);
+        let by_all = self.reasons.get(&Fate::Filtered).copied().unwrap_or(0);
+        for (rule, count) in self.filters.iter().filter(|(_, count)| **count > by_all) {
+            lines.push(phrase!(
+                "  left to other rules by `where` of {rule}: {}",
+                "  不满足 {rule} 的 `where`，仅由其他规则读取：{}",
+                count - by_all
+            ));
+        }
         if self.files.len() > 1 || self.unread_columns.is_empty() && self.is_unread() {
             let files = Some(list(&self.files)).filter(|files| !files.is_empty());
             lines.extend(files.map(|files| phrase!("  files: {files}", "  文件：{files}")));
@@ -154,7 +162,7 @@ impl TableBalance {
             let sign = if at == 0 { "=" } else { "+" };
             sum = phrase!("{sum} {sign} {count} {}", "{sum} {sign} {count} 行{}", outcome.title());
         }
-        let filters = list(&self.filters);
+        let filters = list(self.filters.keys());
         let reasons = self.reasons.iter().filter_map(|(fate, count)| {
             let (outcome, reason) = (fate.outcome().title(), fate.reason(&filters)?);
             Some(phrase!("  {outcome}, {reason}: {count}", "  {outcome}（{reason}）：{count}"))

@@ -102,7 +102,9 @@ impl Statement {
         }
         for (at, ((name, _), fates)) in self.tables.iter().zip(&fates).enumerate() {
             let account = accounts.entry(name.clone()).or_default();
-            account.filters.extend(self.is_filtered.then(|| place.to_owned()));
+            if let Some(count) = fates.counts(account.rows).get(&Fate::Filtered) {
+                account.filters.insert(place.to_owned(), *count);
+            }
             database.each_row(
                 &format!("SELECT _rowid_ FROM {}", quoted(name)),
                 job,

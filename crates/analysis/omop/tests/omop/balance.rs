@@ -37,6 +37,16 @@ fn a_join_states_its_losses_whichever_table_comes_first() {
 }
 
 #[test]
+fn a_filter_is_stated_even_if_another_rule_maps_its_rows() {
+    let rule = "visit = [{ from = 'people', person = 'id', date = 'born', where = 'born < 1970' }]";
+    let said = Hospital::new().map(rule).unwrap();
+    assert!(
+        said.contains("2 mapped\n  left to other rules by `where` of [[visit]] 1: 1"),
+        "{said}"
+    );
+}
+
+#[test]
 fn a_loss_stops_a_mapping_until_it_is_accepted() {
     let (hospital, earlier) = (hospital(), format!("{PERSONS}{JOINED}"));
     assert!(hospital.mapped(&earlier).unwrap().balance.check_accepted().is_err());

@@ -70,13 +70,24 @@ fn sorted(hospital: &Hospital, table: &str, columns: &str) -> Vec<String> {
     rows
 }
 
+/// The concept and the length of each era. The plan has shifted their dates.
+fn eras(hospital: &Hospital, domain: &str) -> Vec<String> {
+    let columns = format!("{domain}_concept_id {domain}_era_start_date {domain}_era_end_date");
+    let describe = |row: &String| {
+        let cells = Vec::from_iter(row.split(','));
+        let day = |at: usize| medveil_identifiers::value::date(cells[at]).unwrap().day_number();
+        format!("{}: {} days", cells[0], day(2) - day(1))
+    };
+    sorted(hospital, &format!("{domain}_era"), &columns).iter().map(describe).collect()
+}
+
 #[test]
 fn a_code_gives_a_row_in_the_table_of_each_of_its_concepts() {
     let facts = "id,day,code\nA1,2024-01-02,E11.2\nA2,2024-01-03,Z83.3\n";
     let hospital = pooled("condition", "system = 'ICD10'", facts);
     let rows = |table, columns| sorted(&hospital, table, columns);
     assert_eq!(rows("condition_occurrence", "condition_concept_id"), ["102", "103"]);
-    assert_eq!(rows("condition_era", "condition_era_end_date"), ["2024-01-03"; 2]);
+    assert_eq!(eras(&hospital, "condition"), ["102: 1 days", "103: 1 days"]);
     assert_eq!(rows("observation", "observation_concept_id value_as_concept_id"), ["202,102"]);
     assert_eq!(rows("cdm_source", "cdm_version"), ["5.4"]);
 }
@@ -87,10 +98,8 @@ fn exposures_up_to_thirty_days_apart_are_one_era_of_their_ingredient() {
                  A1,2024-03-16,7002,2\n";
     let hospital = pooled("drug", "system = 'RxNorm'\ndays = 'days'", facts);
     assert_eq!(sorted(&hospital, "drug_exposure", "days_supply"), ["10", "2", "5"]);
-    assert_eq!(
-        sorted(&hospital, "drug_era", "drug_concept_id drug_era_end_date drug_exposure_count"),
-        ["302,2024-02-14,2", "302,2024-03-17,1"]
-    );
+    assert_eq!(eras(&hospital, "drug"), ["302: 43 days", "302: 1 days"]);
+    assert_eq!(sorted(&hospital, "drug_era", "drug_exposure_count gap_days"), ["1,0", "2,30"]);
 }
 
 #[test]
