@@ -98,9 +98,18 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     )
     plan, tables = medveil.Plan("research-cohort"), {"visits": table}
     release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
+    # Otherwise the second run would only keep the labels of the first.
+    shutil.rmtree(f"{key}.studies")
     single = plan.apply(tables, key=key)
     assert_same(release, single)
     assert 0 < single.figures["conclusion"]["lower_guess"] <= 0.2
+
+    newcomer = pyarrow.table({"patient_id": ["P999999"], "sex": ["F"], "age": [40]})
+    later = {"visits": pyarrow.concat_tables([table, newcomer])}
+    second = medveil.spark.deidentify(frames(later), plan, key, out=tmp_path / "second")
+    assert second.figures["delivery"]["waiting"] == 1
+    rows = written(second.folder / "visits.parquet").sort_by("patient_id")
+    assert rows == single.tables["visits"].sort_by("patient_id")
 
 
 def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled, key, tmp_path):

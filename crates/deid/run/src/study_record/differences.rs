@@ -8,6 +8,7 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Message, phrase};
 use medveil_schema::{Column, ValueType};
+use medveil_table::LocalRecoding;
 use medveil_words::Words;
 
 use super::choices::{Choices, UsedPlan, conflict, patient_column};
@@ -92,9 +93,9 @@ fn of_patient_keys(
                 found.push(phrase!(
                     "{new} identifies patients here, but {old} did in an earlier release of the \
                      study; unless both hold the same numbers, pseudonyms and date shifts differ, \
-                     and the releases do not join (docs/guides/studies.md)",
+                     and the releases do not join (docs/study-record.md)",
                     "本次以 {new} 识别患者，而本研究此前的发布以 {old} 识别；除非两列编号相同，\
-                     否则假名和日期平移量不同，两次发布无法关联（docs/guides/studies.zh-CN.md）"
+                     否则假名和日期平移量不同，两次发布无法关联（docs/study-record.zh-CN.md）"
                 ));
             }
         }
@@ -240,15 +241,21 @@ pub(super) fn of_plan_version(
         ));
     }
     used.next()?;
-    let newest = builtin::find(plan)?.plan().head.version;
+    let newest = builtin::find(plan)?.plan();
+    let and_labels = match LocalRecoding::frozen_class_size(&newest) {
+        Some(_) => phrase!(
+            " --earlier LAST_RELEASE, which also freezes that release's labels",
+            " --earlier 上次的发布包，其标签也将就此固定"
+        ),
+        None => Message::verbatim(""),
+    };
+    let newest = newest.head.version;
     (newest > *version).then(|| {
         phrase!(
             "the study stays on {plan}@{version}, so that its releases join; to get the \
-             corrections of leaks and losses, run once with --plan {plan}@{newest} --earlier \
-             LAST_RELEASE",
+             corrections of leaks and losses, name {plan}@{newest}{and_labels}",
             "为使各次发布能够关联，本研究沿用 {plan}@{version}；\
-             如需采用对泄露和损失的修正，请用 --plan {plan}@{newest} --earlier 上次的发布包 \
-             运行一次"
+             如需采用对泄露和损失的修正，请指定 {plan}@{newest}{and_labels}"
         )
     })
 }

@@ -17,7 +17,7 @@ use crate::request::Request;
 use crate::source::Source;
 use crate::source_dictionary::{headers, is_blank, updated};
 
-/// `docs/guides/studies.md` describes the fields.
+/// `docs/study-record.md` describes the fields.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) releases: BTreeSet<String>,
