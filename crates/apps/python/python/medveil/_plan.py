@@ -231,7 +231,7 @@ class Release:
 
     Attributes:
         figures: `conclusion`, `files`, `risk`, `utility`, `grading`, `lost_columns`, `workload`,
-            `verdict`, `draft`, `manifest` and `open_questions`, as in `medveil deid --json`.
+            `verdict`, `draft`, `manifest`, `delivery` and `open_questions`, as in `deid --json`.
         draft: Whether the source dictionary has unconfirmed entries.
         warnings: What the steward must know before the release leaves.
         notes: How the tables were read.

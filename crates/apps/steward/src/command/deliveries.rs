@@ -48,7 +48,8 @@ pub fn run(args: &DeliveriesArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&json!({ "studies": studies }));
     }
     if studies.is_empty() {
-        console.note(console.text("the key has no studies", "该密钥下没有研究"));
+        console
+            .note(console.text("the key has no readable record", "该密钥下没有可读取的研究记录"));
     }
     studies.iter().try_for_each(|study| print_study(study, console))
 }
@@ -102,10 +103,15 @@ fn print_delivery(delivery: &Delivery, console: &Console) -> Result<(), Failure>
         ))?;
     }
     if let Some((risk, knows)) = delivery.risk.zip(delivery.knows) {
+        let more = if delivery.draft {
+            console.text(" and all unconfirmed columns", "及所有未确认的列")
+        } else {
+            ""
+        };
         let (percent, knows) = (100.0 * risk, medveil_report::knowledge(knows));
         console.print(console.say(
-            format!("     found: {percent:.1} %, knowing {}", knows.en),
-            format!("     可被找出：{percent:.1}%（已知{}）", knows.zh),
+            format!("     found: {percent:.1} %, knowing {}{more}", knows.en),
+            format!("     可被找出：{percent:.1}%（已知{}{more}）", knows.zh),
         ))?;
     }
     for (label, columns) in [

@@ -105,8 +105,7 @@ impl<'a> Recoding<'a> {
         let must_rehearse =
             rehearse == Rehearse::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
-        let mut tightening =
-            self.succession.constrain(self.first_try(&tables), request.plan, &schema.sources.files);
+        let mut tightening = self.first_try_in_study(&tables)?;
         let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
             self.is_unrehearsed = limit.is_some();
             return self.recode(tables, &tightening);
@@ -125,6 +124,19 @@ impl<'a> Recoding<'a> {
             local = self.recode(tables.clone(), &tightening)?;
         }
         Ok(local)
+    }
+
+    /// The first try, with the labels of the deliveries that the run continues.
+    fn first_try_in_study(&mut self, tables: &[Observations]) -> Result<Tightening, DatasetError> {
+        let (schema, first) = (self.bound.schema, self.first_try(tables));
+        let (request, sources) = (&schema.request(), &schema.sources.files);
+        if self.succession.is_tentative(request) {
+            let kept = self.succession.constrain(first.clone(), request.plan, sources);
+            if let Some(trial) = self.partition(tables.to_vec(), &kept)?.take_labelling(&kept) {
+                self.succession.test(&trial, request, sources);
+            }
+        }
+        Ok(self.succession.constrain(first, request.plan, sources))
     }
 
     /// What the first recoding does beyond the plan's models.

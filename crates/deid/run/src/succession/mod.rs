@@ -26,6 +26,7 @@ use crate::source::Source;
 #[derive(Default)]
 pub(crate) struct Succession {
     is_delivery: bool,
+    has_restarted: bool,
     before: Register,
     /// `None` unless the run freezes labels.
     labelling: Option<Labelling>,
@@ -40,19 +41,31 @@ impl Succession {
         }
         let before = sealed.cloned().unwrap_or_default().open::<Register>(request.study);
         let before = before.ok_or_else(|| lost_register(request))?;
-        let (k, frozen) =
-            (LocalRecoding::frozen_class_size(request.plan), before.labels.class_size);
-        if let Some(k) = k.filter(|k| *k > frozen && !before.labels.is_empty()) {
-            let reason = message!(
-                "study.patients",
-                "the study's labels are frozen for k = {frozen}, and the plan asks for k = {k}; \
-                 keep the study's plan, or begin another study",
-                "本研究的标签已按 k = {frozen} 固定，而方案要求 k = {k}；\
-                 请沿用原方案，或另建一项研究"
-            );
-            return Err(stop(request, reason));
+        let mut succession = Succession { is_delivery: true, before, ..Succession::default() };
+        let (k, labels) =
+            (LocalRecoding::frozen_class_size(request.plan), &succession.before.labels);
+        let frozen = labels.class_size;
+        match k.filter(|k| *k > frozen && !labels.is_empty()) {
+            Some(_) if succession.is_tentative(request) => succession.restart(),
+            Some(k) => return Err(stop(request, raised_k(frozen, k))),
+            None => {}
         }
-        Ok(Succession { is_delivery: true, before, ..Succession::default() })
+        Ok(succession)
+    }
+
+    /// Whether the earlier labels may belong to quite other data. Runs without `--study` share the
+    /// plan's name, and must not be stopped by each other.
+    pub(crate) fn is_tentative(&self, request: &Request<'_>) -> bool {
+        !self.before.labels.is_empty() && !is_named(request) && request.earlier.is_empty()
+    }
+
+    /// Gives up such labels, unless a trial recoding has clearly found the same patients.
+    pub(crate) fn test(&mut self, trial: &Labelling, request: &Request<'_>, sources: &[Source]) {
+        if 10 * trial.corrected > trial.returning
+            || self.obstacle(trial, request, sources).is_some()
+        {
+            self.restart();
+        }
     }
 
     /// Patients of imported releases are recognised by their pseudonyms, while tables are observed.
@@ -89,38 +102,11 @@ impl Succession {
         request: &Request<'_>,
         sources: &[Source],
     ) -> Result<(), DatasetError> {
-        let Labelling { returning, unrecognised, newcomers, .. } = labelling;
-        let (waiting, k) = (labelling.waiting.len(), labelling.labels.class_size);
-        // Runs without `--study` share the plan's name, however unrelated their data are.
-        let has_only_strangers =
-            returning == 0 && (waiting > 0 || newcomers > 0 && is_named(request));
-        // Only tables can drop a patient, and a custodian must release all whom it has selected.
-        let can_wait =
-            !request.is_partial() && sources.iter().all(|it| it.format.table().is_some());
-        let reason = if has_only_strangers && !self.before.labels.is_empty() {
-            nobody_found()
-        } else if unrecognised >= FEWEST_RENUMBERED.max(returning / 4) {
-            message!(
-                "study.patients",
-                "{unrecognised} of the study's {returning} patients differ from the last delivery \
-                 in several demographics, so they seem to be renumbered; export numbers and values \
-                 as before, or give other patients a --study of their own",
-                "本研究的 {returning} 名患者中有 {unrecognised} 名的多项人口学信息与上次交付不同，\
-                 疑似已重新编号；请按原有编号和写法导出，若为其他患者，请另行指定 --study"
-            )
-        } else if waiting > 0 && !can_wait {
-            message!(
-                "study.patients",
-                "too few patients are new to hide each other ({waiting}; k = {k}), and this run \
-                 cannot hold their records back; leave them out until more have come",
-                "新增患者过少，无法相互掩护（{waiting} 名，k = {k}），且本次运行无法暂缓其记录；\
-                 请先不导出这些患者，待人数足够后再交付"
-            )
-        } else {
-            self.labelling = Some(labelling);
-            return Ok(());
-        };
-        Err(stop(request, reason))
+        if let Some(reason) = self.obstacle(&labelling, request, sources) {
+            return Err(stop(request, reason));
+        }
+        self.labelling = Some(labelling);
+        Ok(())
     }
 
     /// A custodian has a list of its patients, and needs no roll.
@@ -181,7 +167,8 @@ impl Succession {
         compared: Option<&mut Earlier>,
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
-        let Succession { is_delivery: true, mut before, labelling, mut roll } = self else {
+        let Succession { is_delivery: true, has_restarted, mut before, labelling, mut roll } = self
+        else {
             return Ok(());
         };
         before.identify(&roll);
@@ -214,14 +201,59 @@ impl Succession {
         if after.roll.is_empty() {
             after.roll = before.roll;
         }
+        let warnings = [has_restarted.then(restarted), labelling.is_refined.then(refined)];
         request.study.set_delivered(Some(Delivered {
             counts,
             register: Sealed::new(request.study, &after),
             has_labels: !after.labels.is_empty(),
             deletions,
-            warnings: Vec::from_iter(labelling.is_refined.then(|| refined().into())),
+            warnings: warnings.into_iter().flatten().map(Into::into).collect(),
         }));
         Ok(())
+    }
+
+    /// The reason why a recoding cannot be that of the next delivery.
+    fn obstacle(
+        &self,
+        labelling: &Labelling,
+        request: &Request<'_>,
+        sources: &[Source],
+    ) -> Option<Message> {
+        let Labelling { returning, unrecognised, newcomers, .. } = *labelling;
+        let (waiting, k) = (labelling.waiting.len(), labelling.labels.class_size);
+        let has_only_strangers = returning == 0 && (waiting > 0 || newcomers > 0);
+        // Only tables can drop a patient, and a custodian must release all whom it has selected.
+        let can_wait =
+            !request.is_partial() && sources.iter().all(|it| it.format.table().is_some());
+        let reason = if has_only_strangers && !self.before.labels.is_empty() {
+            nobody_found()
+        } else if unrecognised >= FEWEST_RENUMBERED.max(returning / 4) {
+            message!(
+                "study.patients",
+                "{unrecognised} of the study's {returning} patients differ from the last delivery \
+                 in several demographics, so they seem to be renumbered; export numbers and values \
+                 as before, or give other patients a --study of their own",
+                "本研究的 {returning} 名患者中有 {unrecognised} 名的多项人口学信息与上次交付不同，\
+                 疑似已重新编号；请按原有编号和写法导出，若为其他患者，请另行指定 --study"
+            )
+        } else if waiting > 0 && !can_wait {
+            message!(
+                "study.patients",
+                "too few patients are new to hide each other ({waiting}; k = {k}), and this run \
+                 cannot hold their records back; leave them out until more have come",
+                "新增患者过少，无法相互掩护（{waiting} 名，k = {k}），且本次运行无法暂缓其记录；\
+                 请先不导出这些患者，待人数足够后再交付"
+            )
+        } else {
+            return None;
+        };
+        Some(reason)
+    }
+
+    fn restart(&mut self) {
+        let deliveries = self.before.deliveries;
+        self.before = Register { deliveries, has_other_labels: true, ..Register::default() };
+        self.has_restarted = true;
     }
 
     /// The labels after this delivery, if it has kept earlier ones.
@@ -265,6 +297,24 @@ fn nobody_found() -> Message {
          own",
         "找不到此前发布中的任何患者，疑似已重新编号；请按原有编号导出本研究的全部患者，\
          若为其他患者，请另行指定 --study"
+    )
+}
+
+fn raised_k(frozen: u64, k: u64) -> Message {
+    message!(
+        "study.patients",
+        "the study's labels are frozen for k = {frozen}, and the plan asks for k = {k}; keep the \
+         study's plan, or begin another study",
+        "本研究的标签已按 k = {frozen} 固定，而方案要求 k = {k}；请沿用原方案，或另建一项研究"
+    )
+}
+
+fn restarted() -> Message {
+    phrase!(
+        "this release does not continue the last one under this key and plan, so it was recoded \
+         afresh; if they share patients, together they can break k; name each study with --study",
+        "本次发布无法接续同一密钥和方案下的上次发布，已重新分组；若两者有共同的患者，\
+         合在一起可能不满足 k；请用 --study 为每项研究命名"
     )
 }
 

@@ -120,10 +120,14 @@ fn labels_stay_while_patients_come_wait_leave_and_are_corrected() {
     let gone = &hospital.rows("b/patients.csv", &[0]) - &hospital.rows("c/patients.csv", &[0]);
     assert_eq!(hospital.last().deletions, Vec::from_iter(gone.into_iter().flatten()));
 
-    let few = hospital.deliver("d", &export((0..85).step_by(7)));
+    let inputs = hospital.write("d", &export((0..85).step_by(7)));
+    let (run, cancelled) =
+        (Run::new(plan(PLAN), hospital.options()).unwrap(), AtomicBool::new(false));
+    let request = run.request(&inputs, Language::En).unwrap();
+    let few = deidentify(&request, &hospital.path("d"), false, &runs::job(&cancelled)).unwrap();
     assert!(warnings(&few, Warning::STUDY_RECORD).contains("check that the export is complete"));
     let found = hospital.overlay(&["a", "b", "c", "d"]);
-    let stated = few.report.files[0].assessment.as_ref().unwrap().found.as_ref().unwrap().guess;
+    let stated = request.study.measurement().unwrap().assumed_risk().unwrap();
     assert!((stated - found).abs() < 1e-9, "{stated} and {found}");
     assert_eq!(hospital.last().counts.unwrap().labels, Labels::Frozen);
     hospital.prove_with_record("b");
@@ -171,6 +175,44 @@ fn renumbered_patients_stop_the_run() {
     let shifted = table("patients.csv", "sex,birth_date", 0..41, |at| demographics(at + 1));
     assert!(hospital.refusal(&[shifted]).contains("seem to be renumbered"));
     assert_eq!(hospital.last().number, 1);
+}
+
+#[test]
+fn without_a_named_study_other_people_get_their_own_labels_and_a_warning() {
+    let hospital = Hospital::new();
+    let deliver = |hospital: &Hospital, name: &str, files: &[Input]| {
+        let mut options = hospital.options();
+        options.study = None;
+        let warned = warnings(&hospital.deliver_with(name, files, options), Warning::STUDY_RECORD);
+        (hospital.rows(&format!("{name}/patients.csv"), &[0, 1, 2]), warned)
+    };
+    deliver(&hospital, "a", &export(0..30));
+    let others = [table("patients.csv", "sex,birth_date", 0..31, |at| demographics(at + 1))];
+    for (name, files) in [("b", &others[..]), ("c", &export(100..130)[..])] {
+        let (rows, warned) = deliver(&hospital, name, files);
+        assert_eq!(rows, deliver(&Hospital::new(), name, files).0);
+        assert!(warned.contains("name each study"), "{warned}");
+    }
+    hospital.prove_with_record("b");
+    deliver(&hospital, "d", &export(100..140));
+    hospital.overlay(&["c", "d"]);
+}
+
+#[test]
+fn earlier_releases_are_counted_without_demographics_and_with_an_emptied_one() {
+    let plain = |patients: u32| [export(0..patients)[1].clone()];
+    let emptied = |patients: u32| {
+        let cells = |at| format!("{},", demographics(at));
+        [table("patients.csv", "sex,birth_date,ethnicity", 0..patients, cells)]
+    };
+    for [first, second] in [[30, 29].map(plain), [30, 29].map(emptied)] {
+        let hospital = Hospital::new();
+        hospital.deliver("a", &first);
+        let earlier =
+            hospital.deliver_with("b", &second, hospital.after("a")).receipt.earlier.unwrap();
+        assert_eq!((earlier.releases[0].patients, earlier.releases[0].tied), (30, 29));
+        assert!(earlier.joined.min_class >= K as u64);
+    }
 }
 
 #[test]

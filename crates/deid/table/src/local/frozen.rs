@@ -18,6 +18,7 @@ use super::attributes::Attribute;
 use super::cohort::{Cohort, key};
 use super::finish::Finished;
 use super::observe::{Observations, Observed};
+use super::scale::Form;
 use super::solve::{Problem, Solution};
 use crate::register::{Class, Digests, FrozenLabels, LabelColumn, Member, SharedLabels};
 
@@ -174,13 +175,16 @@ impl Labelling {
             self.newcomers += 1;
             return member;
         };
-        let mut changes = 0;
-        for (now, before) in member.digests.iter_mut().zip(before.digests) {
+        let (mut changes, mut is_corrected) = (0, false);
+        for (slot, (now, before)) in member.digests.iter_mut().zip(before.digests).enumerate() {
             *now = if *now == 0 { before } else { *now };
-            changes += u64::from(before != 0 && before != *now);
+            if before != 0 && before != *now {
+                changes += 1;
+                is_corrected |= !changes_with_time(problem, patient as u32, slot);
+            }
         }
         self.returning += 1;
-        self.corrected += u64::from(changes > 0);
+        self.corrected += u64::from(is_corrected);
         self.unrecognised += u64::from(changes > 1);
         let is_new = |attribute: &Attribute| {
             !attribute.positions.is_empty()
@@ -287,16 +291,29 @@ fn new_group(problem: &Problem<'_>, solution: &Solution, patient: usize, intake:
 fn digests(problem: &Problem<'_>, patient: u32) -> Digests {
     let has_birth = problem.attributes.iter().any(|own| own.kind == Some(Kind::BirthDate));
     let mut digests = Digests::default();
-    for attribute in &problem.attributes {
-        let Some(position) = attribute.positions.first() else { continue };
+    for attribute in
+        problem.attributes.iter().filter(|own| !has_birth || own.kind != Some(Kind::Age))
+    {
+        let Some(slot) = slot(attribute) else { continue };
         let node = attribute.main(patient);
-        let text = attribute.scale.text(node);
-        // Ages and the class of the oldest change with time, which is no correction.
-        let is_passing = has_birth && attribute.kind == Some(Kind::Age) || text.starts_with("<=");
-        if node != Domain::ABSENT && !is_passing {
-            let slot = *position as usize % digests.len();
-            digests[slot] = (digests[slot] ^ spread(push(SEED, text)) as u16).max(1);
+        if node != Domain::ABSENT {
+            let digest = spread(push(SEED, attribute.scale.text(node))) as u16;
+            digests[slot] = (digests[slot] ^ digest).max(1);
         }
     }
     digests
+}
+
+/// The place of a frozen attribute among the digests.
+fn slot(attribute: &Attribute) -> Option<usize> {
+    Some(*attribute.positions.first()? as usize % Digests::default().len())
+}
+
+/// Whether a digest is that of a birth year among the oldest, which moves as the patient ages.
+fn changes_with_time(problem: &Problem<'_>, patient: u32, at: usize) -> bool {
+    let latest = f64::from(problem.settings.day.year() - 90);
+    let births = problem.attributes.iter().filter(|own| own.kind == Some(Kind::BirthDate));
+    births.filter(|own| slot(own) == Some(at)).any(|own| {
+        Form::Number(0).read(own.scale.text(own.main(patient))).is_some_and(|year| year <= latest)
+    })
 }

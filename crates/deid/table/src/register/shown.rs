@@ -14,6 +14,8 @@ use crate::local::patient_key;
 pub struct Shown {
     columns: Vec<LabelColumn>,
     patients: BTreeMap<Box<str>, Vec<(usize, String)>>,
+    /// The columns that are not emptied.
+    filled: BTreeSet<usize>,
     /// The columns in which a patient has several labels.
     varying: BTreeSet<usize>,
     /// Whether the release has labels that could not be read.
@@ -30,6 +32,7 @@ impl Shown {
     pub fn add_row<'a>(&mut self, pseudonym: &str, cells: impl Iterator<Item = (usize, &'a str)>) {
         let labels = self.patients.entry(pseudonym.into()).or_default();
         for (column, text) in cells {
+            self.filled.extend((!text.is_empty()).then_some(column));
             match labels.iter().find(|(other, _)| *other == column) {
                 Some((_, label)) if label == text => {}
                 Some(_) => self.lacks_labels |= self.varying.insert(column),
@@ -52,7 +55,12 @@ impl Shown {
         let columns = LabelColumn::locate(&mut labels.columns.clone(), &self.columns);
         let agrees = |(patient, pseudonym): (u64, &str)| {
             let class = labels.member(patient).map(|member| labels.class(member));
-            let mut shown = self.patients.get(pseudonym).into_iter().flatten();
+            let mut shown = self
+                .patients
+                .get(pseudonym)
+                .into_iter()
+                .flatten()
+                .filter(|(at, _)| self.filled.contains(at));
             shown.all(|(at, text)| class.and_then(|class| class.label(columns[*at])) == Some(text))
         };
         !self.lacks_labels && roll.pseudonyms().all(agrees)
@@ -71,9 +79,9 @@ impl Register {
                 frozen.class_size = class_size;
             }
             let columns = LabelColumn::locate(&mut frozen.columns, &shown.columns);
-            let intake = frozen.next_intake();
+            let (intake, lasting) = (frozen.next_intake(), &shown.filled - &shown.varying);
             for (pseudonym, cells) in shown.patients.iter().filter(|(_, cells)| !cells.is_empty()) {
-                let cells = cells.iter().filter(|(at, _)| !shown.varying.contains(at));
+                let cells = cells.iter().filter(|(at, _)| lasting.contains(at));
                 let mut labels =
                     Vec::from_iter(cells.map(|(at, text)| (columns[*at], text.clone())));
                 labels.sort_unstable();
