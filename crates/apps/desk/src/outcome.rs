@@ -26,7 +26,12 @@ pub(crate) fn status(
     outcome: Option<&Outcome<Output>>,
 ) -> Markup {
     match outcome {
-        Some(Ok(output)) => totals(look, output.figures.totals(), run.previous),
+        Some(Ok(output)) => html! {
+            @if output.figures.is_draft() {
+                p { (mark(Tone::Waiting, look.say("Draft: not confirmed", "草稿：尚未确认"))) }
+            }
+            (totals(look, output.figures.totals(), run.previous))
+        },
         Some(Err(failed)) => refusal(look, work, run, failed),
         None => html! {
             div .panel data-pending {
@@ -118,7 +123,7 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
         let doubts = [Warning::QUESTION, Warning::QUESTIONS_OPEN];
         for note in notes {
             let code = note.code.as_str();
-            has_open_columns |= doubts.contains(&code) || code == WITHHELD_COLUMNS;
+            has_open_columns |= doubts.contains(&code) || code == Warning::UNCONFIRMED_WITHHELD;
             if repeats.contains(&code) || doubts.contains(&code) {
                 continue;
             }
@@ -158,13 +163,10 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     }
 }
 
-/// The warning that names new and changed columns.
-const WITHHELD_COLUMNS: &str = "unconfirmed-withheld";
-
 fn is_urgent(note: &Note) -> bool {
     const OTHERS: &[&str] = &[
         IDENTIFIERS_REMOVED,
-        WITHHELD_COLUMNS,
+        Warning::UNCONFIRMED_WITHHELD,
         Warning::INCOMPLETE_STUDY,
         Warning::STUDY_DIFFERS,
         Warning::STUDY_RECORD,

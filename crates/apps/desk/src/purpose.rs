@@ -115,6 +115,14 @@ fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Mark
             button .quiet name="plan" value=(purpose.plan) {
                 (look.say("Choose", "选择")) span .unseen { " " (look.text(&purpose.title)) }
             }
+            @if draft.base.as_deref().is_some_and(|it| it.is_version_of(&plan) && *it != plan) {
+                p .note { (look.say(
+                    "This study keeps an earlier version of the plan.", "该研究沿用此方案的旧版本。"
+                )) }
+                button .quiet name="upgrade" value=(purpose.plan) {
+                    (look.say("Move to the newest version", "改用最新版本"))
+                }
+            }
         }
     }
 }
@@ -161,7 +169,9 @@ async fn choose(
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let Some(plan) = builtin::find(fields.get("plan")).map(Plan::built_in) else {
+    let upgrade = fields.find("upgrade");
+    let Some(plan) = builtin::find(upgrade.unwrap_or(fields.get("plan"))).map(Plan::built_in)
+    else {
         return Err(FailurePage::gone(visitor.look));
     };
     let naming = Naming::read(&visitor, &work, &fields)?;
@@ -171,6 +181,8 @@ async fn choose(
         // Choosing the same purpose again keeps the adjustments, and the study's version.
         if draft.base.as_ref().is_none_or(|base| !base.is_version_of(&plan)) {
             draft.set_plan(plan);
+        } else if upgrade.is_some() {
+            draft.base = Some(plan.into());
         }
     }))
 }

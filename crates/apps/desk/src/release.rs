@@ -80,7 +80,11 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
         return visitor.wait(work, look.say("Preparing the delivery", "正在准备交付"), &run.job);
     }
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
-    let title = look.say("Confirm the release", "确认并生成");
+    let title = if output.is_some_and(|output| output.figures.is_draft()) {
+        look.say("This release is still a draft", "发布包仍是草稿")
+    } else {
+        look.say("Confirm the release", "确认并生成")
+    };
     visitor.page(title).script("plan.js").body(html! {
         (steps(look, work, "/release"))
         h1 { (title) }
@@ -224,7 +228,7 @@ async fn create(
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
     let naming = Naming::read(&visitor, &work, &fields)?;
-    let mut confirmed = None;
+    let mut confirmed: Option<Draft> = None;
     let response = visitor.save(&work, &fields, "/release", |draft| {
         let is_overwritten = naming.apply(draft);
         let folders = fields.get("earlier").lines().filter(|line| !line.trim().is_empty());
@@ -233,6 +237,10 @@ async fn create(
     });
     if !response.status().is_redirection() {
         return Ok(response);
+    }
+    if let Some(draft) = confirmed.as_mut().filter(|draft| draft.has_unfitted_edits) {
+        let scan = visitor.scan(&work).await?;
+        draft.fit_edits(&scan);
     }
     work.state().run.take_if(|run| {
         let was_delivered = run.release.get().is_some_and(|job| job.peek().is_some());

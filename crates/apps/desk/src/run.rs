@@ -174,8 +174,10 @@ async fn execute(
         deid.write_setting(Deid::IMAGES, &lines.concat())?;
         let output = backend.deidentify(input.clone(), deid.clone()).await?;
         if lines.len() == choices.len() {
-            let read = move || Differences::read(&deid.key, &deid.study, &deid.path(TRIAL_CHOICES));
-            return library::spawn(move |_| Ok(Output { differences: read(), ..output })).await;
+            return library::spawn(move |_| {
+                Ok(Output { differences: Differences::read(&deid), ..output })
+            })
+            .await;
         }
         let mut has_progressed = false;
         for image in &output.images {

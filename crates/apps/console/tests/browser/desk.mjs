@@ -8,13 +8,19 @@ export const NAME = ["Your name", "您的姓名"];
 export const LEAVES = ["Whether it leaves", "是否发布"];
 export const KEEP = ["As the plan allows", "按方案处理"];
 export const CONFIRM = ["Confirm these columns", "确认以上各列"];
-export const PARTNER = ["Share with a research partner", "提供给合作单位做研究"];
+const PARTNER = ["Share with a research partner", "提供给合作单位做研究"];
 export const PREVIEW = ["Records released", "输出记录数"];
 
 /** @param {User} u */
 export async function confirmTables(u) {
   await u.fill(NAME, "Li <b>Wen");
   await u.click(["Confirm patients and joins", "确认患者与关联"]);
+}
+
+/** Names a new study, and chooses its purpose. @param {User} u */
+export async function nameStudy(u, purpose = PARTNER) {
+  await u.fill(["Study name", "研究名称"], `study-${Date.now().toString(36)}`);
+  await u.click(purpose);
 }
 
 /** Lets undecided columns leave, confirms the sheet and opens the preview. @param {User} u */
@@ -32,6 +38,6 @@ export async function confirmColumns(u) {
 /** Goes from the uploaded tables to the preview. @param {User} u */
 export async function choose(u, purpose = PARTNER) {
   await confirmTables(u);
-  await u.click(purpose);
+  await nameStudy(u, purpose);
   await confirmColumns(u);
 }

@@ -5,8 +5,8 @@ import assert from "node:assert/strict";
 import { execFileSync, execSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
-import { CONFIRM, KEEP, LEAVES, NAME, NEXT, PARTNER, PREVIEW } from "./desk.mjs";
-import { choose, confirmColumns, confirmTables } from "./desk.mjs";
+import { CONFIRM, KEEP, LEAVES, NAME, NEXT, PREVIEW } from "./desk.mjs";
+import { choose, confirmColumns, confirmTables, nameStudy } from "./desk.mjs";
 import * as data from "./exports.mjs";
 import { task } from "./harness.mjs";
 import { key, startDesk } from "./visitor.mjs";
@@ -53,7 +53,7 @@ task(1, "a workbook is released with a corrected kind", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FILES, data.workbook());
   await confirmTables(u);
-  await u.click(PARTNER);
+  await nameStudy(u);
   await u.within("X1").select(MEANING, ["Postal address", "住址"]);
   await confirmColumns(u);
   const folder = await release(u);
@@ -106,7 +106,7 @@ task(4, "image decisions apply, also under a new study name", async ({ actAs, un
   const u = await actAs("desk");
   await u.upload(FILES, data.zip(images, "images.zip"));
   await u.click(["Choose a purpose", "选择用途"]);
-  await u.click(["Use images for research", "影像科研"]);
+  await nameStudy(u, ["Use images for research", "影像科研"]);
   await u.click(["Review images", "审核图像"]);
   await u.check(["Leave out", "不纳入发布包"]);
   const released = data.contents(await release(u, unique), ".dcm");
@@ -234,17 +234,19 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
 });
 
 task("sheet", "a column that may identify leaves only by a decision", async ({ actAs, say }) => {
-  const rows = data.PATIENTS.map(({ id, age, phone }) => [id, age, 7000 - 3 * age, phone]);
-  const table = data.csv([["patient_id", "age", "zq", "phone"], ...rows]);
+  const origin = (/** @type {number} */ at) => ["Ashby", "Bexley", "Corby", "Denby"][at % 4];
+  const rows = data.PATIENTS.map((p, at) => [p.id, p.age, 7000 - 3 * p.age, p.phone, origin(at)]);
+  const table = data.csv([["patient_id", "age", "zq", "phone", "x7"], ...rows]);
   const u = await actAs("desk");
   await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
   await confirmTables(u);
-  await u.click(["Share freely under US rules", "按美国法规公开"]);
+  await nameStudy(u, ["Share freely under US rules", "按美国法规公开"]);
   await u.see(CONFIRM);
   await u.fill(NAME, "Wang Fang");
   await u.press("Enter");
-  await u.see(["1 of 4 columns", "1 列待确认"]);
-  await u.within("visits.zq").see(["May identify someone", "可能识别出个人"]);
+  await u.see(["1 of 5 columns", "1 列待确认"]);
+  await u.within("visits.x7").see(["May identify someone", "可能识别出个人"]);
+  await u.within("visits.x7").select(LEAVES, ["Never leaves", "不发布"]);
   await u.within("visits.zq").select(LEAVES, KEEP);
   await u.click(CONFIRM);
   await u.see(["Stops the release", "未通过核查"]);
@@ -264,7 +266,7 @@ task("sheet", "a column that may identify leaves only by a decision", async ({ a
   await other.upload(["Completed spreadsheet", "填好的表格"], spreadsheet);
   await other.click(["Upload", "上传"]);
   await other.click(NEXT);
-  await other.click(["Share freely under US rules", "按美国法规公开"]);
+  await nameStudy(other, ["Share freely under US rules", "按美国法规公开"]);
   await other.see(PREVIEW);
   const folder = await release(other);
   assert.ok((await other.text()).includes(say("The release is ready", "发布包已生成")));
@@ -303,7 +305,8 @@ task("study", "the next delivery keeps its study's edits, in five steps", async 
     await u.see(["Deliveries", "历次交付"]);
     await u.upload(FOLDER, data.folderOf({ "patients_nov.csv": data.csv(november) }));
     await u.see(["Since the last delivery", "与上次交付相比"]);
-    assert.match(await u.text(), /(Added|新增)\s+40\s.*(Gone|退出)\s+3\s.*smoker/s);
+    assert.match(await u.text(), /(Added|新增)\s+40\s.*(Gone|退出)\s+3\s/s);
+    await u.within(["Since the last delivery", "与上次交付相比"]).see("smoker");
     await u.click(CREATE);
     const file = `${data.unzip(await u.download(ZIP))}/patients_nov.csv`;
     const deletions = fs.readFileSync(await u.download(["Deletion list", "删除清单"]), "utf8");

@@ -62,10 +62,6 @@ fn page(
     let open = shown.partition_point(Row::is_open);
     let query = line.map(|at| format!("line={at}&")).unwrap_or_default();
     let url = |page: usize| work.url(&format!("/columns?{query}page={page}"));
-    let cells = || {
-        let rows = shown.iter().enumerate();
-        rows.map(|(at, row)| row.cells(look, work, &format!("{at}."), &attempt.fields))
-    };
     let (title, done) =
         (look.say("Confirm the columns", "确认各列"), look.say("Confirmed", "已确认"));
     visitor.page(title).status(attempt.status()).body(html! {
@@ -77,13 +73,13 @@ fn page(
         form method="post" action=(url(number)) data-private {
             (form::revision(revision))
             @if open > 0 {
-                (parts::table(look, title, &row::heads(look), cells().take(open)))
+                (row::render(look, work, title, &shown[..open], 0, &attempt.fields))
                 (confirmer_field(look, work))
                 p .next { button { (look.say("Confirm these columns", "确认以上各列")) } }
             }
             @if open < shown.len() {
                 h2 { (done) }
-                (parts::table(look, done, &row::heads(look), cells().skip(open)))
+                (row::render(look, work, done, &shown[open..], open, &attempt.fields))
                 @if open == 0 { (confirmer_field(look, work)) }
                 p .next {
                     button .quiet name="only" value="corrections" {
@@ -115,8 +111,8 @@ fn progress(look: &Look, work: &Work, sheet: &Sheet) -> Markup {
     html! {
         @if open > 0 {
             p .lead { (look.say(
-                &format!("{open} of {all} columns are open. Read each line, and correct it."),
-                &format!("共 {all} 列，{open} 列待确认。请逐行核对，有误则更正。")
+                &format!("{open} of {all} columns are open. The values in bold would leave."),
+                &format!("共 {all} 列，{open} 列待确认。粗体是将要发布的取值，请逐行核对。")
             )) }
             p { a href=(next) { (look.say("Skip for now", "暂时跳过")) } }
         } @else {

@@ -23,7 +23,38 @@ pub(super) struct Row<'a> {
     bulk: Option<Text>,
 }
 
-pub(super) fn heads(look: &Look) -> [(&'static str, bool); 4] {
+/// A table of the rows, and a panel for each bulk row. Their fields are numbered from `first`, and
+/// `typed` overrides their values.
+pub(super) fn render(
+    look: &Look,
+    work: &Work,
+    title: &str,
+    rows: &[Row<'_>],
+    first: usize,
+    typed: &Fields,
+) -> Markup {
+    let (mut cells, mut panels) = (Vec::new(), Vec::new());
+    for (row, at) in rows.iter().zip(first..) {
+        let prefix = format!("{at}.");
+        let controls = Controls { look, entry: &row.entries[0], prefix: &prefix, typed };
+        let names = row.names(look, work, &prefix);
+        if row.bulk.is_some() {
+            panels.push(html! { section .panel {
+                div .rows { (names) }
+                (row.members(look))
+                @if row.is_open() { (controls.bulk_box()) }
+            } });
+        } else {
+            cells.push(vec![names, row.examples(look), controls.content(), controls.decision()]);
+        }
+    }
+    html! {
+        @if !cells.is_empty() { (parts::table(look, title, &heads(look), cells)) }
+        @for panel in panels { (panel) }
+    }
+}
+
+fn heads(look: &Look) -> [(&'static str, bool); 4] {
     [
         (look.say("Column", "列"), false),
         (look.say("Input → output", "原值 → 输出"), false),
@@ -52,33 +83,20 @@ impl<'a> Row<'a> {
         self.entries.iter().any(is_open)
     }
 
-    /// The names of the row's fields begin with `prefix`. `typed` overrides their values.
-    pub(super) fn cells(
-        &self,
-        look: &Look,
-        work: &Work,
-        prefix: &str,
-        typed: &Fields,
-    ) -> Vec<Markup> {
-        let controls = Controls { look, entry: &self.entries[0], prefix, typed };
-        let names = self.names(look, work, prefix);
-        match &self.bulk {
-            None => vec![names, self.examples(look), controls.content(), controls.decision()],
-            Some(title) => {
-                let decision = html! { @if self.is_open() { (controls.bulk_box()) } };
-                vec![names, self.members(look), html! { (look.text(title)) }, decision]
-            }
-        }
-    }
-
     fn names(&self, look: &Look, work: &Work, prefix: &str) -> Markup {
         let ids: Vec<String> = self.entries.iter().map(|entry| encode(&entry.id)).collect();
         let (first, count) = (&self.entries[0], self.entries.len());
         let listed = self.entries.iter().take(MAX_NAMES).map(|entry| entry.id.as_str());
         html! {
             input type="hidden" name={ (prefix) "ids" } value=(ids.join(" "));
-            @if self.bulk.is_some() {
-                strong { (count) (look.say(" columns", " 列")) }
+            @if let Some(title) = &self.bulk {
+                strong { (look.text(title)) " (" (count) ")" }
+                @if let Some(choice) = self.common(Aspect::KnownAs) {
+                    small {
+                        (look.text(&Aspect::KnownAs.title())) (look.say(": ", "："))
+                        (look.text(&choice.title()))
+                    }
+                }
             } @else {
                 strong .name { bdi { (first.header) } }
                 @if let Some(label) = &first.label { small .name { bdi { (label) } } }
@@ -94,6 +112,11 @@ impl<'a> Row<'a> {
                 } }
             }
         }
+    }
+
+    fn common(&self, aspect: Aspect) -> Option<Choice> {
+        let choice = self.entries[0].choice(aspect)?;
+        self.entries.iter().all(|entry| entry.choice(aspect) == Some(choice)).then_some(choice)
     }
 
     /// Examples from the row's columns in turn.
@@ -116,8 +139,8 @@ impl<'a> Row<'a> {
 
     /// Every column of a bulk or doubtful row, so that none is confirmed unseen.
     fn members(&self, look: &Look) -> Markup {
-        html! { ul .values { @for entry in self.entries { li {
-            bdi { (entry.id) } (look.say(": ", "："))
+        html! { ul .values.checks[self.bulk.is_some()] { @for entry in self.entries { li {
+            div .note { bdi { (entry.id) } }
             @for (at, example) in entry.examples.iter().take(2).enumerate() {
                 @if at > 0 { (look.say("; ", "；")) }
                 (pair(look, example))
@@ -128,7 +151,9 @@ impl<'a> Row<'a> {
 
 fn pair(look: &Look, example: &Example) -> Markup {
     html! {
-        bdi .before { (parts::shortened(&example.input, MAX_WIDTH)) } " → "
+        @if example.input != example.output {
+            bdi .before { (parts::shortened(&example.input, MAX_WIDTH)) } " → "
+        }
         @if example.output.is_empty() {
             i { (look.say("empty", "空")) }
         } @else {

@@ -9,7 +9,7 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_run::sheet::{JoinLine, Patient, Sheet, SheetError, TableLine};
+use medveil_run::sheet::{Edit, JoinLine, Patient, Sheet, SheetError, TableLine};
 use medveil_schema::Schema;
 use medveil_web::Look;
 
@@ -102,7 +102,8 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
         let joins = html! { @for (number, join) in table.joins.iter().enumerate() {
             (join_field(look, &format!("{at}.{number}"), join, typed))
         } };
-        vec![about, patient_field(look, &format!("{at}.patient"), table, typed), joins]
+        let patient = patient_field(look, &format!("{at}.patient"), table, typed);
+        vec![about, html! { div .how { (patient) } }, joins]
     };
     let rows = sheet.tables.iter().enumerate().map(row);
     html! {
@@ -127,7 +128,7 @@ fn patient_field(look: &Look, name: &str, table: &TableLine, typed: &Fields) -> 
     let shown = typed.find(name).unwrap_or(&current);
     html! {
         (form::was(name, &current))
-        select .kind name=(name) aria-label={ (look.say("Patient: ", "患者：")) (table.file) } {
+        select name=(name) aria-label={ (look.say("Patient: ", "患者：")) (table.file) } {
             @if table.needs_answer { option value="" { (look.say("Not decided", "尚未决定")) } }
             @for patient in table.patient_choices() {
                 @let value = encode(&patient.name());
@@ -148,14 +149,14 @@ fn join_field(look: &Look, prefix: &str, join: &JoinLine, typed: &Fields) -> Mar
     html! {
         input type="hidden" name={ (prefix) ".column" } value=(encode(&join.column));
         (form::was(&name, &current))
-        label {
+        label .how {
             small .name {
                 bdi { (join.column) } (look.say(" refers to", " 关联到"))
                 @if let Some(share) = join.matched.filter(|share| *share < 100) {
                     (look.say(" (", "（")) (share) (look.say(" % match)", " % 匹配）"))
                 }
             }
-            select .kind name=(name) {
+            select name=(name) {
                 option value="" { (look.say("No other column", "不关联")) }
                 @for id in join.parent.iter().chain(others) {
                     option value=(encode(id)) selected[encode(id) == shown] { (id) }
@@ -219,14 +220,14 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<(Schema, bool), SheetError> {
     let [column, parent] = ["column", "parent"].map(|name| decode(fields.get(name)));
     let mut is_corrected = !column.is_empty() && !parent.is_empty();
     if is_corrected {
-        edit.set_join(&column, Some(&parent))?;
+        set_join(sheet, &mut edit, &column, &parent)?;
     }
     let mut unchanged = Vec::new();
     for (prefix, table) in fields.rows("", "table") {
         let table = decode(table);
         for (join, column) in fields.rows(&prefix, "column") {
             if let Some(parent) = fields.changed(&format!("{join}parent")).map(decode) {
-                edit.set_join(&decode(column), Some(&*parent).filter(|id| !id.is_empty()))?;
+                set_join(sheet, &mut edit, &decode(column), &parent)?;
                 is_corrected = true;
             }
         }
@@ -243,4 +244,23 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<(Schema, bool), SheetError> {
         edit.confirm_table(&table.name)?;
     }
     Ok((edit.finish()?, is_corrected))
+}
+
+/// An empty `parent` removes the join. A table without a patient gets that of its new parent.
+fn set_join(sheet: &Sheet, edit: &mut Edit<'_>, id: &str, parent: &str) -> Result<(), SheetError> {
+    edit.set_join(id, Some(parent).filter(|parent| !parent.is_empty()))?;
+    let locate = |id: &str| {
+        let header = &sheet.entry(id)?.header;
+        Some((sheet.tables.iter().find(|table| table.id(header) == id)?, header.clone()))
+    };
+    let Some(((table, header), (other, target))) = locate(id).zip(locate(parent)) else {
+        return Ok(());
+    };
+    let patient = match &other.patient {
+        _ if table.patient != Patient::EachRow => return Ok(()),
+        Patient::Column(own) if *own == target => Patient::Column(header),
+        Patient::Column(_) | Patient::Through(_) => Patient::Through(header),
+        _ => return Ok(()),
+    };
+    edit.set_patient(&table.name, &patient)
 }

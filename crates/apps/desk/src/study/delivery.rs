@@ -1,34 +1,48 @@
 //! Shows how a delivery differs from the one before it.
 
-use std::path::Path;
+use std::fs;
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_deid_core::delivery::DeliveryCounts;
+use medveil_deid_core::{delivery::DeliveryCounts, receipt::Receipt};
 use medveil_report::knowledge;
 use medveil_run::{Delivery, StudyHistory, trial_delivery};
 use medveil_web::Look;
 use medveil_words::Text;
 
-use crate::{files::attachment, outcome, parts};
+use crate::{
+    backend::{Deid, TRIAL_CHOICES},
+    files::attachment,
+    outcome, parts,
+};
 
 /// What a run would record, beside the study's last delivery.
 pub(crate) struct Differences {
     pub(crate) next: Delivery,
     last: Delivery,
+    /// The columns that are emptied until somebody confirms them.
+    withheld: Vec<String>,
 }
 
 impl Differences {
     /// `None` for a study's first delivery.
-    pub(crate) fn read(key: &Path, study: &str, trial: &Path) -> Option<Self> {
-        let (next, history) = (trial_delivery(key, trial)?, StudyHistory::read(key, study).ok()??);
+    pub(crate) fn read(deid: &Deid) -> Option<Self> {
+        let next = trial_delivery(&deid.key, &deid.path(TRIAL_CHOICES))?;
+        let history = StudyHistory::read(&deid.key, &deid.study).ok()??;
         // Another run on the same export takes the place of the latest delivery.
         let last = history.deliveries.into_iter().rfind(|made| made.number < next.number)?;
-        Some(Self { next, last })
+        let receipt = fs::read_to_string(deid.path("release/receipt.json")).ok()?;
+        let schema = Receipt::parse(&receipt).ok()?.schema().unwrap_or_default();
+        let mut withheld = Vec::new();
+        for table in schema.tables() {
+            let open = table.columns.iter().filter(|it| it.remove && !it.is_confirmed());
+            withheld.extend(open.map(|column| table.qualify(&column.name)));
+        }
+        Some(Self { next, last, withheld })
     }
 
     pub(crate) fn render(&self, look: &Look) -> Markup {
-        let Self { next, last } = self;
+        let Self { next, last, withheld } = self;
         let figure = |count: &'static Count| {
             (look.text(&count.title), count.shown(next), html! { (look.text(&count.remark)) })
         };
@@ -42,6 +56,7 @@ impl Differences {
                 look.say("Columns that no longer leave", "不再发布的列"),
                 columns(&next.removed_columns),
             ),
+            (look.say("Columns withheld until confirmed", "确认前暂不发布的列"), columns(withheld)),
             (look.say("Risk last time", "上次的风险"), risk(look, last)),
             (look.say("Risk now", "本次的风险"), risk(look, next)),
         ];
@@ -49,6 +64,12 @@ impl Differences {
             h2 { (look.say("Since the last delivery", "与上次交付相比")) " " small { (last.time) } }
             @if next.counts.is_some() { (parts::figures(COUNTS.iter().map(figure))) }
             (parts::facts(facts.map(|(name, value)| (name.to_owned(), value))))
+            @if next.counts.as_ref().is_some_and(|counts| counts.gone > 0) {
+                p .note { (look.say(
+                    "Patients who are gone still count towards k, so a group can now be smaller.",
+                    "已退出的患者仍计入 k，因此本次交付中个别组的人数可能少于 k。"
+                )) }
+            }
         } }
     }
 }

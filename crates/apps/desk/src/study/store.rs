@@ -195,7 +195,7 @@ impl Studies {
         (settings.study, settings.key) = (Some(history.study), key.to_owned());
         settings.recipient = history.recipient.unwrap_or(settings.recipient);
         settings.purpose = history.purpose.unwrap_or(settings.purpose);
-        // The record has the version of a built-in plan, which `medveil study upgrade` changes.
+        // The command line may have moved the study to a later version of its built-in plan.
         let text = history.plan.and_then(|plan| builtin::text(&plan.replace("-adapted@", "@")));
         if let Some(recorded) = text.and_then(|text| Plan::read(text).ok())
             && settings.base.as_ref().is_none_or(|own| own.is_version_of(&recorded))
