@@ -117,7 +117,10 @@ fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Mark
             }
             @if draft.base.as_deref().is_some_and(|it| it.is_version_of(&plan) && *it != plan) {
                 p .note { (look.say(
-                    "This study keeps an earlier version of the plan.", "该研究沿用此方案的旧版本。"
+                    "This study keeps an earlier version of the plan. After moving, name its last \
+                     release under \"Key and earlier releases\" in the last step.",
+                    "该研究沿用此方案的旧版本。改用后，请在最后一步的“密钥与既往发布包”中\
+                     填写上次的发布包目录。"
                 )) }
                 button .quiet name="upgrade" value=(purpose.plan) {
                     (look.say("Move to the newest version", "改用最新版本"))
