@@ -83,6 +83,8 @@ pub struct Source {
     pub(super) is_converted: bool,
     /// Whether the user or a container has stated its format.
     pub(super) is_declared: bool,
+    /// The delimiter that its lines seem to have, but with which it is not read.
+    pub(super) ignored_delimiter: Option<char>,
     /// The container of a note, unless it is plain text.
     pub(super) container: Option<Container>,
     /// The patient of a note, if the other files of the run know them.
@@ -157,6 +159,7 @@ impl Source {
             encoding: None,
             is_converted: false,
             is_declared: false,
+            ignored_delimiter: None,
             container: None,
             patient: None,
             labels: BTreeMap::new(),
@@ -437,7 +440,7 @@ pub struct Sources {
     pub(super) unpacked_images: NamedCopies,
     /// Files in folders that cannot be read, by name.
     pub(super) unreadable: Vec<(String, SourceError)>,
-    /// Why files were skipped or read as text although they may hold data, by name.
+    /// Why files were skipped although they may hold data, by name.
     pub(super) explanations: Vec<(String, Words)>,
     /// Names in archives that are listed in the wrong code page.
     pub(super) misread_names: intake::MisreadNames,

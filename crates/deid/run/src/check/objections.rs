@@ -44,11 +44,11 @@ pub(crate) fn refusals(schema: &Schema, disputes: &[Dispute]) -> Vec<Words> {
     if !reasons.is_empty() {
         reasons.push(words!(
             "correct the source dictionary with `medveil review`: say what the column holds, \
-             remove it, or have its cells cleaned (`type = \"narrative\"`); to release it as it \
-             is, overrule the check with a reason (`overruled`)",
+             remove it, or have its cells cleaned (--set TABLE.COLUMN=screen); to release it as \
+             it is, give a reason with --overrule",
             "请用 `medveil review` 更正源数据字典：说明该列的内容、删除该列，\
-             或逐格清理（`type = \"narrative\"`）；若要原样发布，\
-             请写明不采纳核查意见的理由（`overruled`）"
+             或逐格清理（--set 表.列=screen）；若要原样发布，\
+             请用 --overrule 写明不采纳核查意见的理由"
         ));
     }
     reasons

@@ -1,15 +1,16 @@
 //! Tables with an unusual delimiter, which would pass for notes or for a single column.
 
+use medveil_report::Warning;
 use medveil_words::words;
 
 use super::{head, quote_as_recorded};
 use crate::formats::{Format, texts};
-use crate::source::{SourceError, Sources, read_error};
+use crate::source::{Source, SourceError, Sources, read_error};
 
 /// Delimiters that exports use, and that are never detected.
 const UNUSUAL: &[u8] = b"$^~!#";
 
-/// Reads each plain text whose lines have the `stated` delimiter as a table, and names the files
+/// Reads each plain text whose lines have the `stated` delimiter as a table, and marks the files
 /// that seem to need another one.
 pub(crate) fn follow_delimiter(
     sources: &mut Sources,
@@ -32,14 +33,20 @@ pub(crate) fn follow_delimiter(
         } else if let Some(delimiter) = UNUSUAL.iter().copied().find(separates).map(char::from)
             && !texts::is_delimited(&start)
         {
-            let words = words!(
-                "looks like a table, but was read as text, so it is emptied or only cleaned; read \
-                 it with --delimiter '{delimiter}'",
-                "疑似表格，但被当作文本读取，因此会被清空或仅作文本清理；\
-                 请用 --delimiter '{delimiter}' 读取"
-            );
-            sources.explanations.push((source.name.clone(), words));
+            source.ignored_delimiter = Some(delimiter);
         }
     }
     Ok(())
+}
+
+/// Names a table that was read as text.
+pub(crate) fn misread_table(source: &Source) -> Option<Warning> {
+    let delimiter = source.ignored_delimiter?;
+    let words = words!(
+        "looks like a table, but was read as text, so it is emptied or only cleaned; read \
+         it with --delimiter '{delimiter}'",
+        "疑似表格，但被当作文本读取，因此会被清空或仅作文本清理；\
+         请用 --delimiter '{delimiter}' 读取"
+    );
+    Some(Warning { code: "content-lost", words })
 }

@@ -31,7 +31,7 @@ use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::Spool;
 pub(super) use code_page::MisreadNames;
-pub(super) use delimiters::follow_delimiter;
+pub(super) use delimiters::{follow_delimiter, misread_table};
 pub(super) use headers::correct_reading;
 pub(super) use side_files::is_housekeeping;
 

@@ -47,7 +47,7 @@ impl<'a> Check<'a> {
         };
         let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
         if request.rules().follows_dictionary {
-            test_dictionary(schema, &details, &mut report);
+            report = test_dictionary(schema, &details, report)?;
         }
         if let Some(recoding) = recoding {
             add_recoding_refusals(request, recoding, &mut report);
@@ -117,14 +117,23 @@ fn compare_patients(
 }
 
 /// Holds the confirmed entries against what was written.
-fn test_dictionary(schema: &Schema<'_>, details: &Details, report: &mut Report) {
+fn test_dictionary(
+    schema: &Schema<'_>,
+    details: &Details,
+    mut report: Report,
+) -> Result<Report, DatasetError> {
     let mut disputes = objections::in_written_rows(&schema.extract);
     disputes.extend(details.broken_joins.iter().chain(&schema.findings.disputes).cloned());
     let dictionary = schema.extract.schema();
     objections::record_overrulings(dictionary, &disputes, &mut report.files);
-    for reason in objections::refusals(dictionary, &disputes) {
-        add_breach(report, Some(reason));
+    let reasons = objections::refusals(dictionary, &disputes);
+    if reasons.is_empty() {
+        return Ok(report);
     }
+    report.verdict = Verdict::Breached;
+    let worded = |reason: Words| Message::from(reason).into_string(schema.request().language);
+    let reasons = reasons.into_iter().map(worded).collect();
+    Err(DatasetError::Refused { reasons, report: Box::new(report) })
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {

@@ -80,6 +80,7 @@ impl<'a> Release<'a> {
         let mut writer = Writer::new(recoding, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, receipt) = writer.write(at)?;
+            report.warnings.extend(intake::misread_table(&schema.sources.files[at]));
             review.add_warnings(&receipt, &mut report);
             dictionary.add(&receipt, &report, writer.recoding.bound.tables.alike.linker());
             listing.push(at, report, receipt);

@@ -303,12 +303,15 @@ fn other_codings_of_quasi_identifiers_do_not_undo_k() {
 #[test]
 fn unmeasured_requirement_is_not_met_and_raises_questions() {
     let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row));
-    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
+    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows.clone());
     let released = extract.run(CONTROLLED).unwrap();
     assert_eq!(released.report.verdict, Verdict::NotMeasured);
     assert!(!released.report.to_json_text().contains("\"acceptable\": true"));
-    assert!(released.receipt.risk["t.csv"]["found"].is_null());
+    assert_eq!(released.receipt.risk["t.csv"]["found"]["guess"], 1.0, "a draft's upper end");
     assert!(warnings(&released, Warning::QUESTION).contains("t.zq"));
+    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
+    let earlier = extract.run("gbt-37964-controlled@4").unwrap();
+    assert!(earlier.receipt.risk["t.csv"]["found"].is_null());
 }
 
 #[test]

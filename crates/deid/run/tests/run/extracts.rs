@@ -170,7 +170,7 @@ fn written_schema_gives_the_same_release() {
     let inputs = [folder.0.path().join("in")];
     let scan = dataset::scan_extract(&inputs, &Schema::default(), Options::default(), &job());
     let schema = Schema::from_toml(&scan.unwrap().schema.to_toml()).unwrap();
-    assert_eq!(inferred.schema().as_ref(), Some(&schema));
+    assert_eq!(inferred.schema(), Some(schema.clone().with_proposed_roles()));
     assert_eq!(folder.run(LIMITED, "", schema).unwrap().receipt, inferred);
 }
 

@@ -75,8 +75,8 @@ fn a_table_in_a_text_file_is_named_until_its_delimiter_is_stated() {
     let extract = Extract::new();
     let rows: String = (0..20).map(|n| format!("P{}^not recovered\n", 70_001 + n)).collect();
     fs::write(extract.path("in/t.txt"), format!("patient_id^outcome\n{rows}")).unwrap();
-    let notes = extract.run(SAFE_HARBOR).unwrap().notes;
-    assert!(notes.iter().flat_map(|file| &file.1).any(|note| note.en.contains("--delimiter '^'")));
+    let lost = warnings(&extract.run(SAFE_HARBOR).unwrap(), "content-lost");
+    assert!(lost.contains("--delimiter '^'"), "{lost}");
 
     let (run, inputs) = (extract.set_up(SAFE_HARBOR), [extract.path("in")]);
     let (request, never) = (run.request(&inputs, Language::En).unwrap(), AtomicBool::new(false));
