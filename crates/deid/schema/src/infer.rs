@@ -74,7 +74,7 @@ impl Inference {
         };
         let mut fields = Vec::with_capacity(names.len());
         for ((mut verdict, header), values) in verdicts.into_iter().zip(headers).zip(profiles) {
-            let known = standard.and_then(|standard| standard.column(&verdict.column.name));
+            let known = standard.and_then(|it| it.column(&verdict.column.name, self.classifier));
             // Sites put source keys into fields that are meant for codes.
             let has_ids = values.percent(|value| pattern::uuid(value.as_bytes())) >= 50;
             let known = known.filter(|known| !has_ids || is_record_number(known.kind));

@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 
 use crate::header::compact;
+use crate::infer::Classifier;
 use crate::model::Column;
 
 #[derive(Deserialize)]
@@ -24,6 +25,9 @@ pub(crate) struct Standard {
     pub(crate) polymorphic: Vec<String>,
     signatures: Vec<String>,
     columns: Vec<Column>,
+    /// Entries that the frozen classifiers do not know.
+    #[serde(default)]
+    additions: Vec<Column>,
 }
 
 impl Standard {
@@ -43,10 +47,11 @@ impl Standard {
     }
 
     /// The standard's model of a column. A key of `*` is named after the column.
-    pub(crate) fn column(&self, name: &str) -> Option<Column> {
+    pub(crate) fn column(&self, name: &str, classifier: Classifier) -> Option<Column> {
         let lower = name.trim().to_lowercase();
         let lists = |entry: &&Column| entry.name.split_whitespace().any(|p| fits(p, &lower));
-        let entry = self.columns.iter().find(lists)?.clone();
+        let additions = self.additions.iter().filter(|_| classifier == Classifier::Dictionary);
+        let entry = self.columns.iter().chain(additions).find(lists)?.clone();
         let key = entry.key.as_deref().map(|key| compact(if key == "*" { name } else { key }));
         Some(Column { name: name.to_owned(), key, ..entry })
     }
