@@ -25,6 +25,9 @@ pub(crate) struct Counts {
     /// Those with a standard code, by its system.
     pub(crate) systems: BTreeMap<String, u64>,
     pub(crate) issues: BTreeMap<Issue, u64>,
+    /// The UCUM code for each spelling of a unit that was rewritten.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) units: BTreeMap<String, String>,
 }
 
 /// Why a row is incomplete, or left out.
@@ -111,7 +114,7 @@ impl Coverage {
     /// A line for each table, and an indented one for each of its issues.
     pub fn lines(&self) -> Vec<Message> {
         let mut lines = Vec::new();
-        for (domain, Counts { rows, systems, issues }) in &self.0 {
+        for (domain, Counts { rows, systems, issues, units }) in &self.0 {
             let systems = Vec::from_iter(systems.iter().map(|(id, count)| format!("{id} {count}")));
             let (table, systems) = (domain.table(), systems.join(", "));
             lines.push(match systems.is_empty() {
@@ -124,6 +127,11 @@ impl Coverage {
                 phrase!("  {}: {count}", "  {}：{count}", issue.describe())
             };
             lines.extend(issues.iter().map(line));
+            if !units.is_empty() {
+                let pairs = units.iter().map(|(original, code)| format!("{original} → {code}"));
+                let pairs = Vec::from_iter(pairs).join(", ");
+                lines.push(phrase!("  units rewritten: {pairs}", "  已改写的单位：{pairs}"));
+            }
         }
         lines
     }

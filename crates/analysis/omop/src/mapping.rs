@@ -47,6 +47,9 @@ pub struct Mapping {
     /// Whether HL7 v2 messages fill the tables of FHIR resources.
     #[serde(default)]
     pub(crate) hl7: bool,
+    /// The tables, or patterns of tables, that hold no patients' records, such as vocabularies.
+    #[serde(default)]
+    reference_tables: Vec<String>,
     /// For each table or pattern of tables, the percentage of its rows that may be lost.
     #[serde(default)]
     accept: BTreeMap<String, BTreeMap<Outcome, u8>>,
@@ -150,6 +153,12 @@ impl Mapping {
         limits.max().map_or(0, |(_, limit)| limit)
     }
 
+    /// The rows of such a table are no loss, and are in no stated share.
+    pub(crate) fn is_reference(&self, table: &str) -> bool {
+        let mut names = self.reference_tables.iter();
+        names.any(|name| sql_name(name) == sql_name(table) || wildcard(name, table).is_some())
+    }
+
     pub(crate) fn names_table(&self, table: &str) -> bool {
         self.rules.values().flatten().any(|rule| mentions(&rule.from.to_lowercase(), table))
     }
@@ -183,6 +192,7 @@ impl Mapping {
         self.rules.extend(upper.rules);
         self.code_maps.extend(upper.code_maps);
         self.units.extend(upper.units);
+        self.reference_tables.extend(upper.reference_tables);
         self.accept.extend(upper.accept);
         for (domain, codes) in upper.codes {
             self.codes.entry(domain).or_default().extend(codes);

@@ -47,7 +47,7 @@ pub(crate) struct TestResult {
     /// A result beyond a detection limit keeps its sign, so that no query takes it for the limit.
     pub(crate) number: String,
     pub(crate) unit: String,
-    /// A result that is no number, or the original of one whose unit was converted or respelt.
+    /// A result that is no number, or the number and unit from which one was converted.
     pub(crate) text: String,
     /// Whether its unit is not UCUM, or not the one that the mapping names.
     pub(crate) has_other_unit: bool,
@@ -77,6 +77,11 @@ impl Unit {
                 Unit::verbatim(text)
             }
         }
+    }
+
+    /// The source's spelling and UCUM's, if they differ. An annotation may say anything.
+    pub(crate) fn respelling(&self) -> Option<(&str, &str)> {
+        Some((self.original.as_deref().filter(|text| !text.contains('{'))?, self.text.as_str()))
     }
 
     pub(crate) fn verbatim(text: &str) -> Unit {
@@ -127,7 +132,6 @@ impl TestResult {
                 }
                 new_unit.push_str(&unit.text);
                 *has_other_unit = to.map_or(unit.is_unknown, |to| to.unit != unit.text);
-                text.extend(unit.original.iter().flat_map(|unit| [number.as_str(), " ", unit]));
                 None
             }
         }
@@ -136,7 +140,7 @@ impl TestResult {
     /// Keeps a word such as `reactive` that the source has beside the number.
     pub(crate) fn add_finding(&mut self, original: &str) {
         let is_word = original.starts_with(char::is_alphabetic) && !value::is_missing(original);
-        if is_word && (self.text.is_empty() || !self.number.is_empty()) {
+        if is_word && self.text.is_empty() {
             original.clone_into(&mut self.text);
         }
     }
@@ -198,8 +202,8 @@ mod tests {
 
     #[test]
     fn results_are_converted_and_keep_their_origin() {
-        assert_eq!(read("5.60", "mmol/l"), "5.60|mmol/L|5.60 mmol/l|false");
-        assert_eq!(read("4.1mM", ""), "4.1|mmol/L|4.1 mM|false");
+        assert_eq!(read("5.60", "mmol/l"), "5.60|mmol/L||false");
+        assert_eq!(read("4.1mM", ""), "4.1|mmol/L||false");
         assert_eq!(read("5,6", "mmol/L"), "5.6|mmol/L||false");
         assert_eq!(read("100.8", "MG/DL"), "5.6|mmol/L|100.8 MG/DL|false");
         assert_eq!(read("< 36 mg/dL", ""), "<2|mmol/L|<36 mg/dL|false");

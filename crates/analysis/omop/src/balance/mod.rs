@@ -100,10 +100,11 @@ impl Balance {
 
     pub(crate) fn shares(&self, mapping: &Mapping) -> BalanceShares {
         let mut whole = Totals::new();
-        for (outcome, count) in self.0.values().flat_map(|table| &table.totals) {
+        let records = || self.0.iter().filter(|(name, _)| !mapping.is_reference(name));
+        for (outcome, count) in records().flat_map(|(_, table)| &table.totals) {
             *whole.entry(*outcome).or_default() += count;
         }
-        let named = self.0.iter().filter(|(name, _)| mapping.names_table(name));
+        let named = records().filter(|(name, _)| mapping.names_table(name));
         let tables = named.map(|(name, table)| (name.clone(), Percentages::new(&table.totals)));
         BalanceShares { percent: Percentages::new(&whole), percent_by_table: tables.collect() }
     }
@@ -120,6 +121,7 @@ impl TableBalance {
         let is_unaccepted = |loss: &Outcome| {
             let lost = count(&|fate| fate.outcome() == *loss && mapping.must_accept(fate));
             percent(lost, rows) > mapping.accepted_percent(name, *loss)
+                && !mapping.is_reference(name)
         };
         let totals = Outcome::ALL.map(total).into();
         let unaccepted = Outcome::LOSSES.into_iter().filter(is_unaccepted).collect();

@@ -95,6 +95,9 @@ impl<'a> Codes<'a> {
                 self.known.clear();
             }
             let found = self.look_up(reading, row);
+            if let Some((original, code)) = found.unit.respelling() {
+                counts.units.insert(original.to_owned(), code.to_owned());
+            }
             self.known.insert(self.key.clone(), found);
         }
         let found = &self.known[&self.key];

@@ -84,6 +84,9 @@ fn others_are_told_percentages_and_no_name_that_the_mapping_lacks() {
     assert_eq!(medveil_omop::Shares::read(&out).unwrap(), shares);
     assert_eq!(shares.balance(), Some([50, 0, 20, 0, 30]));
     assert!(!medveil_omop::Binding::text_in(&out).unwrap().unwrap().contains("Vrabec"));
+
+    hospital.map(&format!("reference-tables = ['vra*', 'stays']\n{JOINED}")).unwrap();
+    assert_eq!(hospital.binding().shares().balance(), Some([80, 0, 20, 0, 0]));
 }
 
 /// The faults of a generated result.

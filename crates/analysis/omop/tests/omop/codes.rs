@@ -170,3 +170,10 @@ fn a_formula_stays_text() {
     let columns = "value_as_number unit_source_value value_source_value";
     assert_eq!(hospital.columns("out/measurement.csv", columns), [",,'=1+1", "-2,'@A1,"]);
 }
+
+#[test]
+fn a_rewritten_unit_is_stated_without_a_copy_of_its_result() {
+    let hospital = hospital();
+    assert!(hospital.map(LABS).unwrap().contains("units rewritten: mg/dl → mg/dL\n"));
+    assert!(hospital.rows("measurement")[0].ends_with(",100.8,mg/dL,,"));
+}
