@@ -2,6 +2,7 @@
 
 use medveil_deid_core::assess::{ColumnUtility, Treatment};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_report::FileReport;
 use medveil_risk::Linker;
@@ -17,6 +18,7 @@ pub(crate) struct Consequence {
 
 /// One entry for each column of a table.
 pub(crate) fn of_table(
+    plan: &Plan,
     table: &Table,
     file: &FileReceipt,
     report: &FileReport,
@@ -38,6 +40,7 @@ pub(crate) fn of_table(
             treatment: Treatment::of(&done.action),
             recoding: recoded().find(|own| own.column == column.name).map(|own| &*own.hierarchy),
             error: linker.and_then(|linker| linker.age_error(&file.path, at)),
+            is_truncated: plan.truncation().is_some(),
             changed,
             emptied,
         };
@@ -53,6 +56,8 @@ struct Changes<'a> {
     recoding: Option<&'a str>,
     /// The mean error of an age or a year of birth.
     error: Option<f64>,
+    /// Whether the plan truncates shifted dates.
+    is_truncated: bool,
     changed: f64,
     emptied: f64,
 }
@@ -81,6 +86,10 @@ impl Changes<'_> {
                     "为组内均值，方差偏低"
                 ),
             },
+            (_, Treatment::Shifted) if column.required && self.is_truncated => words!(
+                "a truncated date reads 1900-01-01: treat it as missing, which can bias survival",
+                "被截断的日期写作 1900-01-01，须按缺失处理；生存分析可能因此产生偏倚"
+            ),
             (Some("stay" | "moved-with-stays" | "follows-stay"), _) => {
                 words!("lengths of stay are not the patient's own", "住院天数并非患者本人的取值")
             }

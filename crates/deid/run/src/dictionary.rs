@@ -32,7 +32,7 @@ impl<'a> Dictionary<'a> {
     pub(super) fn add(&mut self, file: &FileReceipt, report: &FileReport, linker: Option<&Linker>) {
         let Edition { plan, schema, .. } = self.0[0];
         let table = schema.table(&file.path).filter(|_| Rules::of_plan(plan).follows_dictionary);
-        let changes = table.map(|table| consequences::of_table(table, file, report, linker));
+        let changes = table.map(|table| consequences::of_table(plan, table, file, report, linker));
         self.0.iter_mut().for_each(|edition| edition.add(file, changes.as_deref()));
     }
 

@@ -9,26 +9,22 @@ use medveil_words::words;
 
 /// `None` if no shifted date is released, and under older rules.
 pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> Option<Warning> {
-    let (mut shifted, mut removed) = (0, 0);
-    for file in files {
-        let items = file.items.iter().filter(|item| Change::of(&item.action) == Change::Shifted);
-        for item in items.filter(|item| !file.is_emptied(&item.place)) {
-            shifted += item.counts.changed;
-            removed += item.counts.removed;
-        }
-    }
-    if shifted == 0 || !Rules::of_plan(plan).shifts_every_date {
+    let has_shifted = |file: &FileReport| {
+        let mut items = file.items.iter().filter(|it| Change::of(&it.action) == Change::Shifted);
+        items.any(|item| item.counts.changed > 0 && !file.is_emptied(&item.place))
+    };
+    if !files.iter().any(has_shifted) || !Rules::of_plan(plan).shifts_every_date {
         return None;
     }
-    let words = match plan.truncation().filter(|_| extract.index().period().is_some()) {
-        Some(days) => {
-            let share = (100 * removed).div_ceil(shifted + removed);
+    let words = match plan.truncation().zip(extract.index().period()) {
+        Some((days, period)) => {
+            let share = period.loss;
             words!(
                 "dates shifted to within {days} days of either end of the extract's period were \
-                 truncated, and {share} % of all dates are now empty. That shortens follow-up and \
+                 truncated, which removes about {share} % of dates. That shortens follow-up and \
                  biases survival; `research-cohort` keeps every date. Later deliveries narrow the \
                  shifts, which the stated risk does not cover",
-                "平移后距数据起止时间不足 {days} 天的日期已被截断，共有 {share}% 的日期被清空。\
+                "平移后距数据起止时间不足 {days} 天的日期已被截断，约 {share}% 的日期因此被删除。\
                  随访时间因此缩短，生存分析会有偏倚；`research-cohort` 方案保留全部日期。\
                  后续交付会缩小平移量的范围，所述风险未计入这一点"
             )

@@ -22,6 +22,8 @@ const OUTLIERS: u64 = 200;
 pub struct Period {
     first: i32,
     last: i32,
+    /// The percentage of dates that truncation is expected to remove.
+    pub loss: u8,
 }
 
 impl Period {
@@ -29,10 +31,12 @@ impl Period {
     pub(crate) fn to_truncate(days: &BTreeMap<i32, u64>, longest_shift: i32) -> Option<Period> {
         let total: u64 = days.values().sum();
         let first = first_after(days.iter(), total / OUTLIERS)?;
-        let period = Period { first, last: first_after(days.iter().rev(), total / OUTLIERS)? };
+        let period =
+            Period { first, last: first_after(days.iter().rev(), total / OUTLIERS)?, loss: 0 };
         let lost = days.iter().filter(|(day, _)| period.truncates(**day, longest_shift));
         let lost: u64 = lost.map(|(_, dates)| dates).sum();
-        (days.len() >= FEWEST_DAYS && 2 * lost <= total).then_some(period)
+        let loss = (100 * lost).div_ceil(total) as u8;
+        (days.len() >= FEWEST_DAYS && loss <= 50).then_some(Period { loss, ..period })
     }
 
     /// Whether a shifted day is too near an end to be released. A day far outside the period, such

@@ -15,8 +15,8 @@ use crate::profile::ColumnProfile;
 const EXPORT: &str = "export etl download 导出 下载";
 
 /// Words that name one only if the column has few days. Teeth and DNA are extracted too.
-const TRANSFER: &str =
-    "extract snapshot load loaded import refresh dump sync pull 抽取 提取 同步 导入 入库 上传";
+const TRANSFER: &str = "extract snapshot load loaded import refresh dump sync pull update \
+                        抽取 提取 同步 导入 入库 上传 更新";
 
 const MOST_EXPORT_DAYS: usize = 3;
 
