@@ -25,7 +25,8 @@ const PLANS: [&str; 5] = [
 
 /// Headers to which drafting gives a meaning.
 const MISLEADING: &str = "los admitted discharged death_date visit_type dx_count seq_num diag_1 \
-                          diag_2 primary_flag result test mrn dob zip sex phone offset 住院天数 姓名";
+                          diag_2 primary_flag result test mrn dob zip sex phone offset \
+                          住院天数 姓名";
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 2, max_shrink_iters: 0, ..Default::default() })]
