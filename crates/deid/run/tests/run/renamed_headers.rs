@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::assess::{Knowledge, Measurement};
 use medveil_deid_core::detect::Options;
 use medveil_deid_core::extract::Extract;
-use medveil_deid_core::plan::builtin;
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_run::scan_extract;
 use medveil_schema::{Column, KnownAs, Schema};
 use proptest::prelude::*;
@@ -15,13 +15,19 @@ use proptest::prelude::*;
 use crate::common::runs;
 use crate::pinned::corpus;
 
-const PLANS: [&str; 5] = [
-    "research-cohort",
-    "gbt-37964-controlled",
-    "hipaa-safe-harbor",
-    "hipaa-limited-data-set",
-    "diabetes-research",
-];
+/// Plans whose rules select by kind. A rule that names a column must be renamed with it.
+fn plans() -> [Plan; 4] {
+    let kept = "kind = \"laboratory-value\" }\naction = \"keep\"";
+    let noise = "{ square-wave = { epsilon = 4.0, lower = 3.5, upper = 14.0, window = 2.6 } }";
+    let limited = builtin::text("hipaa-limited-data-set").unwrap();
+    assert!(limited.contains(kept));
+    let noisy = Plan::from_toml(&limited.replace(kept, &kept.replace("\"keep\"", noise))).unwrap();
+    [plan("research-cohort"), plan("gbt-37964-controlled"), plan("hipaa-safe-harbor"), noisy]
+}
+
+fn plan(name: &str) -> Plan {
+    builtin::find(name).unwrap().plan()
+}
 
 /// Headers to which drafting gives a meaning.
 const MISLEADING: &str = "los admitted discharged death_date visit_type dx_count seq_num diag_1 \
@@ -40,13 +46,13 @@ proptest! {
             tables.iter().for_each(|table| table.write_csv(original.path()));
             let dictionary = confirmed(original.path(), |_| ());
             let other = rename(&dictionary, &headers, original.path(), renamed.path());
-            for plan in PLANS {
+            for plan in &plans() {
                 let expected = release(plan, original.path(), &dictionary);
                 let found = release(plan, renamed.path(), &other);
-                prop_assert_eq!(found.1, expected.1, "{}", plan);
+                prop_assert_eq!(found.1, expected.1, "{}", plan.head.name);
                 prop_assert_eq!(found.0.len(), expected.0.len());
                 for (found, expected) in found.0.iter().zip(&expected.0) {
-                    prop_assert_eq!(found, expected, "{}", plan);
+                    prop_assert_eq!(found, expected, "{}", plan.head.name);
                 }
             }
         }
@@ -63,7 +69,7 @@ fn declared_demographics_form_classes_whatever_their_kind() {
                 (column.kind, column.known_as) = (None, Some(known_as));
             }
         });
-        let (rows, _) = release("research-cohort", raw.path(), &dictionary);
+        let (rows, _) = release(&plan("research-cohort"), raw.path(), &dictionary);
         let mut classes: Vec<Vec<&str>> =
             rows.iter().map(|row| row.split(',').skip(1).take(4).collect()).collect();
         classes.sort();
@@ -83,7 +89,7 @@ fn declared_fact_of_a_visit_counts_towards_its_risk() {
             "mrn" | "sex" | "visit_type" => {}
             _ => column.remove = true,
         });
-        let (_, measurement) = release("research-cohort", raw.path(), &dictionary);
+        let (_, measurement) = release(&plan("research-cohort"), raw.path(), &dictionary);
         measurement.grade(Knowledge::OneVisit).unwrap().guess
     };
     assert!(risk(KnownAs::Visit) > 5.0 * risk(KnownAs::Chart));
@@ -129,11 +135,11 @@ fn rename(dictionary: &Schema, headers: &[&str], from: &Path, to: &Path) -> Sche
 }
 
 /// The released rows of all tables, and the measured risk and usefulness.
-fn release(plan: &str, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measurement) {
-    let (plan, folder) = (builtin::find(plan).unwrap().plan(), tempfile::tempdir().unwrap());
-    let study = runs::study(&plan, "renamed").with_extract(Extract::declared(dictionary.clone()));
+fn release(plan: &Plan, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measurement) {
+    let folder = tempfile::tempdir().unwrap();
+    let study = runs::study(plan, "renamed").with_extract(Extract::declared(dictionary.clone()));
     let (out, cancelled) = (folder.path().join("out"), AtomicBool::new(false));
-    runs::release_for(&plan, &study, [1; 32], &[raw.to_owned()], &out, &runs::job(&cancelled));
+    runs::release_for(plan, &study, [1; 32], &[raw.to_owned()], &out, &runs::job(&cancelled));
     let mut rows = Vec::new();
     for table in dictionary.tables() {
         let text = fs::read_to_string(out.join(&table.file)).unwrap();

@@ -15,7 +15,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::study::{MasterKey, Study};
+use medveil_deid_core::study::{MasterKey, RecordPlace, Study};
 use medveil_run::{DatasetError, Request, deidentify};
 use parquet::file::reader::SerializedFileReader;
 use serde_json::json;
@@ -115,11 +115,12 @@ fn assert_pinned(name: &str, generate: impl Fn(&Path)) {
 fn release(plan: &str, raw: &Path, out: &Path) -> bool {
     let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
     let key = MasterKey::from_bytes(KEY);
+    let record = RecordPlace { key_file: key_file(out), trial: None };
     let request = Request {
         inputs: &[raw.to_owned()],
         plan: &plan,
         key: &key,
-        study: &Study::new(&key, STUDY, plan.head.suite, None),
+        study: &Study::new(&key, STUDY, plan.head.suite, None).with_record_place(Some(record)),
         folder: None,
         earlier: &[],
         output_leaf_key: [1; 32],
@@ -134,13 +135,17 @@ fn release(plan: &str, raw: &Path, out: &Path) -> bool {
 }
 
 fn release_with(program: &Path, plan: &str, raw: &Path, out: &Path) -> bool {
-    // A key of its own, so that no plan follows the study record of another.
-    let key = out.with_extension("key");
-    fs::write(&key, MasterKey::from_bytes(KEY).to_text().as_bytes()).unwrap();
     let mut command = Command::new(program);
     command.args(["deid", "--lang", "en", "--study", STUDY, "--plan", plan]);
-    command.arg(raw).arg("--key").arg(key).arg("--out").arg(out);
+    command.arg(raw).arg("--key").arg(key_file(out)).arg("--out").arg(out);
     command.output().unwrap().status.success()
+}
+
+/// Each release has a key file of its own, so that none follows the study record of another.
+fn key_file(out: &Path) -> PathBuf {
+    let path = out.with_extension("key");
+    fs::write(&path, MasterKey::from_bytes(KEY).to_text().as_bytes()).unwrap();
+    path
 }
 
 /// The digests of a release's files, and of what its receipt says without the random leaf key.
