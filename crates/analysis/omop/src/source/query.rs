@@ -7,7 +7,7 @@ use medveil_identifiers::cell;
 use super::database::Database;
 use super::statement::Statement;
 use super::tokens::bare_name;
-use super::typing::typed;
+use super::typing::{as_date, typed};
 use super::{Row, Table, no_column};
 use crate::mapping::Rule;
 use crate::model::Field;
@@ -145,7 +145,7 @@ impl<'a> Query<'a> {
                 let computed = || typed(choice, &database.columns, *field as usize);
                 let sql = self.column(choice).unwrap_or_else(computed);
                 match database.check(&format!("SELECT ({sql}) FROM {from}")) {
-                    Ok(()) if field.is_date() => found.push(format!("as_date({sql})")),
+                    Ok(()) if field.is_date() => found.push(as_date(&sql)),
                     Ok(()) => found.push(format!("({sql})")),
                     Err(error) if is_name(choice) => fault = Some(error),
                     Err(error) => return Err(error),

@@ -61,6 +61,19 @@ pub(super) fn typed(sql: &str, columns: &ColumnTypes, slot: usize) -> String {
     with_real_division(&text(&Rewriter { tokens, columns, slot, depth: 0 }.sequence("")))
 }
 
+/// Writes the result of a typed expression as a date, if it is a number of days since 1970.
+///
+/// A spreadsheet counts from 1900, so sums of its serial numbers would lie 70 years late. Without a
+/// date among its operands, a result from 2050 on is therefore unreadable.
+pub(super) fn as_date(sql: &str) -> String {
+    const YEAR_2050: i32 = 29_220;
+    if sql.contains("as_number(") && !sql.contains("as_day(") {
+        format!("iif(({sql}) BETWEEN {YEAR_2050} AND 1e6, 'no date', as_date({sql}))")
+    } else {
+        format!("as_date({sql})")
+    }
+}
+
 impl Rewriter<'_> {
     /// Reads up to and including the token `end`.
     fn sequence(&mut self, end: &str) -> Vec<Node> {

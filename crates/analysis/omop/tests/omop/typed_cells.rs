@@ -61,3 +61,12 @@ fn a_computed_date_follows_the_order_of_the_source() {
     assert!(hospital.map(rule).unwrap().contains("with an unreadable end date: 1"));
     assert!(hospital.rows("visit_occurrence")[0].starts_with("A1,2024-03-05,2024-03-09,"));
 }
+
+#[test]
+fn a_spreadsheets_serial_number_is_a_date_only_if_the_rule_says_so() {
+    let hospital = Hospital::new().file("data/stays.csv", "id,day,ward\nA1,45313,north\n");
+    let rule = "visit = [{ from = 'stays', person = 'id', date = 'day + 1' }]";
+    assert!(hospital.map(rule).unwrap_err().contains("without a readable date"));
+    hospital.map(&rule.replace("day +", "date(day) +")).unwrap();
+    assert!(hospital.rows("visit_occurrence")[0].starts_with("A1,2024-01-23,"));
+}
