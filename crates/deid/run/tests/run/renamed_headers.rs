@@ -18,7 +18,7 @@ use crate::pinned::corpus;
 /// Plans whose rules select by kind. A rule that names a column must be renamed with it.
 fn plans() -> [Plan; 4] {
     let kept = "kind = \"laboratory-value\" }\naction = \"keep\"";
-    let noise = "{ square-wave = { epsilon = 4.0, lower = 3.5, upper = 14.0, window = 2.6 } }";
+    let noise = "{ square-wave = { epsilon = 4.0, lower = 3.0, upper = 14.0, window = 3.0 } }";
     let limited = builtin::text("hipaa-limited-data-set").unwrap();
     assert!(limited.contains(kept));
     let noisy = Plan::from_toml(&limited.replace(kept, &kept.replace("\"keep\"", noise))).unwrap();
