@@ -440,7 +440,7 @@ fn a_join_with_a_small_class_lowers_the_level_of_the_release() {
 fn only_the_stewards_page_shows_counts_of_the_input() {
     let report = run(&plan(ASKED), &small());
     let [exact, released] = [&report, &report.leaving()].map(|it| it.to_html(Language::En));
-    for heading in [">Unchanged<", ">Input<", "2 → 2"] {
+    for heading in [">Replaced<", ">Input<", "2 → 2"] {
         assert!(exact.contains(heading) && !released.contains(heading), "{heading}");
     }
     assert!(!released.contains("1 → 2") && released.contains(">Share of records<"));
