@@ -88,14 +88,20 @@ fn assert_hidden(home: &Home) {
 
 #[test]
 fn linked_tables_keep_common_diagnoses_and_hide_each_visit() {
+    assert_keeps_diagnoses("gbt-37964-controlled@4", 500);
+    // Its shifts are half as long, so classes must be larger.
+    assert_keeps_diagnoses("gbt-37964-controlled", 420);
+}
+
+fn assert_keeps_diagnoses(plan: &str, exact: usize) {
     let home = hospital(300);
-    let said = deid(&home, "");
+    let said = run(&home, &format!("deid {FILES} --plan {plan} --key k --out out"));
     assert_eq!(said.code, Some(0), "{}", said.stderr);
     assert_hidden(&home);
     let visits = rows(&home, "visits");
     let is_exact = |row: &&Row| CODES.contains(&(&row["diagnosis_code"], &row["diagnosis"]));
     assert_eq!(visits.len(), 600);
-    assert!(visits.iter().filter(is_exact).count() > 500);
+    assert!(visits.iter().filter(is_exact).count() > exact);
     let ages: BTreeSet<_> = visits.iter().map(|row| (&row["patient_id"], &row["age"])).collect();
     assert_eq!(ages.len(), 300, "each patient has one age");
     let text = read(&home, "out/visits.csv") + &read(&home, "out/diagnoses.csv");
