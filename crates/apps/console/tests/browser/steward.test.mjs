@@ -116,8 +116,11 @@ task(4, "image decisions apply, also under a new study name", async ({ actAs, un
 task(14, "a workbook is published without an address or a key", async ({ actAs, say, unique }) => {
   const [u, title] = [await actAs("desk"), `${say("Discharges", "出院记录")} <b>${unique}`];
   await u.upload(FILES, data.workbook());
+  await choose(u);
+  await u.click([/Data$/, /^(1 ?)?数据$/]);
   await u.click(["Publish to the consortium", "登记到联盟"]);
   await u.fill(["Title", "标题"], title);
+  assert.doesNotMatch(await u.text(), /require a confirmed|要求源数据字典/);
   await u.click(["Publish", "登记"]);
   await u.see(["Choose data classes", "选择数据类别"]);
   await u.select(["Class of these columns", "以上各列的类别"], ["encounters", "就诊"]);
@@ -236,15 +239,17 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
 task("sheet", "a column that may identify leaves only by a decision", async ({ actAs, say }) => {
   const origin = (/** @type {number} */ at) => ["Ashby", "Bexley", "Corby", "Denby"][at % 4];
   const rows = data.PATIENTS.map((p, at) => [p.id, p.age, 7000 - 3 * p.age, p.phone, origin(at)]);
-  const table = data.csv([["patient_id", "age", "zq", "phone", "x7"], ...rows]);
+  rows.forEach((row, at) => row.push((41 + (at % 37)) / 10, (52 + (at % 29)) / 10));
+  const head = ["patient_id", "age", "zq", "phone", "x7", "glucose", "hba1c"];
+  const table = data.csv([head, ...rows]);
   const u = await actAs("desk");
   await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
   await confirmTables(u);
   await nameStudy(u, ["Share freely under US rules", "按美国法规公开"]);
-  await u.see(CONFIRM);
+  await u.within(["Measurements (2)", "测量值 (2)"]).see("visits.hba1c");
   await u.fill(NAME, "Wang Fang");
   await u.press("Enter");
-  await u.see(["1 of 5 columns", "1 列待确认"]);
+  await u.see(["1 of 7 columns", "1 列待确认"]);
   await u.within("visits.x7").see(["May identify someone", "可能识别出个人"]);
   await u.within("visits.x7").select(LEAVES, ["Never leaves", "不发布"]);
   await u.within("visits.zq").select(LEAVES, KEEP);

@@ -63,10 +63,13 @@ impl<'a> Naming<'a> {
         Ok(Self { fields, existing })
     }
 
-    /// Returns whether the study's settings have replaced some that the steward chose here.
+    /// Returns whether the steward must look again: the study's settings have replaced some that
+    /// were chosen here, or another delivery was made meanwhile.
     pub(crate) fn apply(self, draft: &mut Draft) -> bool {
         rename(draft, self.fields);
-        self.existing.is_some_and(|study| draft.inherit(study))
+        let seen = draft.inherited.clone();
+        let is_overwritten = self.existing.is_some_and(|study| draft.inherit(study));
+        is_overwritten || (seen.is_some() && seen != draft.inherited)
     }
 }
 
