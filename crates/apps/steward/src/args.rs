@@ -264,7 +264,7 @@ pub struct ReviewArgs {
     /// The source dictionary that keeps the answers; it is created or rewritten
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
-    /// The name of the person who confirms; it appears in the receipt
+    /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
     /// Confirm a table with its patient: a column, through:COLUMN, each-row or nobody

@@ -114,7 +114,7 @@ impl<'a> Review<'a> {
                 action.map(medveil_deid_core::action::to_json),
             ));
         }
-        if is_unshifted {
+        if is_unshifted && (!table.reference || table.confirmed_by.is_none()) {
             warnings.push(warning(
                 "no-patient",
                 "no column leads to a patient, so dates keep only their year; name one with \

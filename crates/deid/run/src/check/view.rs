@@ -52,6 +52,11 @@ impl Handling {
         let treatment = Treatment::new(plan, table, column);
         let (change, plain) = (treatment.change, describe_treatment(&treatment, column));
         let description = match (change, &plain) {
+            (Change::Shifted, _) if column.export_stamp => words!("it is emptied", "清空该列"),
+            (Change::Shifted, _) if table.link().is_none() => words!(
+                "without a patient's column, its dates keep only their year",
+                "没有患者列，日期仅保留年份"
+            ),
             _ if !treatment.is_modelled => plain,
             (Change::Removed, _) => plain,
             (Change::Kept, _) => {

@@ -100,6 +100,17 @@ impl<'a> Proposer<'a> {
                 "已确认但本次未导出：{zh}"
             ));
         }
+        let tables = self.models.iter().zip(&self.names);
+        let renamed =
+            tables.filter(|(model, (file, _))| table_name(&model.file) != table_name(file));
+        let renamed: Vec<String> = renamed.map(|(_, (file, _))| file.clone()).collect();
+        if !renamed.is_empty() {
+            let Words { en, zh } = list(&renamed, 12);
+            notes.push(words!(
+                "released under other names, because a number or name in theirs may identify: {en}",
+                "以下文件名中的数字或姓名可能识别个人，发布时将改名：{zh}"
+            ));
+        }
         let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
         let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
         let others: Vec<String> = others.map(str::to_owned).collect();
@@ -186,6 +197,7 @@ impl<'a> Proposer<'a> {
         let suspicion = suspicion(model, &forms, is_rare).filter(|_| is_exposed);
         let is_stamp = handling.change == Change::Shifted
             && distinct == 1
+            && table.link().is_some()
             && !model.export_stamp
             && self.samples.filled(&table.file, place.1) >= MANY_ROWS;
         let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then_some(ONE_DAY));

@@ -98,6 +98,7 @@ impl Edit<'_> {
     /// Draws what follows from a column's new meaning: its partners keep joining it, and a table
     /// without a patient takes the column that was called the patient's.
     pub(super) fn follow_meaning(&mut self, place: Place) {
+        self.separate_numbers(place);
         for partner in self.partners(place) {
             self.share_key(partner, place);
         }
@@ -107,6 +108,23 @@ impl Edit<'_> {
             self.named.insert(place.0);
             self.make_patient(place);
         }
+    }
+
+    /// Gives a new identifier the pseudonyms of its namesakes, and not those of the patients.
+    /// Otherwise, whoever knows practice 1 would recognise patient 1.
+    fn separate_numbers(&mut self, place: Place) {
+        let own = self.column(place);
+        if own.key.is_some() || !matches!(own.kind, Some(Kind::UniqueId | Kind::VisitNumber)) {
+            return;
+        }
+        let name = header_key(&own.name);
+        let mut columns = self.tables.iter().flat_map(|table| &table.columns);
+        let (space, integer) = match columns.find(|other| other.key.as_ref() == Some(&name)) {
+            Some(namesake) => (namesake.space.clone(), namesake.integer),
+            None => (Some(name), false),
+        };
+        let own = self.column_mut(place);
+        (own.space, own.integer) = (space, integer);
     }
 
     /// Refuses answers after which columns that joined `before` no longer do.

@@ -274,14 +274,26 @@ fn a_standard_confirms_only_the_columns_whose_values_fit() {
 #[test]
 fn an_objection_is_shown_on_its_line_until_it_is_overruled() {
     let mut source = Source::empty();
-    source.write("patients", "patient_id,phone,zq", |n| {
-        format!("P{},617-555-{1},555{1}", 40_100 + 7 * n, 1000 + n * 271 % 8999)
+    source.write("patients", "patient_id,zq", |n| {
+        format!("P{},1390571{}", 40_100 + 7 * n, 1000 + n * 271 % 8999)
     });
     source.answer(|it| it.confirm("patients.zq", &[choice("code"), choice("keep")])).unwrap();
     source.confirm_rest();
     assert!(source.sheet().lines[0].first().is_disputed && source.release().is_err());
     source.answer(|edit| edit.overrule("patients.zq", "invented numbers")).unwrap();
     assert!(source.sheet().is_confirmed() && source.release().is_ok());
+}
+
+#[test]
+fn a_new_identifier_does_not_get_the_pseudonyms_of_patients() {
+    let mut source = Source::empty();
+    source.write("patients", "patient_id,zq", |n| format!("{},{}", n + 1, n * 7 % 3 + 1));
+    let choices = [choice("unique-id"), choice("keep")];
+    source.answer(|edit| edit.confirm("patients.zq", &choices)).unwrap();
+    source.confirm_rest();
+    source.release().unwrap();
+    let [patients, others] = ["patient_id", "zq"].map(|it| source.released("patients", it));
+    assert!(others.len() == 3 && others.is_disjoint(&patients));
 }
 
 #[test]

@@ -170,7 +170,7 @@ fn is_help(answer: &str) -> bool {
     matches!(answer, "?" | "？" | "help")
 }
 
-const NAME: Text = Text::new("Your name, for the receipt", "您的姓名（将写入回执）");
+const NAME: Text = Text::new("Your name, for the dictionary", "您的姓名（记入字典）");
 const ACCEPT: Text = Text::new(
     "Enter: right; ?: how to correct; skip; quit",
     "回车：无误；?：如何更正；skip：跳过；quit：保存并退出",
