@@ -35,6 +35,8 @@ pub(crate) struct History<'a> {
     /// Whether the released record of another patient names this one.
     pub(crate) is_relative: bool,
     pub(crate) arrival: Option<Arrival>,
+    /// For a patient without visits, the standing of the records that are known instead.
+    stand_in: Option<Standing>,
 }
 
 pub(crate) struct Population<'a> {
@@ -62,11 +64,23 @@ impl<'a> Population<'a> {
                 first: first + 1,
                 is_relative,
                 arrival: None,
+                stand_in: None,
             });
             first += own.len();
         }
         let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();
         Population { histories, events, columns, standing, is_complete: sample.limit().is_none() }
+    }
+
+    /// Lets other records stand for the visits of patients who have none. Otherwise a table of
+    /// visits that covers few patients would make all the others look safe.
+    pub(crate) fn add_stand_ins(&mut self) {
+        for history in &mut self.histories {
+            if history.events.iter().all(|event| event.standing < self.standing) {
+                let knowable = history.events.iter().filter(|event| is_knowable(event));
+                history.stand_in = knowable.map(|event| event.standing).max();
+            }
+        }
     }
 
     pub(crate) fn column(&self, id: ColumnId) -> ColumnInfo {
@@ -79,7 +93,10 @@ impl<'a> Population<'a> {
 
     /// The released visits of a patient, each with its index in the sample.
     pub(crate) fn visits(&self, history: &History<'a>) -> impl Iterator<Item = (usize, &'a Event)> {
-        history.released().filter(|(_, event)| self.is_visit(event))
+        let stand_in = history.stand_in;
+        history.released().filter(move |(_, event)| {
+            self.is_visit(event) || Some(event.standing) == stand_in && is_knowable(event)
+        })
     }
 
     pub(crate) fn has_dates(&self) -> bool {
@@ -111,4 +128,9 @@ impl<'a> History<'a> {
     pub(crate) fn birth(&self) -> Option<i32> {
         self.person.start.and_then(Moment::shifted)
     }
+}
+
+/// Whether a record has a date or a fact that a visitor could know.
+fn is_knowable(event: &Event) -> bool {
+    event.standing > Standing::Date && (event.start.is_some() || !event.facts.is_empty())
 }

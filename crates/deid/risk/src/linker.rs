@@ -72,6 +72,8 @@ pub struct Linker {
     exposure: f64,
     relies_on_shift: bool,
     compares_survival: bool,
+    /// Whether patients without visits are looked for by their other records.
+    has_stand_ins: bool,
     age_errors: BTreeMap<Place, f64>,
     guide: Guide,
     table: Mutex<TableSample>,
@@ -180,6 +182,7 @@ impl Linker {
             exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
             relies_on_shift: plan.relies_on_shift(),
             compares_survival: Rules::of_plan(plan).shifts_every_date,
+            has_stand_ins: Rules::of_plan(plan).follows_dictionary,
             age_errors: BTreeMap::new(),
             guide: Guide {
                 seed,
@@ -374,6 +377,9 @@ impl Linker {
         let mut population = Population::new(&self.linked, &self.columns, &self.relatives);
         for history in &mut population.histories {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
+        }
+        if self.has_stand_ins {
+            population.add_stand_ins();
         }
         population
     }

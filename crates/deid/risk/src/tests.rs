@@ -112,6 +112,17 @@ fn classes_of_k_give_one_in_k() {
 }
 
 #[test]
+fn diagnoses_of_a_few_patients_do_not_hide_the_dates_of_the_others() {
+    let date = |patient| kept(&shifted(patient, patient)[0]);
+    let doses: Vec<Row> = (0..100).map(|patient| (patient, vec![date(patient)])).collect();
+    let diagnoses: Vec<Row> = (0..10).map(|patient| (patient, vec![kept("I10")])).collect();
+    let (mut linker, day) = (linker(), Column { is_shifted: false, ..admission() });
+    add_table(&mut linker, &[day], [(0, &doses[..])].into_iter());
+    add_table(&mut linker, &[diagnosis()], [(0, &diagnoses[..])].into_iter());
+    assert!(guess(&linker.measure(), Knowledge::OneVisit) > 0.9);
+}
+
+#[test]
 fn a_patient_who_mostly_comes_for_one_diagnosis_is_the_best_guess() {
     // Every diagnosis has all ten patients, but half of its visits are of one of them.
     let visits = (0..10).flat_map(|patient| (0..18).map(move |visit| (patient, visit)));
