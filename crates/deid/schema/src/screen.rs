@@ -69,10 +69,16 @@ pub fn certainly_stray(
         column.kind,
         Some(Kind::Diagnosis | Kind::Procedure | Kind::Drug | Kind::Geography | Kind::Institution)
     );
+    let is_legal_form = |word: &str| {
+        ["Ltd", "Inc", "Plc", "LLC", "GmbH", "Co"]
+            .iter()
+            .any(|form| form.eq_ignore_ascii_case(word))
+    };
+    let names_person = || text::has_full_name(value) && !text::words(value).any(is_legal_form);
     let found = [
         hidden_identifier(value),
         has_street(value).then_some(Kind::Address),
-        (!has_eponyms && text::has_full_name(value)).then_some(Kind::PersonName),
+        (!has_eponyms && names_person()).then_some(Kind::PersonName),
         dates::mentions_day(value).then_some(Kind::EventDate),
     ];
     found.into_iter().flatten().find(matters)
@@ -236,6 +242,13 @@ mod tests {
         assert_eq!(announced("Postal code"), Some(Kind::Postcode));
         assert!(!can_be(Kind::Phone, "350"));
         assert!(is_false_address("RUE strength") && !is_false_address("Rue du domicile"));
+    }
+
+    #[test]
+    fn a_company_is_not_certainly_a_person() {
+        let certain = |cell: &str| certainly_stray(&Column::default(), cell, |_| true);
+        assert_eq!(certain("syrup (John Smith Ltd)"), None);
+        assert_eq!(certain("per Dr. Okafor"), Some(Kind::PersonName));
     }
 
     #[test]

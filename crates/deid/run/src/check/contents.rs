@@ -1,10 +1,11 @@
 //! Kept columns that disclose by themselves: row numbers, and identifiers under a wrong entry.
 
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::screen::stray;
+use medveil_schema::screen::{certainly_stray, stray};
 use medveil_words::words;
 
 use super::concern::Concern;
+use super::objections::Dispute;
 use super::sample::{ColumnSample, number};
 use super::treatment::{Basis, is_clinical, is_impersonal};
 use super::{Inspection, Place};
@@ -17,18 +18,45 @@ const SEARCHED: usize = 48;
 
 impl Inspection<'_> {
     pub(super) fn check_contents(&mut self) {
-        let is_shown = |place: &Place| {
-            let treatment = self.treatment(*place);
-            treatment.is_kept()
-                && treatment.basis != Basis::Name
-                && !is_impersonal(&self.tables[place.0], self.column(*place))
-        };
-        for place in self.places().filter(is_shown).collect::<Vec<_>>() {
+        for place in self.places().filter(|place| self.is_shown(*place)).collect::<Vec<_>>() {
             self.check_row_numbers(place);
             if self.is_confirmed(place) && self.column(place).may_hold_results() {
                 self.check_identifiers(place);
             }
         }
+    }
+
+    /// The identifiers in sampled cells of confirmed columns, so that a review shows them. They
+    /// stop a run only once its rows are written, when the refusal can name their records.
+    pub(super) fn sampled_identifiers(&self) -> Vec<Dispute> {
+        let identifies = |kind: &Kind| kind.class() == Class::DirectIdentifier;
+        let is_tested = |place: &Place| {
+            let column = self.column(*place);
+            self.is_confirmed(*place)
+                && self.is_shown(*place)
+                && column.may_hold_results()
+                && column.kind != Some(Kind::FreeText)
+                && column.of.is_none()
+                && !column.is_screened_by_cell()
+        };
+        let dispute = |place: Place| {
+            let column = self.column(place);
+            let kind = self.sample(place).labels.iter().find_map(|value| {
+                let kind = certainly_stray(column, value, identifies)?;
+                stray(column, value, identifies).map(|_| kind)
+            })?;
+            let title = kind.title().zh;
+            let evidence = words!("has a value of the kind `{kind}`", "含有“{title}”");
+            Some((self.tables[place.0].file.clone(), column.name.clone(), evidence))
+        };
+        self.places().filter(is_tested).filter_map(dispute).collect()
+    }
+
+    fn is_shown(&self, place: Place) -> bool {
+        let treatment = self.treatment(place);
+        treatment.is_kept()
+            && treatment.basis != Basis::Name
+            && !is_impersonal(&self.tables[place.0], self.column(place))
     }
 
     /// Sorting by a row number undoes the shuffle, and most exports are in the order of time.

@@ -109,7 +109,8 @@ impl<'a> Inspection<'a> {
         if !self.follows_dictionary {
             return found;
         }
-        let mut found = found.or_else(|| protected.abbreviated_by(kept))?;
+        let found = found.or_else(|| protected.abbreviated_by(kept));
+        let mut found = found.or_else(|| protected.respelt_by(kept))?;
         // A diagnosis may go with an age, or pregnancy with a sex, and still says more.
         let is_finer = self.sample(place).labels.len() > protected.sample.labels.len();
         let says_more = found.relation == Relation::Determines

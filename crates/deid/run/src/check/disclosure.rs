@@ -174,6 +174,23 @@ impl<'a> Protected<'a> {
         Some(Disclosure { relation: Relation::Abbreviates, support, is_firm: true })
     }
 
+    /// Digits of an identifier with other punctuation, such as a telephone without its hyphens.
+    pub(super) fn respelt_by(&self, kept: &Kept<'_>) -> Option<Disclosure> {
+        if !self.is_identifier() || !self.is_hidden() {
+            return None;
+        }
+        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
+        let pair = |row: &usize| kept.sample.rows[*row].zip(self.sample.rows[*row]);
+        let pairs: Vec<Pair> = self.rows.iter().filter_map(pair).collect();
+        let is_end = |pair: Pair| {
+            let (own, other) = self.texts(kept, swap(pair));
+            let end = digits(other);
+            Some(end.len() >= 6 && digits(own).ends_with(end.as_str()))
+        };
+        let support = mostly(&pairs, 8, is_end)?;
+        Some(Disclosure { relation: Relation::IsPart, support, is_firm: true })
+    }
+
     /// A copy in consecutive rows only, as when a later export has filled the column differently.
     fn copied_in_a_stretch(&self, kept: &Kept<'_>) -> Option<Disclosure> {
         const DISTINCT: usize = 9;

@@ -107,9 +107,12 @@ pub(crate) fn inspect(
     inspection.check_guesses(&joins);
     inspection.check_measurability();
     inspection.name_uncompared();
-    let Inspection { tables, questions, disputes, warnings, emptied_durations, .. } = inspection;
+    let in_cells = inspection.sampled_identifiers();
+    let Inspection { tables, questions, mut disputes, warnings, emptied_durations, .. } =
+        inspection;
     let schema = Schema::new(tables).with_assessments(inferred);
     refusals.extend(objections::refusals(&schema, &disputes));
+    disputes.extend(in_cells);
     let findings = Findings {
         is_checked: !schema.tables().is_empty(),
         doubts: view::doubts(&questions, sources),

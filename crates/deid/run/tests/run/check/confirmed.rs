@@ -40,8 +40,9 @@ const ONE_TELEPHONE: Derive =
 
 #[test]
 fn a_confirmed_copy_of_a_protected_column_stops_the_release() {
-    for at in [0, 2, 6, 7, 9, 10] {
-        let error = refusal(&confirm(Extract::with_column(DERIVED[at]), "type = 'code'"));
+    let local_number: Derive = |p| format!("555{}", p.phone);
+    for derive in [0, 2, 6, 7, 9, 10].map(|at| DERIVED[at]).into_iter().chain([local_number]) {
+        let error = refusal(&confirm(Extract::with_column(derive), "type = 'code'"));
         assert!(error.contains("t.zq is confirmed, but") && !error.contains("t.score"), "{error}");
     }
 }
