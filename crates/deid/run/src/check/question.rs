@@ -60,6 +60,8 @@ pub(super) struct Relations {
     partners: Vec<(String, Column)>,
     /// Whether its table has no patient, or only a guessed one.
     lacks_patient: bool,
+    /// Whether a table finds its patients by this key.
+    leads_to_patients: bool,
 }
 
 /// One way to settle a [`Question`].
@@ -118,7 +120,10 @@ impl Question {
             let Some(relations) = relations.filter(|_| is_loose) else { continue };
             let (old, is_patient) = (&relations.column, new.kind == Some(Kind::PatientId));
             let becomes_patient = is_patient && relations.lacks_patient;
-            if relations.partners.is_empty() && !becomes_patient {
+            // With a key, a telephone would get pseudonyms instead of being removed.
+            let may_join = relations.leads_to_patients
+                || new.kind.map(Kind::namespace) == Some(Kind::UniqueId.namespace());
+            if !may_join || relations.partners.is_empty() && !becomes_patient {
                 continue;
             }
             new.key = old.key.clone().or_else(|| Some(header_key(&new.name)));
@@ -174,6 +179,8 @@ impl Relations {
         Some(Relations {
             column: column.clone(),
             partners: partners.map(|(file, other)| (file.to_owned(), other.clone())).collect(),
+            leads_to_patients: tables()
+                .any(|(_, it)| it.link().is_some_and(|link| link.key == column.key)),
             lacks_patient: table.link().is_none_or(|link| link == column)
                 || assessments.any(|found| found.topic == Topic::Patient),
         })

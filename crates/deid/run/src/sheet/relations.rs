@@ -99,8 +99,18 @@ impl Edit<'_> {
     /// without a patient takes the column that was called the patient's.
     pub(super) fn follow_meaning(&mut self, place: Place) {
         self.separate_numbers(place);
-        for partner in self.partners(place) {
+        let partners = self.partners(place);
+        // A key turns removal into pseudonyms. A telephone keeps one only if it joins patients.
+        let joins_patients = partners.len() > 1 && partners.iter().any(|it| self.is_link(*it));
+        let is_record =
+            self.column(place).kind.map(Kind::namespace) == Some(Kind::UniqueId.namespace());
+        for partner in partners {
             self.share_key(partner, place);
+            if !is_record && !joins_patients {
+                let column = self.column_mut(partner);
+                (column.key, column.space) = (None, None);
+                (column.primary, column.integer) = (false, false);
+            }
         }
         if self.column(place).kind == Some(Kind::PatientId) && self.tables[place.0].link().is_none()
         {

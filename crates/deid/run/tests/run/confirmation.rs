@@ -297,6 +297,15 @@ fn a_new_identifier_does_not_get_the_pseudonyms_of_patients() {
 }
 
 #[test]
+fn a_key_that_is_corrected_to_a_telephone_is_removed() {
+    let mut source = Source::new();
+    source.answer(|edit| edit.confirm("visits.visit_id", &[choice("phone")])).unwrap();
+    source.confirm_rest();
+    source.release().unwrap();
+    assert!(source.released("visits", "visit_id").is_empty());
+}
+
+#[test]
 fn a_wide_table_has_few_lines() {
     let source = Source::empty();
     let letter = |n: usize| char::from(b'a' + (n % 26) as u8);
