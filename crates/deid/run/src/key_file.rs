@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::codes::{Append, CODES_HEADER, CodeTable};
 use medveil_deid_core::identity::Roster;
 use medveil_deid_core::study::{KEY_HEADER, MasterKey};
-use medveil_errors::{Coded, recall};
+use medveil_errors::{Coded, Message, recall};
 use zeroize::Zeroizing;
 
 /// The reason why a key file cannot be used. It contains nothing of the file's content.
@@ -21,6 +21,13 @@ pub struct KeyFileError {
     /// The file.
     pub path: String,
     pub fault: String,
+}
+
+impl KeyFileError {
+    /// The fault in both languages.
+    pub(crate) fn reason(&self) -> Message {
+        recall(&self.fault)
+    }
 }
 
 impl KeyFileError {

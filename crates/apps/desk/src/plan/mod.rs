@@ -413,7 +413,7 @@ mod tests {
     }
 
     fn built_in(name: &str) -> Plan {
-        Plan::read(medveil_deid_core::plan::builtin::text(name).unwrap()).unwrap()
+        Plan::read(builtin::text(name).unwrap()).unwrap()
     }
 
     #[test]

@@ -211,8 +211,6 @@ fn missing(columns: &BTreeSet<String>, others: &BTreeSet<String>) -> Vec<String>
 }
 
 pub(super) fn read_key(path: &Path) -> Result<MasterKey, DatasetError> {
-    key_file::read(path).map_err(|error| DatasetError::File {
-        file: error.path,
-        error: io_error(medveil_errors::recall(&error.fault)),
-    })
+    key_file::read(path)
+        .map_err(|error| DatasetError::File { error: io_error(error.reason()), file: error.path })
 }
