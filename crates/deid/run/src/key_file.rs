@@ -28,9 +28,7 @@ impl KeyFileError {
     pub(crate) fn reason(&self) -> Message {
         recall(&self.fault)
     }
-}
 
-impl KeyFileError {
     fn for_path<E: Coded>(path: &Path) -> impl Fn(E) -> KeyFileError {
         move |fault| KeyFileError {
             path: path.display().to_string(),

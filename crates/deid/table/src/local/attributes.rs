@@ -71,7 +71,10 @@ pub(super) fn find(
         for (t, c) in &attribute.columns {
             let related = tables[*t].columns.iter().enumerate();
             for (_, column) in related.filter(|(at, _)| at == c || leaders[*t][*at] == Some(*c)) {
-                let weight = settings.privacy.stated_weight(&column.name, column.kind());
+                let is_kind =
+                    settings.follows_dictionary && Kind::from_name(&column.name).is_some();
+                let name = if is_kind { "" } else { &column.name };
+                let weight = settings.privacy.stated_weight(name, column.kind());
                 attribute.weight = attribute.weight.max(weight);
                 attribute.is_needed |= settings.privacy.needs(&column.name, column.kind());
             }

@@ -127,6 +127,8 @@ struct Settings<'a> {
     is_measured: bool,
     /// Whether a recipient is assumed to know every released column.
     knows_everything: bool,
+    /// Whether the name of a kind means that kind alone, and no column with such a header.
+    follows_dictionary: bool,
     tightening: &'a Tightening,
 }
 
@@ -147,6 +149,7 @@ impl<'a> Settings<'a> {
             omissions_and_births: study.recodes_omissions_and_births(),
             is_measured: false,
             knows_everything: false,
+            follows_dictionary: false,
             tightening,
         }
     }
@@ -192,6 +195,7 @@ impl LocalRecoding {
         let settings = Settings {
             is_measured: Rules::of_plan(plan).limits_measured_risk,
             knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
+            follows_dictionary: Rules::of_plan(plan).follows_dictionary,
             ..Settings::new(privacy, folder, study, tightening)
         };
         match tightening.shards {
