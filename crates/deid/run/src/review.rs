@@ -103,7 +103,9 @@ impl<'a> Review<'a> {
             is_unshifted |= shifts && table.link().is_none() && done.counts.changed > 0;
             let is_common = self.plan.relies_on_shift()
                 && !self.extract.index().common_dates(column).is_empty();
-            if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
+            if shifts && column.export_stamp {
+                warnings.extend((!column.is_confirmed()).then(|| export_stamp(column)));
+            } else if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
                 warnings.push(common_dates(column));
             }
             warnings.extend(stay_dates(table, column, shifts).filter(|_| knows_visit));
@@ -177,6 +179,15 @@ impl<'a> Review<'a> {
             )
         })
     }
+}
+
+fn export_stamp(column: &Column) -> Warning {
+    let name = column.name.escape_debug();
+    warning(
+        "common-dates",
+        format!("{name}: taken for the time of the export, and emptied; `review` can correct that"),
+        format!("{name}：推断为导出时间，已清空；如有误，请用 `review` 更正"),
+    )
 }
 
 fn common_dates(column: &Column) -> Warning {
