@@ -44,8 +44,8 @@ pub struct Prepared {
     pub identity: bool,
     /// Whether the key holder can restore the replaced values.
     pub restorable: bool,
-    /// Whether the action moves dates by a shift that the plan relies on.
-    pub shifts_in_secret: bool,
+    /// Whether the action moves dates by a shift that the plan relies on, which requires a day.
+    pub shifts: bool,
     /// The privacy loss that its noise causes for one value: in millionths of epsilon, and delta in
     /// units of `10^-12`.
     pub cost: (u64, u64),
@@ -331,7 +331,7 @@ impl Splicer<'_> {
             false => Token { start, end, escaped: false },
         };
         let text = token.of(self.text);
-        if prepared.shifts_in_secret && primitive::is_partial_date(&text) {
+        if prepared.shifts && primitive::is_partial_date(&text) {
             // A year or month has no day that could be moved. If it stayed, it would hint at the
             // true date.
             return Ok(Effect::Removed);
