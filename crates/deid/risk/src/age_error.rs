@@ -60,5 +60,5 @@ fn years(column: &Column, text: &str) -> Option<f64> {
         return number.filter(|age| (0.0..150.0).contains(age));
     }
     let year = number.filter(|year| (1800.0..2300.0).contains(year)).map(f64::floor);
-    year.or_else(|| Some(Date::from_day_number(read_date(column, text)?.0)?.year().into()))
+    year.or_else(|| Some(Date::from_day_number(read_date(column, &[], text)?.0)?.year().into()))
 }

@@ -30,12 +30,18 @@ pub struct Column {
     pub topic: Option<Topic>,
     /// Whether the plan names it as a quasi-identifier.
     pub is_named: bool,
-    /// Whether its role is only a guess. The upper end of the risk counts it as known.
-    pub is_unconfirmed: bool,
     /// Whether it has dates that moved by the patient's secret shift.
     pub is_shifted: bool,
     pub value_type: ValueType,
     pub date_order: Option<Order>,
+}
+
+/// What the source dictionary adds to a [`Column`].
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct ColumnMarks {
+    /// Whether its role is only a guess. The upper end of the risk counts it as known.
+    pub is_unconfirmed: bool,
     /// The source's own days for "none".
     pub placeholders: Vec<Date>,
 }
@@ -92,7 +98,7 @@ impl Role {
 impl Column {
     /// Whether confirming it could add to what a recipient knows of a patient.
     pub(crate) fn may_be_known(&self) -> bool {
-        self.is_unconfirmed && self.role != Role::Demographic && self.role.needs_released_text()
+        self.role != Role::Demographic && self.role.needs_released_text()
     }
 
     /// Whether it has a demographic that is the same in all of a patient's records.

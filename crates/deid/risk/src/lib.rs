@@ -43,7 +43,10 @@ mod tests;
 mod usefulness;
 mod views;
 
+#[doc(hidden)]
 pub use history::Arrival;
+#[doc(hidden)]
+pub use layout::ColumnMarks;
 pub use layout::{Column, Grain, Layout, Role, Topic};
 pub use linker::{Breakdown, Guide, Linker, Omission, Place, TableSample};
 pub use reader::{Reader, Record};

@@ -16,7 +16,7 @@ use crate::age_error::AgeErrors;
 use crate::event::{
     ColumnId, Entry, EntryTopic, Event, Fact, Moment, PERSON, Standing, State, Term,
 };
-use crate::layout::{Column, Grain, Layout, Role, Topic};
+use crate::layout::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 use crate::linker::Guide;
 use crate::patient_set::Slots;
 use crate::{mentions, sample};
@@ -49,6 +49,8 @@ pub struct Record<'a, 'r> {
 /// Collects the events of one block of records.
 pub struct Reader<'a> {
     layout: &'a Layout,
+    /// By column; empty without a dictionary.
+    marks: &'a [ColumnMarks],
     guide: &'a Guide,
     /// Whether each record counts as a patient of its own.
     is_alone: bool,
@@ -84,6 +86,7 @@ impl<'a> Reader<'a> {
         let is_clinical = layout.position(Role::Visit).is_some();
         Reader {
             layout,
+            marks: &[],
             guide,
             is_alone,
             limit,
@@ -102,6 +105,16 @@ impl<'a> Reader<'a> {
             relatives: Slots::default(),
             released: Vec::new(),
         }
+    }
+
+    /// Sets the marks of the columns, before the first record.
+    #[doc(hidden)]
+    pub fn set_marks(&mut self, marks: &'a [ColumnMarks]) {
+        self.marks = marks;
+    }
+
+    fn is_unconfirmed(&self, at: usize) -> bool {
+        self.marks.get(at).is_some_and(|marks| marks.is_unconfirmed)
     }
 
     pub fn add(&mut self, mut record: Record<'a, '_>) {
@@ -200,7 +213,8 @@ impl<'a> Reader<'a> {
             self.cells[at] = (cell, repeats);
             let is_date = matches!(column.kind, Some(Kind::EventDate | Kind::BirthDate));
             if !repeats && is_date {
-                self.dates[at] = cell.map(|text| read_date(column, text));
+                let placeholders = self.marks.get(at).map_or(&[][..], |marks| &marks.placeholders);
+                self.dates[at] = cell.map(|text| read_date(column, placeholders, text));
             }
             if !repeats && matches!(column.role, Role::Demographic | Role::Visit) {
                 self.facts[at] = self.fact(at, record.is_released);
@@ -347,7 +361,7 @@ impl<'a> Reader<'a> {
             let text = match self.dates[at][1].filter(|_| column.is_shifted) {
                 Some((day, time)) => {
                     self.event.days.add(id, day);
-                    if column.may_be_known() {
+                    if self.is_unconfirmed(at) && column.may_be_known() {
                         self.person.days.add(id, day);
                     }
                     time
@@ -361,7 +375,7 @@ impl<'a> Reader<'a> {
             if column.is_named {
                 named = Some(both(named.unwrap_or(SEED), cell));
             }
-            if column.may_be_known() {
+            if self.is_unconfirmed(at) && column.may_be_known() {
                 unconfirmed = Some(both(unconfirmed.unwrap_or(SEED), cell));
             }
             match column.role {
@@ -462,7 +476,11 @@ fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]
 }
 
 /// The day of a cell and its time of day; `None` unless it has a single real day.
-pub(crate) fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a str)> {
+pub(crate) fn read_date<'a>(
+    column: &Column,
+    placeholders: &[Date],
+    text: &'a str,
+) -> Option<(i32, &'a str)> {
     let (date, time) = match column.value_type {
         _ if text.is_empty() => return None,
         ValueType::UnixTime
@@ -480,8 +498,7 @@ pub(crate) fn read_date<'a>(column: &Column, text: &'a str) -> Option<(i32, &'a 
             }
         },
     };
-    (!is_placeholder(date) && !column.placeholders.contains(&date))
-        .then_some((date.day_number(), time))
+    (!is_placeholder(date) && !placeholders.contains(&date)).then_some((date.day_number(), time))
 }
 
 /// The length of a stay. Shifting both of its dates keeps it.

@@ -17,11 +17,9 @@ fn column(kind: Option<Kind>, role: Role) -> Column {
         role,
         topic: (kind == Some(Kind::DiagnosisCode)).then_some(Topic::Diagnosis),
         is_named: false,
-        is_unconfirmed: false,
         is_shifted: role == Role::Start,
         value_type: ValueType::Mixed,
         date_order: None,
-        placeholders: Vec::new(),
     }
 }
 

@@ -6,8 +6,7 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
-use medveil_risk::{Column, Grain, Layout, Role, Topic};
+use medveil_risk::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 use medveil_schema::{ColumnRoles, KnownAs, Role as SourceRole, ValueType};
 
 use crate::alike::{self, Terms};
@@ -79,6 +78,15 @@ pub(crate) fn layout(
     is_about_patients.then_some(Layout { columns, grain, is_linked })
 }
 
+/// What the source dictionary adds to the [`layout`].
+pub(crate) fn marks(binding: &Binding) -> Vec<ColumnMarks> {
+    let marks = |column: &medveil_schema::Column| ColumnMarks {
+        is_unconfirmed: binding.rules.follows_dictionary && !column.is_confirmed(),
+        placeholders: medveil_schema::dates::placeholders(column),
+    };
+    binding.model.iter().flat_map(|model| &model.table.columns).map(marks).collect()
+}
+
 struct Table<'a> {
     plan: &'a Plan,
     binding: &'a Binding,
@@ -111,15 +119,9 @@ impl Table<'_> {
             role: self.role(at, change, is_named),
             topic: self.topic(at),
             is_named,
-            is_unconfirmed: Rules::of_plan(self.plan).follows_dictionary
-                && self.model(at).is_some_and(|column| !column.is_confirmed()),
             is_shifted: change == Change::Shifted && is_date && !is_recoded,
             value_type: self.model(at).map_or(ValueType::Mixed, |column| column.value_type),
             date_order: self.binding.date_orders.get(at).copied(),
-            placeholders: self
-                .model(at)
-                .map(medveil_schema::dates::placeholders)
-                .unwrap_or_default(),
         }
     }
 

@@ -4,7 +4,7 @@ use medveil_deid_core::assess::NOBODY;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Record;
-use medveil_risk::{Layout, Linker, Role};
+use medveil_risk::{ColumnMarks, Layout, Linker, Role};
 
 use crate::alike::{Terms, Visitor, ids};
 use crate::bind::Binding;
@@ -17,6 +17,7 @@ use crate::reader::Reader;
 pub(crate) struct Linking<'a> {
     linker: &'a Linker,
     layout: Layout,
+    marks: Vec<ColumnMarks>,
 }
 
 impl<'a> Linking<'a> {
@@ -28,7 +29,7 @@ impl<'a> Linking<'a> {
     ) -> Option<Self> {
         let linker = terms.beside.alike?.linker()?;
         let layout = knowledge::layout(terms, binding, chosen.and_then(Chosen::labels))?;
-        Some(Linking { linker, layout })
+        Some(Linking { linker, layout, marks: knowledge::marks(binding) })
     }
 
     /// For each of these patients, whether the measure will skip their record.
@@ -56,6 +57,7 @@ impl<'a> Linking<'a> {
             .map(|(at, _)| (at, people_in(binding, rows, at)))
             .collect();
         self.linker.add_block(&self.layout, &mut |reader| {
+            reader.set_marks(&self.marks);
             for row in (0..rows.rows()).filter(|row| !done.empty[*row]) {
                 let own = &answers[answers.partition_point(|(other, ..)| *other < row)..];
                 let own = own.iter().take_while(|(other, ..)| *other == row);
