@@ -192,7 +192,7 @@ impl Binding {
             }
             // The day of a shifted event is known only to within the shift, so it separates nobody
             // for certain. A bill identifies by its exact amount, which rounding hides.
-            _ => of_kind(&|column, kind| match (kind, Change::of(column.action())) {
+            _ => of_kind(&|column, kind| match (kind, column.change()) {
                 (Kind::EventDate, Change::Shifted) => false,
                 (Kind::Amount, Change::Coarser) if is_local => false,
                 _ => knows.of(kind),
@@ -288,8 +288,7 @@ impl Binding {
     fn follow_stated_knowledge(&mut self) {
         let Some(model) = &self.model else { return };
         let is_known = |at: &usize| {
-            let (entry, change) =
-                (&model.table.columns[*at], Change::of(self.columns[*at].action()));
+            let (entry, change) = (&model.table.columns[*at], self.columns[*at].change());
             let is_confined = KnownAs::implied_by(entry.kind).is_some()
                 && self.roles[*at].known_as == KnownAs::Chart;
             self.known_columns.contains(at) && !is_confined
@@ -307,9 +306,7 @@ impl Binding {
                 || column.released()
                     && match knowledge {
                         Knowledge::OneVisit => describes_visit(&self.roles[*at], kind),
-                        Knowledge::Everything => {
-                            is_public_content(kind, Change::of(column.action()))
-                        }
+                        Knowledge::Everything => is_public_content(kind, column.change()),
                         _ => false,
                     }
         };
@@ -408,7 +405,7 @@ fn known(plan: &Plan, columns: &[BoundColumn], knows: Knows, named: Option<&Vec<
     };
     let is_known = |i: &usize| named.map_or_else(|| remembered(*i), |named| named.contains(i));
     let all = || (0..columns.len()).filter(|i| columns[*i].released()).filter(is_known);
-    let change = |i: usize| Change::of(columns[i].action());
+    let change = |i: usize| columns[i].change();
     let days = |i: usize| {
         let parameters = columns[i].rule.map(|rule| plan.rules[rule].action.parameters());
         parameters.and_then(|parameters| parameters["max-days"].as_i64()).unwrap_or(365) as i32

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use medveil_columns::EncodedColumn;
-use medveil_deid_core::action::{Change, Reads};
+use medveil_deid_core::action::Reads;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
@@ -89,7 +89,7 @@ pub(super) fn transform(
             let model = binding.model.as_ref();
             let input = ActionInput {
                 column: &rows.columns[at],
-                substitutes: model.and_then(|model| model.inputs(at, Change::of(action), rows)),
+                substitutes: model.and_then(|model| model.inputs(at, column.change(), rows)),
                 patients: subjects.as_ref().filter(|_| reads_context),
                 records,
                 skipped,
@@ -98,7 +98,7 @@ pub(super) fn transform(
         };
         // Pseudonyms are never cached: their actions count those that they give.
         let is_cached = reads_context
-            && !Change::of(action).is_token()
+            && !column.change().is_token()
             && (rows.rows() >= FEWEST_CACHED_ROWS || transform.asks_who());
         let result = match &rows.cache {
             Some(cache) if is_cached => cache.get_or_compute(at, || apply(&[]))?,

@@ -73,6 +73,21 @@ impl BoundColumn {
         }
     }
 
+    /// The change that is made to its values.
+    pub(crate) fn change(&self) -> Change {
+        match &self.fate {
+            Fate::Keep => Change::Kept,
+            Fate::Drop => Change::Removed,
+            Fate::Apply { action, .. } => Change::of(action),
+        }
+    }
+
+    /// Whether equal values give equal results, so that records can be joined by them.
+    pub(crate) fn is_joinable(&self) -> bool {
+        let change = self.change();
+        change == Change::Kept || change.is_token()
+    }
+
     /// The number of identities that got the pseudonym of another one.
     pub fn merged(&self) -> u64 {
         match &self.fate {
@@ -85,10 +100,4 @@ impl BoundColumn {
     pub fn released(&self) -> bool {
         !matches!(self.fate, Fate::Drop)
     }
-}
-
-/// Whether an action gives equal results for equal values, so that records can be joined by them.
-pub(super) fn links(action: &str) -> bool {
-    let change = Change::of(action);
-    change == Change::Kept || change.is_token()
 }

@@ -47,7 +47,7 @@ pub(crate) fn layout(
     end.into_iter().for_each(|at| columns[at].role = Role::End);
 
     let is_shown = |at: &usize| {
-        let change = Change::of(binding.columns[*at].action());
+        let change = binding.columns[*at].change();
         change != Change::Removed && !labels.is_some_and(|labels| labels.leaves_out(*at))
     };
     let keys = || binding.patient.into_iter().chain(binding.visit);
@@ -94,7 +94,7 @@ impl TableKnowledge<'_> {
         let privacy = self.plan.privacy.as_ref();
         let is_known = self.binding.known_columns.contains(&at);
         let is_named = is_known && privacy.is_some_and(|all| !all.quasi_identifiers.is_empty());
-        let change = Change::of(self.binding.columns[at].action());
+        let change = self.binding.columns[at].change();
         // A recoded date is a label like any other.
         let is_recoded = is_known && self.plan.recodes_locally();
         let is_date = matches!(self.kind(at), Some(Kind::EventDate | Kind::BirthDate));

@@ -14,7 +14,6 @@ use medveil_deid_core::study::{MasterKey, Record, Study, Suite};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
-use crate::fate::links;
 use crate::modelled::IntegerPseudonyms;
 use crate::names;
 use crate::reader::TableReader;
@@ -109,7 +108,7 @@ pub(super) fn patient_columns(binding: &Binding) -> Option<PatientColumns> {
     let linkable = binding.columns.iter().enumerate().any(|(c, column)| {
         let identifies =
             column.finding.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
-        column.released() && (identifies || c == subject) && links(column.action())
+        column.released() && (identifies || c == subject) && column.is_joinable()
     });
     let name = |c: &usize| binding.columns[*c].finding.name.clone();
     Some(PatientColumns {

@@ -12,7 +12,7 @@
 use std::borrow::Cow;
 
 use medveil_deid_core::action::{
-    Cell, Change, Effect, GENERALIZE, Merged, Reads, Refusal, Secret, Tagged, Takes, Transform,
+    Cell, Effect, GENERALIZE, Merged, Reads, Refusal, Secret, Tagged, Takes, Transform,
 };
 use medveil_deid_core::code::calendar::{Local, Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
@@ -137,6 +137,7 @@ impl TableSpelling {
             let kind = column.finding.kind;
             let identifies = subject == Some(i)
                 || kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
+            let ties = column.change().is_token();
             let Fate::Apply { action, transform, .. } = &mut column.fate else {
                 if reading.rounded && subject == Some(i) {
                     return Err(TableError::at_column(
@@ -147,7 +148,6 @@ impl TableSpelling {
                 }
                 continue;
             };
-            let ties = Change::of(action).is_token();
             if reading.rounded
                 && ties
                 && subject != Some(i)

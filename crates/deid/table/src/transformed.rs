@@ -122,7 +122,7 @@ impl TransformedBlock {
     /// changed afterwards.
     pub(super) fn count_null_marks(&mut self, binding: &Binding, rows: &ColumnBlock) {
         for (at, column) in binding.columns.iter().enumerate() {
-            if self.counts[at].removed > 0 && Change::of(column.action()) != Change::Removed {
+            if self.counts[at].removed > 0 && column.change() != Change::Removed {
                 let missing = rows.columns[at].map(is_missing);
                 let marks = (0..rows.rows())
                     .filter(|row| missing[*row] && self.is_null_mark(binding, rows, *row, at));

@@ -81,7 +81,7 @@ impl<'a> LabelCheck<'a> {
             let rule = plan.rule_in_table(file, columns[at].0, columns[at].1);
             rule.map(|rule| &plan.rules[rule].action)
         };
-        let change = |at: usize| action(at).map(|action| Change::of(action.method().name));
+        let change = |at: usize| action(at).map(|action| action.method().change);
         let is_listed = |at: usize| recoded.iter().any(|name| same_header(name, columns[at].0));
         let assumed = Knowledge::assumed_by(plan);
         let knows_stay = assumed == Knowledge::OneVisit;

@@ -43,8 +43,7 @@ const MARGIN: f64 = 1.04;
 pub(super) fn columns(binding: &Binding) -> impl Iterator<Item = usize> {
     (0..binding.columns.len()).filter(|at| {
         let column = &binding.columns[*at];
-        column.finding.kind == Some(Kind::EventDate)
-            && Change::of(column.action()) == Change::Shifted
+        column.finding.kind == Some(Kind::EventDate) && column.change() == Change::Shifted
     })
 }
 

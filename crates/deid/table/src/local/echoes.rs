@@ -29,7 +29,7 @@ impl StayCopies {
     ) -> StayCopies {
         let is_plain = |at: &usize| {
             let column = &binding.columns[*at];
-            Change::of(column.action()) == Change::Kept
+            column.change() == Change::Kept
                 && matches!(column.finding.kind, None | Some(Kind::Measure))
         };
         let candidates = (0..binding.columns.len()).filter(is_plain).chain(dates::columns(binding));

@@ -568,7 +568,7 @@ impl BlockObserver<'_> {
 
 fn headers(binding: &Binding) -> Vec<ColumnHeader> {
     let header = |(at, column): (usize, &crate::BoundColumn)| {
-        let (kind, change) = (column.finding.kind, Change::of(column.action()));
+        let (kind, change) = (column.finding.kind, column.change());
         let is_masked = kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier)
             && change != Change::Kept
             && !change.is_token();

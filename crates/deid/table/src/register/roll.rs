@@ -12,7 +12,6 @@ use medveil_deid_core::kind::Kind;
 use super::FrozenLabels;
 use crate::bind::{Binding, SUBJECT_KINDS};
 use crate::block::ColumnBlock;
-use crate::fate::links;
 use crate::fingerprints::patient_key;
 use crate::transformed::TransformedBlock;
 
@@ -124,7 +123,7 @@ pub(crate) fn pseudonym_column(binding: &Binding) -> Option<usize> {
     let columns = &binding.columns;
     let of_kind = |kind: &Kind| columns.iter().position(|own| own.finding.kind == Some(*kind));
     let others = SUBJECT_KINDS.iter().filter_map(of_kind);
-    std::iter::once(binding.patient?).chain(others).find(|at| links(columns[*at].action()))
+    std::iter::once(binding.patient?).chain(others).find(|at| columns[*at].is_joinable())
 }
 
 /// It bounds the memory of a run that otherwise streams its records.
