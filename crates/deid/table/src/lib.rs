@@ -18,7 +18,8 @@
 //! | `fate`, `bind`, `kernel` | the decision for each column; applies it to each distinct value |
 //! | `execute`, `transformed` | applies all decisions to a block; the result |
 //! | `modelled` | fits the actions to the schema of the run |
-//! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
+//! | `reading`, `adapters` | detects the spelling of values; lets actions read it |
+//! | `watch` | identifiers in kept columns |
 //! | `copied_columns` | kept columns that repeat a protected one |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
@@ -30,6 +31,7 @@
 //! | `assess` | feeds the figures of one table |
 //! | `measure`, `columns`, `distinct` | risk, columns and values, without a release |
 
+mod adapters;
 mod assess;
 mod bind;
 mod block;

@@ -17,8 +17,8 @@ use super::cached::CsvContent;
 use super::formulas::has_sign;
 use super::open::{OpenCsv, open};
 use super::run::write_error;
+use crate::adapters::is_rounded;
 use crate::execute::is_empty;
-use crate::reading::is_rounded;
 use crate::recode::{
     CodedBlock, Counted, Recoded, RoleIndices, Roles, TupleCollector, encode, is_suppressed, labels,
 };
