@@ -3,7 +3,8 @@
 //! | module | job |
 //! |---|---|
 //! | `keys` | pseudonym spaces, integer pseudonyms, lost zeros |
-//! | `dates` | dates as numbers or in parts; dates that would reveal the shift |
+//! | `dates` | chooses the transform for a column of dates |
+//! | `shift`, `coarsen`, `date_forms` | those transforms; dates as numbers or in parts |
 //! | `births` | the births of the oldest |
 //! | `ages` | age groups |
 //! | `answers` | demographics among results |
@@ -12,9 +13,12 @@
 mod ages;
 mod answers;
 mod births;
+mod coarsen;
+mod date_forms;
 mod dates;
 mod keys;
 mod screen;
+mod shift;
 
 use std::borrow::Cow;
 use std::sync::Arc;
