@@ -17,6 +17,7 @@ use medveil_deid_core::kind::Kind;
 
 use super::column_names::{is_code_header, is_field_code};
 use super::sums::TotalsDetector;
+use super::unquoted::without_line_end;
 
 /// The place of the first record, and the columns.
 #[derive(Clone, Debug, Default)]
@@ -151,7 +152,7 @@ fn named(
     around.renamed = name_all(&mut names);
 
     let raw = &text[row.place.clone()];
-    let raw_line = without_end(raw);
+    let raw_line = without_line_end(raw);
     let header = match names == row.cells {
         true => raw.to_vec(),
         false => written(&names, dialect, &raw[raw_line.len()..]),
@@ -161,7 +162,7 @@ fn named(
         header: Some(header),
         again: rows[at..rows.len() - body.len()]
             .iter()
-            .map(|row| without_end(&text[row.place.clone()]).to_vec())
+            .map(|row| without_line_end(&text[row.place.clone()]).to_vec())
             .collect(),
         start,
         rows: (rows.len() - body.len()) as u64,
@@ -169,11 +170,6 @@ fn named(
         sums: None,
         around,
     })
-}
-
-fn without_end(row: &[u8]) -> &[u8] {
-    let line = row.strip_suffix(b"\n").unwrap_or(row);
-    line.strip_suffix(b"\r").unwrap_or(line)
 }
 
 /// Writes a header with these names.

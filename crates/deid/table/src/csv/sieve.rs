@@ -10,12 +10,9 @@ use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::{Around, Dialect};
 use medveil_deid_core::csv::encoding::{Encoding, UTF8_MARK};
 use medveil_deid_core::csv::rows::{Row, first_rows, split};
-use medveil_deid_core::detect;
-use medveil_deid_core::detect::Strength;
-use medveil_deid_core::kind::Kind;
 use memchr::memchr;
 
-use super::sums::{NonRecord, TotalsDetector, inner, is_sum_word};
+use super::sums::{NonRecord, TotalsDetector, inner, is_person, is_sum_word};
 
 /// The number of bytes at the end of a file in which totals and remarks may stand.
 pub(super) const TAIL: usize = 4096;
@@ -254,9 +251,4 @@ fn is_note(row: &Row, columns: usize) -> bool {
         }
         filled => filled * 2 <= columns.max(2) && cells.all(remark),
     }
-}
-
-fn is_person(cell: &str) -> bool {
-    let person = |(kind, strength)| kind == Kind::PersonName && strength >= Strength::Pattern;
-    detect::detect_value(cell).into_iter().any(person)
 }

@@ -337,10 +337,14 @@ fn tells_person(name: &str, rows: &[&Row], column: usize) -> bool {
 /// Whether a text may name a group of records, such as a department or a place. The name of a
 /// person may not.
 fn is_label(cell: &str) -> bool {
-    let person = |(kind, strength)| kind == Kind::PersonName && strength >= Strength::Pattern;
     cell.chars().count() <= 40
         && !cell.bytes().any(|byte| byte.is_ascii_digit())
-        && !detect::detect_value(cell).into_iter().any(person)
+        && !is_person(cell)
+}
+
+pub(super) fn is_person(cell: &str) -> bool {
+    let person = |(kind, strength)| kind == Kind::PersonName && strength >= Strength::Pattern;
+    detect::detect_value(cell).into_iter().any(person)
 }
 
 /// A number, or a count with its unit: `12人`.
