@@ -11,7 +11,7 @@ use medveil_deid_core::assess::{Grade, Knowledge, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_run::{self as dataset, DatasetError, Request};
+use medveil_run::{self as dataset, DatasetError, Request, RunOutcome};
 use tempfile::TempDir;
 
 use super::tables::{FILES, Table, Tables, job};
@@ -104,16 +104,23 @@ impl Hospital {
             language: medveil_deid_core::detect::Language::En,
             settled: &BTreeMap::new(),
         };
-        let done = dataset::deidentify(&request, &out, false, &job(&AtomicBool::new(false)));
+        let cancelled = AtomicBool::new(false);
+        let done = dataset::deidentify_with_outcome(
+            &request,
+            &out,
+            false,
+            &job(&cancelled),
+            &mut |_, _| Ok(()),
+        );
         let k = plan.privacy.as_ref().and_then(required_class).unwrap_or(K);
         let name = plan.head.name.clone();
-        let done = match done {
+        let RunOutcome { released: done, measurement, .. } = match done {
             Err(DatasetError::Refused { reasons, .. }) => {
                 return Ok(Outcome { name, k, release: Err(reasons.join("; ")) });
             }
             other => other?,
         };
-        let expected = study.measurement().and_then(|all| all.grade(Knowledge::OneVisit).copied());
+        let expected = measurement.grade(Knowledge::OneVisit).copied();
         let mut release = Release { tables: Tables::read(&out)?, expected, ..Release::default() };
         for file in &done.report.files {
             let Some(assessment) = &file.assessment else { continue };
