@@ -68,6 +68,11 @@ fn section(
     html! {
         section #release-preview {
             h2 { (look.say("Trial run", "试运行结果")) }
+            @if !is_exact { p .note { (look.say(
+                "With criteria or row filters, the trial uses random patients; the release may \
+                 differ.",
+                "若设有入组条件或行筛选，试运行使用随机抽取的患者，实际发布的结果可能不同。"
+            )) } }
             @for preview in datasets {
                 @let summary = preview.summary(is_exact);
                 p .notice[preview.verdict == PreviewVerdict::Fails || preview.lacks_dictionary()] {

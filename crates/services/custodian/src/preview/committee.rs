@@ -1,13 +1,15 @@
 //! Previews a pending request for its committee: the size of the cohort, the verdict, a bound on
 //! the risk, what would leave, and the lost columns.
 //!
-//! Criteria could be chosen so that one patient decides the answer. So the size has the noise of a
-//! feasibility count, each request is previewed once, previews are rationed like counts, and
-//! criteria are tried only on a cohort that is clearly above the minimum.
+//! Criteria and row filters could be chosen so that one patient decides the answer. So the size has
+//! the noise of a feasibility count, each request is previewed once, and previews are rationed like
+//! counts. The plan is never tried on what they select, but on a random sample of the noisy size.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use medveil_deid_core::study::Prf;
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::document::Document;
@@ -27,12 +29,12 @@ use crate::progress::Cohort;
 use crate::reason::Reason;
 use crate::selection::Selection;
 use crate::selection::count::{MAX_COUNTS, WINDOW_MS, blurred};
-use crate::selection::members::Draft;
+use crate::selection::members::{Draft, Members};
 use crate::selection::refusal::QUOTA;
 use crate::settings::Settings;
 use crate::statement;
 
-/// Four times the scale of a count's noise.
+/// Four times the scale of a count's noise. Closer to the minimum, a verdict would often be wrong.
 const MARGIN: u64 = 20;
 const RISK_STEP_PPM: u32 = statement::RISK_STEP * 10_000;
 
@@ -124,15 +126,23 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         )?;
         let (request, source) = (NO_REQUEST, &source);
         let draft = Draft { request, dataset, version: 1, source, grant, selection, tip };
-        let mut members = self.members(&draft)?.selected;
+        let Members { selected, excluded } = self.members(&draft)?;
         let release = ReleaseId::derive(request, dataset);
         let earlier = self.store.given(dataset.0, grant.request.organisation, release)?;
         self.check_columns(&draft, &earlier)?;
-        let (patients, least) = (members.len() as u64, grant.obligations.min_cohort);
-        let seed = self.dataset(dataset)?.1.subkey(&["committee-preview", &id.to_string()]);
-        let size = blurred(patients, least, &seed);
+        let (key, least) = (&self.dataset(dataset)?.1, grant.obligations.min_cohort);
+        let seed = key.subkey(&["committee-preview", &id.to_string()]);
+        let size = blurred(selected.len() as u64, least, &seed);
         let least = u64::from(least);
-        let has_criteria = selection.is_some_and(Selection::has_criteria);
+        let has_criteria = selection.is_some_and(Selection::depends_on_values);
+        // INVARIANT: from here on, only `size` depends on who meets the criteria.
+        let mut members = &selected | &excluded;
+        if has_criteria {
+            let order = key.prf(&["committee-sample", &id.to_string()]);
+            members = sample(members, size.unwrap_or(0), &order);
+        }
+        let unfiltered = selection.map(Selection::without_row_filters);
+        let (selection, patients) = (unfiltered.as_ref(), members.len() as u64);
         let mut preview = if has_criteria && !size.is_ok_and(|size| size >= least + MARGIN) {
             let mut untried = judged(dataset, Err(&Reason::Empty));
             (untried.verdict, untried.obstacle) = (PreviewVerdict::Untried, None);
@@ -142,7 +152,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
                 if patients < least {
                     return Err(Reason::CohortSmall { patients, least }.into());
                 }
-                // Under criteria, the comparison with earlier releases could single out a patient.
+                // A sample cannot be compared with earlier releases.
                 let (added, removed) = match has_criteria {
                     true => (0, 0),
                     false => self.differences(request, 1, dataset, grant, &mut members)?,
@@ -174,6 +184,13 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         (preview.patients, preview.below) = (size.ok(), size.err());
         Ok(preview)
     }
+}
+
+/// The first `size` patients in a secret `order`.
+fn sample(patients: BTreeSet<String>, size: u64, order: &Prf) -> BTreeSet<String> {
+    let mut patients = Vec::from_iter(patients);
+    patients.sort_by_cached_key(|patient| order.tag(&[patient.as_bytes()]));
+    patients.into_iter().take(size as usize).collect()
 }
 
 /// A stored preview, with the ledger's time at which it was made.

@@ -110,6 +110,23 @@ impl Selection {
         analysis_set.is_some() || release.values().any(|part| part.required)
     }
 
+    /// Whether it can exclude patients or rows, and not only tables and columns.
+    pub(crate) fn depends_on_values(&self) -> bool {
+        let mut parts = self.definition.release.values();
+        self.has_criteria() || parts.any(|part| part.filtered_columns().next().is_some())
+    }
+
+    /// The same tables and columns, with all rows of each patient. Its document is unchanged.
+    pub(crate) fn without_row_filters(&self) -> Selection {
+        let mut copy = Selection::new(self.document.clone()).expect("it was parsed before");
+        copy.definition.period = None;
+        for part in copy.definition.release.values_mut() {
+            part.date = None;
+            part.filters.clear();
+        }
+        copy
+    }
+
     pub(crate) fn has_file(&self, file: &SchemaFile) -> bool {
         self.part(file).is_some()
     }

@@ -40,7 +40,7 @@ pub(crate) struct Draft<'a> {
 pub(crate) struct Members {
     pub(crate) selected: BTreeSet<String>,
     /// Patients who consent, but do not meet the criteria.
-    excluded: BTreeSet<String>,
+    pub(crate) excluded: BTreeSet<String>,
 }
 
 impl Members {

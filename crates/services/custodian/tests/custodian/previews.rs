@@ -139,6 +139,15 @@ fn criteria_that_select_few_patients_are_not_tried() {
     assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
 }
 
+#[test]
+fn the_verdict_does_not_tell_the_committee_whether_any_row_matches() {
+    for code in ["C50*", "E11*"] {
+        let filter = format!("[release.visits]\nwhere = {{ diagnosis_code = ['{code}'] }}");
+        let preview = for_committee(&clinic(), "research-cohort", Some(&filter))();
+        assert_eq!((preview.verdict, preview.risk_ppm), (PreviewVerdict::Passes, Some(90_910)));
+    }
+}
+
 fn statement(preview: &ReleasePreview) -> Statement {
     serde_json::from_value(serde_json::json!(preview.statement)).unwrap()
 }

@@ -98,6 +98,13 @@ pub(super) fn lines(
             format!("{} (`contract publish --answers`)", console.text(advice.en, advice.zh))
         }));
     }
+    if !is_exact && !previews.datasets.is_empty() {
+        let caveat = console.text(
+            "With criteria or row filters, the trial uses random patients; the release may differ.",
+            "若设有入组条件或行筛选，试运行使用随机抽取的患者，实际发布的结果可能不同。",
+        );
+        lines.push(caveat.to_owned());
+    }
     let silent = console.text("its node gave no preview", "其节点未提供预览");
     lines.extend(previews.unavailable.iter().map(|owner| format!("{owner}: {silent}")));
     lines
