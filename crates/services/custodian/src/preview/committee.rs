@@ -63,16 +63,17 @@ pub fn preview_for_committee(
     if !releases_cohorts(&grant.terms) || Selection::is_bound_to(ask) && selection.is_none() {
         return Ok(Vec::new());
     }
-    let custodian = read_only(settings, ledger, owner)?;
+    let mut custodian = read_only(settings, ledger, owner)?;
     let own = ask.datasets.iter().filter(|dataset| custodian.datasets.contains_key(dataset));
+    let own: Vec<_> = own.collect();
     let once = |dataset: &DatasetId| custodian.once(id, *dataset, &grant, selection.as_ref(), tip);
-    Ok(own.map(once).collect::<Result<_, _>>()?)
+    Ok(own.into_iter().map(once).collect::<Result<_, _>>()?)
 }
 
 impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
     /// The stored preview, or a new one. Repeated previews would show each change of a consent.
     fn once(
-        &self,
+        &mut self,
         id: RequestId,
         dataset: DatasetId,
         grant: &Grant,
@@ -93,6 +94,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             rationed.verdict = PreviewVerdict::Untried;
             return Ok(rationed);
         }
+        self.review_for_preview()?;
         let preview = match outcome(self.count_and_try(id, dataset, grant, selection, tip))? {
             Ok(preview) => preview,
             // Nothing was counted, so there is nothing to ration.
@@ -127,6 +129,12 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let (request, source) = (NO_REQUEST, &source);
         let draft = Draft { request, dataset, version: 1, source, grant, selection, tip };
         let Members { selected, excluded } = self.members(&draft)?;
+        let has_criteria = selection.is_some_and(Selection::depends_on_values);
+        // Under criteria, a wait would tell that a held patient meets them.
+        if !selection.is_some_and(Selection::has_criteria) {
+            self.check_holds(grant, tip, &selected)?;
+        }
+        let selected = self.unheld(grant, tip, selected)?;
         let release = ReleaseId::derive(request, dataset);
         let earlier = self.store.given(dataset.0, grant.request.organisation, release)?;
         self.check_columns(&draft, &earlier)?;
@@ -134,9 +142,8 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let seed = key.subkey(&["committee-preview", &id.to_string()]);
         let size = blurred(selected.len() as u64, least, &seed);
         let least = u64::from(least);
-        let has_criteria = selection.is_some_and(Selection::depends_on_values);
         // INVARIANT: from here on, only `size` depends on who meets the criteria.
-        let mut members = &selected | &excluded;
+        let mut members = self.unheld(grant, tip, &selected | &excluded)?;
         if has_criteria {
             let order = key.prf(&["committee-sample", &id.to_string()]);
             members = sample(members, size.unwrap_or(0), &order);

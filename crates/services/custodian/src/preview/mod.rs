@@ -128,7 +128,8 @@ pub fn preview_selection(
     let tip = ledger.tip()?;
     let grant = assumed_grant(ledger, ask, recipient, tip)?;
     let read_only = ReadOnly { ledger, owner };
-    let custodian = Custodian::attach(settings, read_only, read_only, Never)?;
+    let mut custodian = Custodian::attach(settings, read_only, read_only, Never)?;
+    custodian.review_for_preview()?;
     let mut previews = Vec::new();
     for id in grant.request.ask.datasets.iter().filter(|id| grant.terms.datasets.contains(id)) {
         let Some((dataset, _)) = custodian.datasets.get(id) else { continue };
@@ -279,6 +280,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let (request, source) = (NO_REQUEST, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;
+        self.check_holds(grant, tip, &members)?;
         let (added, removed) = self.differences(request, 1, id, grant, &mut members)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));
         if patients < least {

@@ -55,6 +55,8 @@ pub(crate) struct Review {
     checked: HashMap<(ReleaseId, u64), usize>,
     /// Whether the register could not be read.
     has_failed: bool,
+    /// Whether it serves a preview, and so stores and posts nothing.
+    is_read_only: bool,
 }
 
 /// Everything, apart from the register, whose change requires matching the ids again.
@@ -156,6 +158,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.review_refusals()
     }
 
+    /// Works out the holds beside the running custodian, and relies on its patient index.
+    pub(crate) fn review_for_preview(&mut self) -> Result<(), CustodianError> {
+        self.review = Review { is_read_only: true, ..Review::default() };
+        self.review_refusals()
+    }
+
     /// Fails if an unresolved refusal may forbid the use of one of these patients' data.
     pub(crate) fn check_holds(
         &self,
@@ -177,14 +185,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Counts the `members` whom no unresolved refusal concerns. It fails only for a hold that may
+    /// Keeps the `members` whom no unresolved refusal concerns. It fails only for a hold that may
     /// be about anybody: otherwise the failure would tell whether a held patient is among them.
-    pub(crate) fn count_unheld(
+    pub(crate) fn unheld(
         &self,
         grant: &Grant,
         tip: Tip,
         mut members: BTreeSet<String>,
-    ) -> Result<usize, JobError> {
+    ) -> Result<BTreeSet<String>, JobError> {
         self.check_holds(grant, tip, &BTreeSet::new())?;
         if !matches!(grant.terms.consent, ConsentMode::Waiver { .. }) {
             let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
@@ -194,7 +202,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 members.remove(id);
             }
         }
-        Ok(members.len())
+        Ok(members)
     }
 
     /// Whether a hold concerns a posted version of a release. That about a single patient cannot be
@@ -274,7 +282,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Brings the patient index up to date. Returns whether it is complete.
     fn update_index(&mut self) -> Result<bool, CustodianError> {
-        let (is_complete, duplicates) = (self.index_persons()?, self.store.duplicate_records()?);
+        let is_complete = self.review.is_read_only || self.index_persons()?;
+        let duplicates = self.store.duplicate_records()?;
         if duplicates != self.review.duplicates {
             // Forms that were read as two people's may narrow each other.
             (self.review.duplicates, self.review.batch) = (duplicates, 0);
@@ -368,7 +377,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let others = self.patient_ids(typed, &spellings)?.into_iter().filter(|id| id != typed);
             respelt.extend(others.map(|id| (tie.patient.as_str(), id)));
         }
-        self.store.add_spellings(&respelt)?;
+        if !self.review.is_read_only {
+            self.store.add_spellings(&respelt)?;
+        }
         let mut unresolved = Unresolved::default();
         if let Some(database) = database {
             self.match_forms(database, &refusers, &mut unresolved)?;
@@ -446,7 +457,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 unresolved.add_duplicate(number, id, refusals);
             }
         }
-        self.store.add_spellings(&aliases)?;
+        if !self.review.is_read_only {
+            self.store.add_spellings(&aliases)?;
+        }
         self.review.doubtful.extend(aliases.into_iter().map(|(_, id)| id));
         Ok(())
     }
@@ -497,7 +510,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             reaches.push(Reach { patients, refusals: Vec::new() });
         }
-        self.store.replace_holds(&Vec::from_iter(ended), &added)?;
+        if !self.review.is_read_only {
+            self.store.replace_holds(&Vec::from_iter(ended), &added)?;
+        }
         self.review.holds = reaches;
         self.review.held.clear();
         Ok(())
@@ -512,7 +527,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         self.review.additions = lacking;
-        if self.review.additions.is_empty() {
+        if self.review.additions.is_empty() || self.review.is_read_only {
             return Ok(());
         }
         let additions = &self.review.additions;

@@ -18,6 +18,7 @@ use medveil_report::Statement;
 
 use crate::common::organisation;
 use crate::images::passes;
+use crate::latest_refusal::import;
 use crate::scene::{particulars, set};
 use crate::world::*;
 
@@ -146,6 +147,21 @@ fn the_verdict_does_not_tell_the_committee_whether_any_row_matches() {
         let preview = for_committee(&clinic(), "research-cohort", Some(&filter))();
         assert_eq!((preview.verdict, preview.risk_ppm), (PreviewVerdict::Passes, Some(90_910)));
     }
+}
+
+#[test]
+fn a_preview_waits_for_held_patients_or_under_criteria_leaves_them_out() {
+    let everyone = "[release.visits]\nwhere = { diagnosis_code = ['E11*'] }\nrequired = true";
+    let undated = String::from_iter((1..=115).map(|n| format!("{},withdrawal,x\n", patient(n))));
+    let [whole, selected] = [None, Some(everyone)].map(|criteria| {
+        let world = clinic();
+        import(&world, "undated.csv", &format!("patient,decision,date\n{undated}")).unwrap_err();
+        let preview = for_committee(&world, "research-cohort", criteria);
+        preview()
+    });
+    assert_eq!((whole.verdict, whole.patients), (PreviewVerdict::Waits, None));
+    assert_eq!(whole.obstacle.unwrap().reason, "custodian.unresolved_refusals");
+    assert!(selected.patients.or(selected.below).is_some_and(|size| size <= 60), "{selected:?}");
 }
 
 fn statement(preview: &ReleasePreview) -> Statement {
