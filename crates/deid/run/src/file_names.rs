@@ -19,7 +19,7 @@ use medveil_fhir::model::Model;
 use medveil_identifiers::name::{self, is_eastern, is_given_name, is_western_name};
 use medveil_notes::{COMMON_WORDS, Cleaner};
 use medveil_platform::paths;
-use medveil_schema::{Schema, table_name};
+use medveil_schema::{PSEUDONYM_LETTERS, Schema, table_name};
 use medveil_words::Words;
 
 use crate::formats::recognise::ends_in;
@@ -119,21 +119,10 @@ fn pseudonym(name: &str, otherwise: &str, key: &Prf) -> String {
     let words = tokens(name).into_iter().filter(|word| word.len() > 2 && is_generic(word));
     let words = words.take(4).collect::<Vec<_>>().join("_");
     let tag = key.tag(&[name.as_bytes()]);
-    let letter = |byte: &u8| char::from(CONSONANTS[usize::from(byte & 15)]);
+    let letter = |byte: &u8| char::from(PSEUDONYM_LETTERS[usize::from(byte & 15)]);
     let tag: String = tag[..16].iter().map(letter).collect();
     format!("{}-{tag}", if words.is_empty() { otherwise } else { &words })
 }
-
-/// The generic words of a replaced name, which monthly files share. Any other name stays whole.
-pub(super) fn without_pseudonym(name: &str) -> &str {
-    let is_tag = |tag: &str| tag.len() == 16 && tag.bytes().all(|byte| CONSONANTS.contains(&byte));
-    match name.rsplit_once('-') {
-        Some((words, tag)) if words != "file" && is_tag(tag) => words,
-        _ => name,
-    }
-}
-
-const CONSONANTS: &[u8; 16] = b"bcdfghjkmnpqrstv";
 
 pub(super) fn could_identify(name: &str, is_document: bool) -> bool {
     let tokens = tokens(name);

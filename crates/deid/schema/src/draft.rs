@@ -16,6 +16,10 @@ use crate::standards::Standard;
 pub(crate) struct Draft {
     /// The model, without its columns.
     pub(crate) table: Table,
+    /// The name by which keys refer to the table.
+    pub(crate) name: String,
+    /// Whether that name is a pseudonym, which does not tell tables from parts of one.
+    pub(crate) is_nameless: bool,
     pub(crate) standard: Option<&'static Standard>,
     pub(crate) fields: Vec<Field>,
     /// The field that leads to the patient.

@@ -11,11 +11,11 @@ use medveil_identifiers::pattern;
 use crate::constraints::{self, Constraints};
 use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
 use crate::keys::KeyValues;
-use crate::model::{Column, Schema, SchemaError, Table, ValueType};
+use crate::model::{Column, Schema, SchemaError, Table, ValueType, table_name};
 use crate::profile::Profile;
 use crate::redcap::Dictionary;
 use crate::standards::Standard;
-use crate::{classifier, frozen};
+use crate::{classifier, frozen, renamed};
 
 /// What decides the kinds and keys of columns. A plan's rules select it.
 #[doc(hidden)]
@@ -111,7 +111,17 @@ impl Inference {
         };
         let mut items = profile.items.found;
         items.retain(|item| !item.is_false_address || self.classifier != Classifier::Dictionary);
-        self.tables.push(Draft { table, standard, fields, link: None, items, stay });
+        let (name, is_nameless) = (table_name(&table.file).to_owned(), false);
+        self.tables.push(Draft {
+            table,
+            name,
+            is_nameless,
+            standard,
+            fields,
+            link: None,
+            items,
+            stay,
+        });
     }
 
     /// Leaves out the table in a file.
@@ -164,6 +174,9 @@ impl Inference {
         }
         if let Some(name) = patient.filter(|_| !tables.is_empty()) {
             name_patient(&mut tables, name)?;
+        }
+        if self.classifier == Classifier::Dictionary {
+            renamed::restore_names(&mut tables);
         }
         constraints::apply(&constraints, &mut tables);
         let mut assessments = Vec::new();

@@ -10,7 +10,7 @@ use medveil_identifiers::kind::{Class, Kind};
 
 use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::header::{Header, compact};
-use crate::model::{ValueType, table_name};
+use crate::model::ValueType;
 use crate::profile::{ColumnProfile, VALUES};
 use crate::sample::{Map, Sample};
 use crate::text;
@@ -250,7 +250,8 @@ impl Key {
         let primary = self.primary(tables);
         let layout = |(table, at): Place| {
             let names = tables[table].fields.iter().map(|field| &field.verdict.column.name);
-            (at, entity(&tables[table]), names.collect::<Vec<_>>())
+            let entity = (!tables[table].is_nameless).then(|| entity(&tables[table]));
+            (at, entity, names.collect::<Vec<_>>())
         };
         // A table may come in several files.
         let parent = primary.map(layout);
@@ -343,7 +344,12 @@ pub(crate) fn by_values(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
 
 /// What a row of a table is, by the table's name: `visit` for `Visits_2024.csv`.
 pub(crate) fn entity(draft: &Draft) -> String {
-    let name = compact(table_name(&draft.table.file)).replace(char::is_numeric, "");
+    row_noun(&draft.name)
+}
+
+/// A table's name in the singular, without numbers.
+pub(crate) fn row_noun(table: &str) -> String {
+    let name = compact(table).replace(char::is_numeric, "");
     match name.strip_suffix("ies") {
         Some(stem) => format!("{stem}y"),
         None => name.strip_suffix(['s', '表']).unwrap_or(&name).to_owned(),

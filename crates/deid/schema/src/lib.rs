@@ -73,6 +73,7 @@ mod profile;
 mod record_pages;
 mod records;
 mod redcap;
+mod renamed;
 mod roles;
 mod sample;
 mod sampled;
@@ -108,6 +109,8 @@ pub use record_pages::{Page, PageStore};
 pub use records::{PatientRecord, PatientRecords};
 #[doc(hidden)]
 pub use redcap::is_dictionary_header;
+#[doc(hidden)]
+pub use renamed::{PSEUDONYM_LETTERS, without_pseudonym};
 #[doc(hidden)]
 pub use roles::ColumnRoles;
 pub use roles::{KnownAs, Role};

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_schema::{Column, Table, header_key, match_headers, table_name};
+use medveil_schema::{Column, Table, header_key, match_headers, table_name, without_pseudonym};
 
 use super::entries::{has_confirmations, is_blank};
-use crate::file_names::without_pseudonym;
 
 /// A table of an export.
 pub(super) struct ExportedTable<'a> {

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_schema::{Column, Table, header_key, table_name};
+use medveil_schema::{Column, Table, header_key, table_name, without_pseudonym};
 
 use super::choices::patient_column;
 use super::record::{StoredRecord, TableLayout};
-use crate::file_names::without_pseudonym;
 
 pub(super) struct TableMatches<'a> {
     /// In the order of the release's tables.

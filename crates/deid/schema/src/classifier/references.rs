@@ -15,7 +15,7 @@ use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::evidence::Clue;
 use crate::header::{Header, compact};
 use crate::keys::{Key, Place, by_values};
-use crate::model::{ValueType, table_name};
+use crate::model::ValueType;
 use crate::sample::Sample;
 
 /// Makes a key of each kept column that has the name and the values of a key in another table.
@@ -78,7 +78,7 @@ fn by_table_name(
     ambiguous: &mut Vec<Place>,
 ) -> BTreeMap<usize, usize> {
     let names: Vec<Vec<String>> =
-        tables.iter().map(|draft| super::header(table_name(&draft.table.file)).words).collect();
+        tables.iter().map(|draft| super::header(&draft.name).words).collect();
     let ids: Vec<(usize, usize)> =
         (0..keys.len()).filter_map(|at| Some((at, own_table(&keys[at], tables)?))).collect();
     let mut parents = BTreeMap::new();

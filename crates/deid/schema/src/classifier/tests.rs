@@ -559,3 +559,26 @@ fn years_with_fractions_are_dates_under_any_header() {
     );
     assert_eq!(judge("zq", |n| format!("{}.{}", 1700 + n * 17, n % 10)).kind, None);
 }
+
+#[test]
+fn renamed_parts_join_as_one_table_and_other_renamed_tables_stay_apart() {
+    let name = |words: &str, part: usize| format!("{words}-{}", ["b", "c"][part].repeat(16));
+    let mut inference = Inference::new(Classifier::Dictionary);
+    for (part, date) in ["ordered_date", "paid_date"].into_iter().enumerate() {
+        let person = |n: usize| format!("P{:05},{}", part * 40 + n, ["F", "M"][n % 2]);
+        let event = |n: usize| format!("{},P{:05},2023-03-1{}", part * 60 + n + 1, n / 2, n % 9);
+        inference.add(profile(&name("file", part), "patient_id,sex", 40, person));
+        inference.add(profile(&name("visits", part), "id,patient_id,visit_date", 60, event));
+        inference.add(profile(&name("export", part), &format!("id,patient_id,{date}"), 60, event));
+    }
+    inference.add(profile("labs", "visit_id,glucose", 200, |n| format!("{},5.{n}", n % 120 + 1)));
+    let schema = inference.finish(&Schema::default(), None).unwrap();
+    let parts = |words: &str, header: &str| {
+        [0, 1].map(|part| column(&schema, &format!("{}.{header}", name(words, part))).clone())
+    };
+    let visit = &column(&schema, "labs.visit_id").key;
+    assert!(parts("visits", "id").iter().all(|id| id.primary && id.key == *visit));
+    assert!(parts("file", "patient_id").iter().all(|id| id.primary));
+    let [orders, payments] = parts("export", "id");
+    assert_ne!(orders.key, payments.key);
+}
