@@ -23,6 +23,7 @@ mod day_counters;
 mod derived;
 mod dictionaries;
 mod families;
+mod name_parts;
 mod neighbours;
 mod patients;
 mod readers;
@@ -99,6 +100,9 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
         verdicts.push(verdict);
     }
     Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
+    if classifier == Classifier::Dictionary {
+        name_parts::revise(profiles, &mut verdicts);
+    }
     families::share_kinds(profiles, &headers, &mut verdicts);
     (headers, verdicts)
 }

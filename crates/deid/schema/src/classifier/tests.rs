@@ -582,3 +582,17 @@ fn renamed_parts_join_as_one_table_and_other_renamed_tables_stay_apart() {
     let [orders, payments] = parts("export", "id");
     assert_ne!(orders.key, payments.key);
 }
+
+#[test]
+fn a_column_that_repeats_part_of_the_name_in_its_row_is_a_name() {
+    let words = ["An", "Ai", "Spoon", "Window", "Table", "Paper", "Garden", "Bottle", "Cloud"];
+    let row = |n: usize| {
+        let (own, other) = (words[n % 9], words[(n + 1) % 9]);
+        format!("P{n:05},{} {own},{own},{other}", ["Mary", "John"][n % 2])
+    };
+    let mut inference = Inference::new(Classifier::Dictionary);
+    inference.add(profile("t", "patient_id,patient_name,zq,zr", 40, row));
+    let schema = inference.finish(&Schema::default(), None).unwrap();
+    assert_eq!(column(&schema, "t.zq").kind, Some(Kind::PersonName));
+    assert_ne!(column(&schema, "t.zr").kind, Some(Kind::PersonName));
+}
