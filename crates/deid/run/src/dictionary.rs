@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use medveil_deid_core::action::{self, REDACT, labels};
-use medveil_deid_core::assess::LinkedFigure;
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 use medveil_deid_core::plan::Plan;
@@ -36,13 +36,13 @@ impl<'a> DataDictionary<'a> {
         self.0.iter_mut().for_each(|edition| edition.add(file, changes.as_deref()));
     }
 
-    /// `usefulness` is what the release does to analyses across tables.
-    pub(super) fn markdown(self, usefulness: &[LinkedFigure]) -> String {
-        let warning = medveil_report::changed_analyses(usefulness);
+    pub(super) fn markdown(self, measurement: &Measurement) -> String {
+        let warning = medveil_report::changed_analyses(&measurement.usefulness);
+        let is_draft = measurement.is_draft();
         let notice = self.0[1].language.say("English follows below.", "中文版见下文。");
         format!(
             "{notice}\n\n{}",
-            self.0.map(|edition| edition.markdown(warning.as_ref())).join("\n")
+            self.0.map(|edition| edition.markdown(warning.as_ref(), is_draft)).join("\n")
         )
     }
 }
@@ -108,13 +108,16 @@ impl<'a> LanguageEdition<'a> {
         self.sections.entry(text).or_default().push(escaped(&file.path));
     }
 
-    fn markdown(self, warning: Option<&Words>) -> String {
+    fn markdown(self, warning: Option<&Words>, is_draft: bool) -> String {
         let mut sections: Vec<_> =
             self.sections.into_iter().map(|(text, files)| (files, text)).collect();
         sections.sort();
         let mut out = TITLE.in_language(self.language).to_owned();
         if self.plan.averages_oldest() {
             out.push_str(OLDEST.in_language(self.language));
+        }
+        if is_draft {
+            let _ = writeln!(out, "\n**{}**", DRAFT.in_language(self.language));
         }
         if let Some(warning) = warning {
             let _ = writeln!(out, "\n**{}**", warning.in_language(self.language));
@@ -203,6 +206,10 @@ const TITLE: Text = Text {
          such as `90+` are in years.\n",
     zh: "# 数据字典\n\n除处理方式另有说明外，平移后的日期保留同一患者内的时间间隔；\
          2099-12-31 等占位日期不平移。\n`90+` 等年龄分组以岁为单位。\n",
+};
+const DRAFT: Text = Text {
+    en: "Draft: some kinds or joins below are unconfirmed guesses, so identifiers may remain.",
+    zh: "草稿：下列部分种类或关联仅为推测，尚未确认，数据中可能残留标识符。",
 };
 const OLDEST: Text = Text {
     en: "Where the oldest are combined, their year of birth is a bound or a typical value, not \

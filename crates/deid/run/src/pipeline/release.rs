@@ -91,7 +91,7 @@ impl<'a> Release<'a> {
         crate::record_store::check(schema.extract.index().identifiers())?;
         let release = writer.finish(listing)?;
         if !model.tables().is_empty() {
-            let text = dictionary.markdown(&release.measurement.usefulness);
+            let text = dictionary.markdown(&release.measurement);
             std::fs::write(folder.join(dictionary::FILE), text)
                 .map_err(|error| DatasetError::File { file: dictionary::FILE.to_owned(), error })?;
         }

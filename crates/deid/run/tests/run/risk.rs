@@ -486,3 +486,11 @@ fn a_steward_may_have_the_name_of_a_patient() {
     let (home, cancelled) = (release.home.path(), AtomicBool::new(false));
     runs::prove(&[home.join("raw")], &home.join("out"), &runs::job(&cancelled));
 }
+
+#[test]
+fn the_data_dictionary_marks_a_draft_until_it_is_confirmed() {
+    let is_marked = |release: &Release| release.text("out/data-dictionary.md").contains("**Draft");
+    let draft = Release::new("hipaa-limited-data-set");
+    assert!(is_marked(&draft));
+    assert!(!is_marked(&draft.confirmed(&[])));
+}
