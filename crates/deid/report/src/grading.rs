@@ -153,6 +153,13 @@ impl Grading {
             en += &format!("; files not covered: {files}");
             zh += &format!("；另有 {files} 个文件未涵盖");
         }
+        if risk.ra != Some(0.0) {
+            let size = self.class_size;
+            en += &format!(
+                ". R is not the share found: it is 100 % once any patient's risk exceeds 1/{size}"
+            );
+            zh += &format!("。R 不是被找出的比例：只要有一名患者的风险高于 1/{size}，R 即取 100%");
+        }
         Some(Words { en, zh })
     }
 

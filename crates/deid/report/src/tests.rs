@@ -295,6 +295,15 @@ fn a_refusal_advises_another_plan_only_if_that_can_help() {
 }
 
 #[test]
+fn an_overall_risk_that_a_few_patients_decide_is_explained() {
+    let mut grading = measured(&run(&plan(ASKED), &small()), 0.1).grading;
+    for (ra, is_explained) in [(Some(0.0), false), (Some(0.03), true), (None, true)] {
+        grading.parts.iter_mut().for_each(|part| part.risk.ra = ra);
+        assert_eq!(grading.summary().unwrap().en.contains("any patient's risk"), is_explained);
+    }
+}
+
+#[test]
 fn the_headline_follows_from_the_conclusion() {
     let report = run(&plan(ASKED), &small());
     let sharing = |model, guess| {
