@@ -449,15 +449,33 @@ pub fn changed_analyses(figures: &[LinkedFigure]) -> Option<Words> {
 
 /// The breach, if more patients are found than the plan allows, and what would help.
 pub fn excess_risk(measurement: &Measurement, report: &Report) -> Option<Words> {
+    let Text { en, zh } = remedy(measurement, report);
+    let advice = words!("Release more patients together, or {en}", "请一次发布更多患者，或{zh}");
+    excess(measurement, advice)
+}
+
+/// The same, if the risk counts columns that only earlier deliveries have.
+pub fn excess_risk_of_deliveries(measurement: &Measurement) -> Option<Words> {
+    let advice = words(
+        "This counts columns that the recipient already has, and removing them now does not help. \
+         Have the earlier deliveries destroyed and start again under a new --study, or get a \
+         higher `max-risk` approved. Until then, send only the deletion list, if there is one",
+        "该风险计入了接收方已有的列，现在删除这些列也无法降低。\
+         请让接收方销毁此前的交付，再以新的 --study 重新发布；或经审批后提高 `max-risk`。\
+         在此之前，只发送删除清单（如有）",
+    );
+    excess(measurement, advice)
+}
+
+fn excess(measurement: &Measurement, advice: Words) -> Option<Words> {
     let (guess, limit) = measurement.excess()?;
     let (Text { en, zh }, found, limit) =
         (knowledge(measurement.assumed), guess * 100.0, limit * 100.0);
-    let Text { en: remedy, zh: remedy_zh } = remedy(measurement, report);
+    let Words { en: advice, zh: advice_zh } = advice;
     Some(words!(
         "a recipient who knows {en} would find {found:.1} % of the patients; the plan allows \
-         {limit:.1} %. Release more patients together, or {remedy}",
-        "接收方若掌握{zh}，可找出 {found:.1}% 的患者，方案允许的上限为 {limit:.1}%。\
-         请一次发布更多患者，或{remedy_zh}"
+         {limit:.1} %. {advice}",
+        "接收方若掌握{zh}，可找出 {found:.1}% 的患者，方案允许的上限为 {limit:.1}%。{advice_zh}"
     ))
 }
 

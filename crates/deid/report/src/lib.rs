@@ -50,8 +50,8 @@ mod warning;
 
 #[doc(hidden)]
 pub use conclusion::{
-    Conclusion, Draft, NextStep, changed_analyses, excess_risk, knowledge, of_hundred,
-    percent_found,
+    Conclusion, Draft, NextStep, changed_analyses, excess_risk, excess_risk_of_deliveries,
+    knowledge, of_hundred, percent_found,
 };
 pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;

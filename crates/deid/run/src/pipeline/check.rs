@@ -63,7 +63,10 @@ impl<'a> Check<'a> {
         if let Some(grade) = with_earlier_columns {
             measurement.add(grade);
         }
-        let excess = medveil_report::excess_risk(&measurement, &report);
+        let excess = match with_earlier_columns {
+            Some(_) => medveil_report::excess_risk_of_deliveries(&measurement),
+            None => medveil_report::excess_risk(&measurement, &report),
+        };
         let is_proven = holds_at_upper_end(&measurement, request.plan);
         request.study.set_measurement(Some(measurement.clone()));
         // A released plan keeps its releases, so under earlier rules the excess is only stated.

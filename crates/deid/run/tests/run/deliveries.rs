@@ -351,6 +351,9 @@ fn emptying_a_column_that_the_recipient_has_states_the_risk_with_it() {
         let second = hospital.deliver("second", &export(50));
         assert_eq!(second.report.verdict == Verdict::Breached, was_delivered);
         assert_eq!(hospital.last().risk.unwrap() > 0.2, was_delivered);
+        let advice = String::from_iter(second.report.reasons.iter().map(|it| it.en.as_str()));
+        assert_eq!(advice.contains("a new --study"), was_delivered, "{advice}");
+        assert!(!advice.contains("more patients"), "{advice}");
         let warned = warnings(&second, Warning::STUDY_RECORD);
         assert!(hospital.rows("second/drugs.csv", &[1]).iter().all(|row| row[0].is_empty()));
         assert_eq!(warned.contains("with those columns"), was_delivered, "{warned}");
