@@ -54,6 +54,7 @@ mod limits;
 mod linked;
 mod listing;
 mod measurement;
+mod note_files;
 mod notes;
 mod omitted;
 mod own_files;

@@ -62,6 +62,8 @@ pub(super) struct SourceTask<'a> {
     pub(super) source: &'a Source,
     pub(super) keys: &'a FileKeys,
     pub(super) place: Place<'a>,
+    /// Whether a note file is emptied, whatever its rule says.
+    pub(super) removes_notes: bool,
 }
 
 impl SourceTask<'_> {

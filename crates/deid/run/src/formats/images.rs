@@ -244,7 +244,7 @@ impl RecordFormat for ImageRun {
         task: &SourceTask<'_>,
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
-        let SourceTask { request, source, keys, place } = task;
+        let SourceTask { request, source, keys, place, .. } = task;
         let folder = place.0.join(&source.name);
         fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;

@@ -192,6 +192,7 @@ impl TextRun {
         let effect = match &self.rule {
             _ if id.is_some_and(|id| is_waiting(self.labeller.as_ref(), id)) => Effect::DropRecord,
             _ if found.is_some_and(|found| found.is_excluded) => Effect::DropRecord,
+            _ if task.removes_notes => Effect::Removed,
             Some(rule) => {
                 let (value, subject) = (Secret(&text), id.map(Secret));
                 let shifts = found.is_some_and(|found| found.dates.is_some());

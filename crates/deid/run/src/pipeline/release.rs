@@ -25,6 +25,7 @@ use crate::error::DatasetError;
 use crate::flattened::FlatRecords;
 use crate::formats::{Format, idle_rules};
 use crate::listing::FileListing;
+use crate::note_files::RevealingNotes;
 use crate::place::Place;
 use crate::records::{SourceChanges, SourceTask};
 use crate::request::Request;
@@ -150,6 +151,7 @@ struct ReleaseWriter<'a> {
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
+    revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
     used_rules: BTreeSet<usize>,
@@ -169,7 +171,12 @@ impl<'a> ReleaseWriter<'a> {
             .replace_linker(Some(Linker::new(plan, study).on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
         let flattens = schema.request().rules().follows_dictionary;
+        let revealing_notes = recoding.local.as_ref().and_then(|local| {
+            let (tables, labels) = (schema.extract.schema().tables(), recoding.labels.as_deref());
+            RevealingNotes::find(&schema.request(), &schema.sources.files, tables, local, labels)
+        });
         ReleaseWriter {
+            revealing_notes,
             flattened: if flattens { recoding.bound.formats.flatten() } else { Default::default() },
             recoding,
             folder,
@@ -192,7 +199,8 @@ impl<'a> ReleaseWriter<'a> {
             trial.begin_table();
         }
         if let Some(format) = bound.formats.of(source.format) {
-            let task = SourceTask { request, source, keys: &terms.keys, place };
+            let removes_notes = self.revealing_notes.is_some_and(|notes| !notes.are_needed);
+            let task = SourceTask { request, source, keys: &terms.keys, place, removes_notes };
             let changes = format.release(&task, &terms.job(job))?;
             return Ok(self.add_records(request, at, source, changes));
         }
@@ -289,6 +297,7 @@ impl<'a> ReleaseWriter<'a> {
         }
         let shifts = crate::shifts::warning(request.plan, &schema.extract, &reports);
         if let Some(first) = reports.first_mut() {
+            first.warnings.extend(self.revealing_notes.map(RevealingNotes::warning));
             first.warnings.extend(shifts);
             first.warnings.extend(labels.iter().flat_map(|labels| labels.warnings()));
             if schema.sources.files.iter().any(|source| source.format == Format::Hl7) {

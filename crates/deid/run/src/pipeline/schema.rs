@@ -21,7 +21,7 @@ use crate::request::Request;
 use crate::schema::InputTables;
 use crate::source::{Source, Sources};
 use crate::source_dictionary::{self, FittedDictionary};
-use crate::{cluster, identity, residual, study_record};
+use crate::{cluster, identity, note_files, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
 pub(super) struct Schema<'a> {
@@ -149,11 +149,14 @@ fn extract(
         index.unwrap_or_default()
     };
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
+    // No table has to have a column of this name.
+    let mut waived = given.waived().clone();
+    waived.extend(request.rules().follows_dictionary.then(|| note_files::NEED.to_owned()));
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .with_comments_withheld(given.withholds_comments())
         .with_selected(given.selected().clone())
-        .with_waived(given.waived().clone())
+        .with_waived(waived)
         .with_open_questions(questions.or(given.open_questions()))
         .with_index(index)
         .with_workbooks(sheets.map(|source| source.name.clone()).collect());

@@ -98,6 +98,11 @@ impl Labels {
         }
     }
 
+    /// Whether any value is generalised, suppressed or omitted.
+    pub(crate) fn hides_facts(&self) -> bool {
+        !self.left_out.is_empty() || self.counts.iter().any(|(_, counts)| counts[1..] != [0; 3])
+    }
+
     /// The losses, for the report.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
         let counted = self

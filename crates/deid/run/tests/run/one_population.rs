@@ -383,6 +383,23 @@ fn the_trigger_of_a_message_does_not_tell_a_hidden_type_of_visit() {
     assert_eq!(["ADT^A08", "PV1|1|U"].map(|it| text.matches(it).count()), [4, 4]);
 }
 
+#[test]
+fn note_files_beside_recoded_visits_leave_only_if_they_are_needed() {
+    let (patients, note) = (inpatients(20), ("P730003.txt", "患者因冠心病入院。\n".to_owned()));
+    for (mut files, is_needed) in
+        [(tables(&patients), false), (messages(&patients), false), (tables(&patients), true)]
+    {
+        files.push(note.clone());
+        let need = Vec::from_iter(is_needed.then(|| "note-files".to_owned()));
+        let hospital = Hospital::new();
+        let warned = release_visits(&hospital, &files, one_visit().with_need(&need).unwrap());
+        let expected = if is_needed { "note files kept" } else { "note files emptied: 1" };
+        assert!(warned.contains(expected), "{warned}");
+        assert_eq!(contents(&hospital.path("a"), "txt").concat().contains("冠心病"), is_needed);
+        hospital.prove("a");
+    }
+}
+
 /// Releases visits that lie so many years apart that no date can stay.
 fn release_vaccinations(hospital: &Hospital) -> Released {
     let message = |at: u32| {

@@ -58,6 +58,15 @@ impl LocalRecoding {
         self.left_out.contains(&(file.to_owned(), column))
     }
 
+    /// Whether any value of a column is generalised, suppressed or omitted.
+    pub fn changes(&self, file: &str, column: usize) -> bool {
+        self.get(file).and_then(|table| table.chosen.labels()).is_some_and(|labels| {
+            labels.leaves_out(column)
+                || !labels.omitted.is_empty()
+                || labels.columns.iter().any(|recoded| recoded.at == column)
+        })
+    }
+
     /// How the dates of a table [of dates](Observations::for_visits) move; `None` if they go.
     pub fn timelines(&self, file: &str) -> Option<Timelines> {
         match self.get(file).and_then(|table| table.chosen.labels()) {
