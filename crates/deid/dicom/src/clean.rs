@@ -42,6 +42,7 @@ pub struct Executor {
     plan_rules: usize,
     pub(crate) recoder: Option<Recoder>,
     labeller: Option<Labeller>,
+    removals: Option<Arc<[AtomicU64]>>,
     sink: Option<Sink>,
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
@@ -143,6 +144,7 @@ impl Executor {
             patients: study.patients().cloned(),
             plan_rules: plan.rules.len(),
             recoder: None,
+            removals: None,
             labeller: None,
             sink: None,
             limit,
@@ -175,6 +177,19 @@ impl Executor {
     #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
+    }
+
+    /// Counts the values that recoding removes from now on, by the place of their rule in the plan.
+    #[doc(hidden)]
+    pub fn count_removals(&mut self, removals: Arc<[AtomicU64]>) {
+        self.removals = Some(removals);
+    }
+
+    /// Notes that recoding has removed a value which this rule released.
+    pub(crate) fn count_removal(&self, rule: u16) {
+        if let Some(count) = self.removals.as_ref().and_then(|all| all.get(usize::from(rule))) {
+            count.fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     /// Sets the labels of the visits in all later images.
@@ -327,7 +342,9 @@ impl Executor {
         let name = place_of(&study, &series, &instance);
         let head = frame.write(&set.text(CLASS), &instance)?;
         if let Some(recoder) = &self.recoder {
-            recode::patient(&set, &subject, &mut out, recoder)?;
+            for (tag, vr) in recode::patient(&set, &subject, &mut out, recoder)? {
+                self.count_removal(self.rules.decide(tag, vr, &[]).rule);
+            }
         }
         if let Some(sink) = &self.sink {
             sink(&flat::rows(&set, keys, &out.bytes, &facts));

@@ -22,25 +22,28 @@ pub fn recoded_attributes() -> Vec<(&'static str, Kind)> {
     ATTRIBUTES.map(|(name, kind, _)| (name, kind)).into()
 }
 
-/// Recodes `out`, the cleaned form of `set`.
+/// Recodes `out`, the cleaned form of `set`. Returns the attributes that have lost their values.
 pub(crate) fn patient(
     set: &DataSet<'_>,
     subject: &str,
     out: &mut Output,
     recoder: &Recoder,
-) -> Result<(), ImageError> {
+) -> Result<Vec<(Tag, VR)>, ImageError> {
     let written: Vec<_> = patient_attributes(&out.bytes, set.encoding).collect();
     let read = |tag: Tag| {
         let text = set.letters.read(written.iter().find(|(found, _)| *found == tag)?.1)?;
         Some(spell(representation(tag), text.trim_matches([' ', '\0']))?.into_owned())
     };
     let mut labels = ATTRIBUTES.map(|(.., tag)| read(tag).unwrap_or_default());
+    let (filled, mut emptied) = (labels.each_ref().map(|it| !it.is_empty()), Vec::new());
     recoder(subject, &mut labels);
-    for ((_, kind, tag), mut label) in ATTRIBUTES.into_iter().zip(labels) {
+    for (((_, kind, tag), mut label), was_filled) in ATTRIBUTES.into_iter().zip(labels).zip(filled)
+    {
         let vr = representation(tag);
         let fits = fit(vr, &mut label, false) && (vr != VR::CS || label.is_ascii());
         let mut value = set.letters.write(&label).filter(|_| fits).unwrap_or_default().into_owned();
         value.resize(value.len().next_multiple_of(2), b' ');
+        emptied.extend((was_filled && value.is_empty()).then_some((tag, vr)));
         let mut element = Vec::new();
         // Sex and birth date are of type 2: they must be present, even if empty.
         if !value.is_empty() || matches!(kind, Kind::Sex | Kind::BirthDate) {
@@ -49,7 +52,7 @@ pub(crate) fn patient(
         }
         replace(set, out, tag, element)?;
     }
-    Ok(())
+    Ok(emptied)
 }
 
 /// Whether an element repeats an attribute, in another form or within a sequence.

@@ -529,10 +529,14 @@ fn process(
             None => executor.record(json, &record, scratch, &mut done.out),
         };
         let outcome = outcome.map_err(|error| FhirFileError::Record { line, error })?;
-        match scratch.relabel(&done.out[start..]) {
-            None | Some(Edit::Keep) => {}
-            Some(Edit::Replace(new)) => _ = done.out.splice(start.., new.into_bytes()),
-            Some(Edit::Remove | Edit::Omit) => done.out.truncate(start),
+        let relabelled = match scratch.relabel(&done.out[start..]) {
+            None | Some(Edit::Keep) => None,
+            Some(Edit::Replace(new)) => Some(new.into_bytes()),
+            Some(Edit::Remove | Edit::Omit) => Some(Vec::new()),
+        };
+        if let Some(new) = relabelled {
+            executor.count_removed(&done.out[start..], &new, scratch);
+            done.out.splice(start.., new);
         }
         let is_written = done.out.len() > start;
         let is_omitted = outcome == RecordOutcome::Written && !is_written;
@@ -540,6 +544,7 @@ fn process(
             && let Some(recoded) =
                 recode::record(json, &done.out[start..], recoder, executor.protects_answers)
         {
+            executor.count_removed(&done.out[start..], &recoded, scratch);
             done.out.truncate(start);
             done.out.extend(recoded);
         }

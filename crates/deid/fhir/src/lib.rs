@@ -49,6 +49,7 @@
 //! | `security`, `survey`, `kinds` | security labels; the scan; the kind at a path |
 //! | `conditional`, `kept`, `node` | references by identifier; kept identifiers; quick look-ups |
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_deid_core::action::{Change, Effect, Method, ParameterError, Refusal, Site, Takes};
@@ -151,6 +152,7 @@ pub struct FhirExecutor {
     /// Whether recoding also removes the demographics among results.
     protects_answers: bool,
     sink: Option<Sink>,
+    removals: Option<Arc<[AtomicU64]>>,
     /// Recodes the patients of files after the rules.
     #[doc(hidden)]
     pub recoder: Option<recode::Recoder>,
@@ -270,6 +272,8 @@ fn larger(one: (u64, u64), other: (u64, u64)) -> (u64, u64) {
 /// The working memory of one thread, with the states of the automaton that its data has reached.
 pub struct Scratch {
     automaton: Automaton,
+    /// Reads released records, whose elements must not mark any rule as used.
+    recounter: Option<Automaton>,
     tape: Tape,
     skimmer: Skimmer,
     work: Workspace,
@@ -375,6 +379,7 @@ impl FhirExecutor {
             protects_answers: Rules::of_plan(plan).hides_implied_values,
             sink: None,
             recoder: None,
+            removals: None,
         })
     }
 
@@ -393,6 +398,34 @@ impl FhirExecutor {
         if let Some(review) = &mut self.review {
             review.labeller = Some(labeller);
         }
+    }
+
+    /// Counts the values that recoding removes from now on, by the place of their rule in the plan.
+    #[doc(hidden)]
+    pub fn count_removals(&mut self, removals: Arc<[AtomicU64]>) {
+        self.removals = Some(removals);
+    }
+
+    /// Matches the rules against a record before and after recoding, and counts the difference.
+    fn count_removed(&self, before: &[u8], after: &[u8], scratch: &mut Scratch) {
+        let Some(removals) = &self.removals else { return };
+        let automaton =
+            scratch.recounter.get_or_insert_with(|| Automaton::new(Arc::clone(&self.program)));
+        let [before, after] = [before, after].map(|record| self.governed(record, automaton));
+        for ((rule, before), after) in self.numbers.iter().zip(before).zip(after) {
+            if before > after {
+                removals[*rule].fetch_add(before - after, Ordering::Relaxed);
+            }
+        }
+    }
+
+    /// The number of elements that each rule governs.
+    fn governed(&self, record: &[u8], automaton: &mut Automaton) -> Vec<u64> {
+        let mut tape = Tape { counts: vec![0; self.program.rule_count() + 1], ..Tape::default() };
+        let text = std::str::from_utf8(record).unwrap_or_default();
+        // An omitted record is empty, so the walk fails and counts nothing.
+        _ = Walker::new(text, automaton, &mut tape, &mut Skimmer::default(), false).record();
+        tape.counts
     }
 
     /// Follows these references in all later files.
@@ -438,6 +471,7 @@ impl FhirExecutor {
         let counts = vec![0; self.program.rule_count() + 1];
         Scratch {
             automaton: Automaton::new(Arc::clone(&self.program)),
+            recounter: None,
             tape: Tape { counts, ..Tape::default() },
             skimmer: Skimmer::default(),
             work: Workspace::new(

@@ -6,7 +6,7 @@
 //! numbers there were.
 
 use std::cell::OnceCell;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_deid_core::content::ContentTally;
@@ -36,6 +36,7 @@ use crate::{identity, kept, relabel};
 
 mod cache;
 mod fields;
+mod removals;
 mod repeats;
 mod reports;
 mod results;
@@ -49,6 +50,7 @@ pub struct Executor {
     plan_rules: usize,
     recoder: Option<Recoder>,
     labeller: Option<Labeller>,
+    removals: Option<Arc<[AtomicU64]>>,
     pub(crate) sink: Option<Sink>,
     /// Whether recoding also removes the demographics among results.
     protects_answers: bool,
@@ -123,6 +125,7 @@ impl Executor {
             invalid: plan.head.invalid,
             plan_rules: plan.rules.len(),
             recoder: None,
+            removals: None,
             labeller: None,
             sink: None,
             protects_answers: medveil_deid_core::rules::Rules::of_run(plan, study)
@@ -345,6 +348,7 @@ impl Executor {
                 }
             }
             if let Some(segment) = recoded {
+                self.count_removed(message, &out[range.clone()], &segment);
                 out.splice(range, segment);
             }
         }
@@ -365,6 +369,7 @@ impl Executor {
                 &scratch.flat.visits,
                 labeller,
             );
+            self.count_removed(message, &out[start..], &new);
             out.splice(start.., new);
         }
         scratch.tally.written += 1;

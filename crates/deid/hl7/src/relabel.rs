@@ -240,7 +240,7 @@ const DESCRIPTION: usize = 4;
 const MASKED: [&[u8]; 3] = [b"MSK", b"masked", b"NULLFL"];
 
 /// The explicit null, which a field of any type may hold.
-const NULL: &str = "\"\"";
+pub(crate) const NULL: &str = "\"\"";
 
 /// What a required date holds when it is removed.
-const NO_DATE: &str = "19000101000000";
+pub(crate) const NO_DATE: &str = "19000101000000";

@@ -67,6 +67,7 @@ mod recoding;
 mod record_store;
 mod records;
 mod registered;
+mod removals;
 mod request;
 mod residual;
 mod review;

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::File;
+use std::sync::atomic::AtomicU64;
 
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::file_keys::FileKeys;
@@ -22,6 +23,7 @@ use crate::flattened::FlatRecords;
 use crate::formats::Format;
 use crate::place::Place;
 use crate::recoding::RecodableFormat;
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, open};
 
@@ -39,6 +41,9 @@ pub(super) trait RecordFormat {
 
     /// Sets the labels of visits for all later sources.
     fn set_labeller(&mut self, labeller: Labeller);
+
+    /// Counts what recoding removes from all later sources.
+    fn count_removals(&mut self, removals: Removals);
 
     /// Applies the plan to one source, and adds its patients to those of the run.
     fn release(
@@ -219,6 +224,13 @@ impl RecordFormats {
                 format.set_labeller(labeller);
             }
         }
+    }
+
+    /// Counts what recoding removes from now on.
+    pub(super) fn count_removals(&mut self, plan: &Plan) -> Removals {
+        let removals: Removals = plan.rules.iter().map(|_| AtomicU64::new(0)).collect();
+        self.0.values_mut().for_each(|format| format.count_removals(removals.clone()));
+        removals
     }
 
     /// Collects the rows of all that is released from now on.

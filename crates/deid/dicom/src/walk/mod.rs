@@ -229,13 +229,16 @@ impl Walk<'_, '_> {
         if self.executor.recoder.is_some()
             && recode::repeats_attribute(element.tag, !self.path.is_empty())
         {
+            if self.out.bytes.len() - start > element.value - element.start {
+                self.executor.count_removal(decision.rule);
+            }
             self.out.bytes.truncate(start);
             self.out.copied.truncate(copied);
             if decision.form != Form::Gone {
                 self.write(element, encoding, b"")?;
             }
         }
-        self.relabel(element, (start, copied), (encoding, letters), decision.form)
+        self.relabel(element, (start, copied), (encoding, letters), decision)
     }
 
     fn follow_rule(

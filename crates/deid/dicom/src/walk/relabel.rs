@@ -7,7 +7,7 @@ use medveil_deid_core::relabel::{Fact, Label};
 use super::{Stop, Walk};
 use crate::element::{Element, Encoding};
 use crate::letters::Letters;
-use crate::rules::Form;
+use crate::rules::{Decision, Form};
 use crate::spelling::dummy;
 
 impl Walk<'_, '_> {
@@ -18,7 +18,7 @@ impl Walk<'_, '_> {
         element: &Element,
         (start, copied): (usize, usize),
         (encoding, letters): (Encoding, &Letters),
-        form: Form,
+        Decision { form, rule, .. }: Decision,
     ) -> Result<(), Stop> {
         let Some(fact) = fact(element) else { return Ok(()) };
         let written = match self.out.copied.get(copied) {
@@ -43,6 +43,9 @@ impl Walk<'_, '_> {
         }
         let new = given.iter().zip(parts()).map(|(label, part)| label.text(part));
         let new = Vec::from_iter(new.filter(|part| !part.is_empty())).join("\\");
+        if new.is_empty() {
+            self.executor.count_removal(rule);
+        }
         self.out.bytes.truncate(start);
         self.out.copied.truncate(copied);
         match (letters.write(&new).filter(|new| !new.is_empty()), form) {

@@ -76,6 +76,9 @@ impl Walk<'_, '_> {
                     && (recode::repeats_attribute(name, number, kind) || is_answer())
                 {
                     self.copy(end);
+                    let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));
+                    let (rule, cleaned) = (typed.unwrap_or(rule), &self.out[first..]);
+                    self.executor.count_removed_field(self.message, rule, cleaned);
                     self.out.truncate(first);
                 }
                 if let Some(row) = &mut row {

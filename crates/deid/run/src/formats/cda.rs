@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::atomic::Ordering;
 
 use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::content::ContentTally;
@@ -23,6 +24,7 @@ use crate::error::DatasetError;
 use crate::identity::documents::DocumentPatients;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, SourceChanges, SourceTask};
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::Source;
 
@@ -34,6 +36,7 @@ pub(super) struct CdaDocuments {
     rules: CdaRules,
     recoder: Option<Recoder>,
     pub(super) labeller: Option<Labeller>,
+    pub(super) removals: Option<Removals>,
     sink: Option<Sink>,
     links: DocumentPatients,
     patients: Assessor,
@@ -63,6 +66,7 @@ impl CdaDocuments {
             rules,
             recoder: None,
             labeller: None,
+            removals: None,
             sink: None,
             links,
             patients,
@@ -84,6 +88,11 @@ impl CdaDocuments {
         self.patients.absorb(part);
         self.count += 1;
         self.content.add(&outcome.content);
+        if let Some(removals) = &self.removals {
+            for rule in outcome.removed.iter().filter_map(|kind| self.rules.index(*kind)) {
+                removals[rule].fetch_add(1, Ordering::Relaxed);
+            }
+        }
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();
@@ -133,8 +142,10 @@ impl CdaDocuments {
         }
         if let Some(labeller) = self.labeller.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let labels = VisitLabels { labeller, keys: [patient, outcome.flat.visit()] };
-            outcome.xml = cda_labels::relabel(&outcome.xml, labels)
+            let (xml, lost_dates) = cda_labels::relabel(&outcome.xml, labels)
                 .map_err(|error| unreadable(error.into()))?;
+            outcome.xml = xml;
+            outcome.removed.extend(std::iter::repeat_n(Kind::EventDate, lost_dates));
         }
         if let Some(sink) = self.sink.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let cells = Vec::from_iter(outcome.before.iter().zip(&outcome.after).map(Into::into));

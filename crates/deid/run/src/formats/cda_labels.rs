@@ -5,11 +5,18 @@ use medveil_deid_core::relabel::{Fact, Label, VisitLabels};
 use medveil_documents::DocumentError;
 use medveil_documents::cda::{Cda, Field};
 
-pub(super) fn relabel(xml: &str, labels: VisitLabels<'_>) -> Result<String, DocumentError> {
+/// Returns the new document, and the number of dates that it has lost.
+pub(super) fn relabel(
+    xml: &str,
+    labels: VisitLabels<'_>,
+) -> Result<(String, usize), DocumentError> {
     let is_omitted = |kind: Kind, code: &str| {
         Fact::from_kind(kind).is_some_and(|fact| labels.get(fact, code) == Label::Omitted)
     };
-    let pruned = Cda::parse(xml)?.pruned(&is_omitted, !labels.hides(Fact::Text));
+    let is_date = |field: &Field<'_>| field.kind == Some(Kind::EventDate);
+    let (document, mut dates, mut dates_left) = (Cda::parse(xml)?, 0_usize, 0_usize);
+    document.visit(&mut |field| dates += usize::from(is_date(field) && !field.value.is_empty()));
+    let pruned = document.pruned(&is_omitted, !labels.hides(Fact::Text));
     let (mut is_changed, mut is_bare) = (false, false);
     let written = Cda::parse(&pruned)?.rewrite(&mut |field| {
         let label = match fact(field) {
@@ -19,9 +26,10 @@ pub(super) fn relabel(xml: &str, labels: VisitLabels<'_>) -> Result<String, Docu
         };
         is_bare = matches!(&label, Label::New(text) if text == field.value);
         is_changed |= label != Label::Same;
+        dates_left += usize::from(is_date(field) && !label.text(field.value).is_empty());
         Some(label.text(field.value).to_owned())
     });
-    Ok(if is_changed { written.text } else { pruned })
+    Ok((if is_changed { written.text } else { pruned }, dates.saturating_sub(dates_left)))
 }
 
 /// Whether a field is the `displayName` of the code before it, if there is one.

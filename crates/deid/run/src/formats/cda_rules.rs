@@ -43,6 +43,8 @@ pub(super) struct CdaOutcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
+    /// The kind of each attribute and date that recoding has removed.
+    pub(super) removed: Vec<Kind>,
     pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
@@ -108,7 +110,10 @@ impl CdaRules {
             *value = pass.transform(kind, value).unwrap_or_default();
         }
         if let Some(recoder) = recoder.filter(|_| !pass.is_dropped) {
+            let filled = Vec::from_iter((0..after.len()).filter(|at| !after[*at].is_empty()));
             recoder(patient, &mut after);
+            let emptied = filled.into_iter().filter(|at| after[*at].is_empty());
+            pass.outcome.removed.extend(emptied.map(|at| ATTRIBUTES[at].1));
         }
         let repeats = |kind| recoder.is_some() && ATTRIBUTES.iter().any(|(_, own)| *own == kind);
         let written = document.rewrite(&mut |field| match (field.attribute, field.kind) {
@@ -133,6 +138,11 @@ impl CdaRules {
             ..pass.outcome
         };
         pass.refusal.map_or(Ok(outcome), Err)
+    }
+
+    /// The place in the plan of the rule for a kind.
+    pub(super) fn index(&self, kind: Kind) -> Option<usize> {
+        self.by_kind.get(&kind).map(|rule| rule.index)
     }
 
     fn keeps(&self, kind: Kind) -> bool {

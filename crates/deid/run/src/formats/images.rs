@@ -30,6 +30,7 @@ use super::{Format, FormatError, pixel_report};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, discover_plain, is_named_as_image};
 
@@ -231,6 +232,10 @@ impl RecodableFormat for ImageRun {
 }
 
 impl RecordFormat for ImageRun {
+    fn count_removals(&mut self, removals: Removals) {
+        self.executor.count_removals(removals);
+    }
+
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }

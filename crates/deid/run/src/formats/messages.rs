@@ -34,6 +34,7 @@ use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, open};
 
@@ -192,6 +193,10 @@ impl RecodableFormat for MessageRun {
 }
 
 impl RecordFormat for MessageRun {
+    fn count_removals(&mut self, removals: Removals) {
+        self.executor.count_removals(removals);
+    }
+
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }

@@ -32,6 +32,7 @@ use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, open};
 
@@ -299,6 +300,10 @@ impl RecodableFormat for ResourceRun {
 }
 
 impl RecordFormat for ResourceRun {
+    fn count_removals(&mut self, removals: Removals) {
+        self.executor.count_removals(removals);
+    }
+
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }

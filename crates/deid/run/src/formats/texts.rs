@@ -34,6 +34,7 @@ use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError};
 
@@ -246,6 +247,12 @@ impl RecordFormat for TextRun {
         let site = Site { study: request.study, kind: Some(Kind::FreeText), label: COLUMN };
         self.shifting = action.and_then(|action| action.prepare(&site).ok());
         Ok(())
+    }
+
+    fn count_removals(&mut self, removals: Removals) {
+        if let Some(documents) = &mut self.cda {
+            documents.removals = Some(removals);
+        }
     }
 
     fn set_labeller(&mut self, labeller: Labeller) {

@@ -28,6 +28,7 @@ use crate::listing::FileListing;
 use crate::note_files::RevealingNotes;
 use crate::place::Place;
 use crate::records::{SourceChanges, SourceTask};
+use crate::removals::{self, Removals};
 use crate::request::Request;
 use crate::review::FileReviewer;
 use crate::source::Source;
@@ -151,6 +152,7 @@ struct ReleaseWriter<'a> {
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
+    removals: Option<Removals>,
     revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
@@ -178,6 +180,7 @@ impl<'a> ReleaseWriter<'a> {
         ReleaseWriter {
             revealing_notes,
             flattened: if flattens { recoding.bound.formats.flatten() } else { Default::default() },
+            removals: flattens.then(|| recoding.bound.formats.count_removals(plan)),
             recoding,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
@@ -264,11 +267,11 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
-        let mut report = changes.report(request.plan, source);
-        if let Some(labels) = &self.recoding.labels {
-            labels.count_removed_dates(&mut report);
+        if let Some(removals) = &self.removals {
+            let removes_dates = self.recoding.labels.as_ref().is_some_and(|it| it.removes_dates());
+            removals::settle(removals, request.plan, removes_dates, &mut changes.rules);
         }
-        (report, changes.receipt(request.plan, source))
+        (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }
 
     /// Adds what concerns the whole run to the entries of the files.

@@ -1,14 +1,12 @@
 //! What a recoding makes of each value of a visit.
 
-use std::mem::take;
 use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
-use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::flat::{Rows, Table};
 use medveil_deid_core::relabel::{Fact, Label};
-use medveil_report::{FileReport, Item, Warning};
+use medveil_report::Warning;
 use medveil_table::{Labelling, LocalRecoding, Timelines, Waiting};
 use medveil_words::{Text, words};
 
@@ -83,19 +81,9 @@ impl Labels {
         }
     }
 
-    /// Counts the dates that the rules shifted as removed, if the recoding has left them out.
-    pub(crate) fn count_removed_dates(&self, report: &mut FileReport) {
-        if !self.left_out.contains(&Fact::Date) {
-            return;
-        }
-        for Item { place, action, counts, .. } in &mut report.items {
-            // Dates of birth are recoded with the demographics.
-            let is_birth = place.contains("birth") || place == "hl7 PID-7";
-            if Change::of(action) == Change::Shifted && !is_birth {
-                let shifted = take(&mut counts.changed) + take(&mut counts.kept);
-                counts.removed += shifted;
-            }
-        }
+    /// Whether all dates of events go.
+    pub(crate) fn removes_dates(&self) -> bool {
+        self.left_out.contains(&Fact::Date)
     }
 
     /// Whether any value is generalised, suppressed or omitted.

@@ -421,6 +421,36 @@ fn dates_that_recoding_removes_are_not_reported_as_shifted() {
     assert_eq!(warnings(&released, "date-shift"), "");
     let groups = released.report.treated_columns();
     assert!(groups.iter().all(|(title, _)| *title != Treatment::Shifted.title()));
+    assert_eq!(changed_and_removed(&released, "event-date"), [[0, 18]]);
+}
+
+/// What the receipt says of the rules whose place has this text, in each file.
+fn changed_and_removed(released: &Released, place: &str) -> Vec<[u64; 2]> {
+    let rules = released.receipt.files.iter().flat_map(|file| &file.rules);
+    let rules = rules.filter(|rule| rule.matched.contains(place));
+    rules.map(|rule| [rule.counts.changed, rule.counts.removed]).collect()
+}
+
+#[test]
+fn birth_dates_that_recoding_removes_are_not_counted_as_generalised() {
+    let (hospital, mut feed, mut export) = (Hospital::new(), String::new(), String::new());
+    for at in 0..40 {
+        let (id, year, gap) = (format!("P73{at:04}"), 1950 + at, "|".repeat(15));
+        feed += &format!(
+            "MSH|^~\\&|HIS||||||ADT^A03|1|P|2.5\rPID|1||{id}||||{year}0211|F\rNK1|1{gap}19500101\r"
+        );
+        let patient =
+            json!({ "resourceType": "Patient", "id": id, "birthDate": format!("{year}-02-11") });
+        let relative = json!({
+            "resourceType": "RelatedPerson", "birthDate": "1950-01-01",
+            "patient": { "reference": format!("Patient/{id}") },
+        });
+        export += &format!("{patient}\n{relative}\n");
+    }
+    let files = [("a.hl7", feed), ("a.ndjson", export)];
+    let released = hospital.try_release("a", &files, plan(PLAN), hospital.options()).unwrap();
+    assert_eq!(changed_and_removed(&released, "birth"), [[40, 40]; 2]);
+    hospital.prove("a");
 }
 
 #[test]
