@@ -18,7 +18,7 @@ use medveil_errors::Coded;
 use medveil_fhir::FhirExecutor;
 use medveil_hl7 as hl7;
 use medveil_platform::private::StagedFile;
-use medveil_report::{Document, Report};
+use medveil_report::Document;
 use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions};
 use medveil_schema::Schema;
 use medveil_table::{Hints, Job};
@@ -112,19 +112,20 @@ pub(super) fn deidentify(
     input.progress.store(0, Ordering::Relaxed);
     let (run, paths) = (set_up(deid, &decisions)?, input.resolved());
     let request = run.request(&paths, deid.language).map_err(Failed::coded)?;
-    let write_report = |name: &str, report: &Report| {
-        let document = Document::new(report, request.study);
+    let write_report = |name: &str, document: Document| {
         fs::write(deid.path(name), document.to_html(deid.language)).map(|()| document)
     };
-    let outcome = dataset::deidentify(&request, &deid.path("release"), true, &job);
+    let out = deid.path("release");
+    let outcome = dataset::deidentify_with_outcome(&request, &out, true, &job, &mut |_, _| Ok(()));
     // A report explains a breach of the privacy models, but not an identifier that was left over.
     if let Err(DatasetError::Refused { report, .. }) = &outcome
         && (!report.reasons.is_empty() || report.files.iter().any(|file| !file.reasons.is_empty()))
     {
-        write_report(REFUSED_REPORT, report)?;
+        write_report(REFUSED_REPORT, Document::new(report, request.study))?;
     }
-    let released = outcome.map_err(|error| input.failure(&error))?;
-    let figures = figures(&released, &write_report(STEWARD_REPORT, &released.report)?)?;
+    let outcome = outcome.map_err(|error| input.failure(&error))?;
+    let document = write_report(STEWARD_REPORT, outcome.document(request.study))?;
+    let figures = figures(&outcome.released, &document)?;
     let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
     let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
     tally.drain(&decisions);

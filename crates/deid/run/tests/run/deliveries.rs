@@ -8,8 +8,8 @@ use medveil_deid_core::delivery::Labels;
 use medveil_deid_core::detect::Language;
 use medveil_report::{Verdict, Warning};
 use medveil_run::{
-    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deliver_trial, key_file,
-    trial_delivery, verify,
+    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deidentify_with_outcome,
+    deliver_trial, key_file, trial_delivery, verify,
 };
 use medveil_table::Job;
 
@@ -124,10 +124,12 @@ fn labels_stay_while_patients_come_wait_leave_and_are_corrected() {
     let (run, cancelled) =
         (Run::new(plan(PLAN), hospital.options()).unwrap(), AtomicBool::new(false));
     let request = run.request(&inputs, Language::En).unwrap();
-    let few = deidentify(&request, &hospital.path("d"), false, &runs::job(&cancelled)).unwrap();
-    assert!(warnings(&few, Warning::STUDY_RECORD).contains("check that the export is complete"));
+    let (out, job) = (hospital.path("d"), runs::job(&cancelled));
+    let few = deidentify_with_outcome(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap();
+    let notices = warnings(&few.released, Warning::STUDY_RECORD);
+    assert!(notices.contains("check that the export is complete"));
     let found = hospital.overlay(&["a", "b", "c", "d"]);
-    let stated = request.study.measurement().unwrap().assumed_risk().unwrap();
+    let stated = few.measurement.assumed_risk().unwrap();
     assert!((stated - found).abs() < 1e-9, "{stated} and {found}");
     assert_eq!(hospital.last().counts.unwrap().labels, Labels::Frozen);
     hospital.prove_with_record("b");

@@ -12,7 +12,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_report::{Treatment, Verdict};
-use medveil_run::{Released, Run, StudyHistory, deidentify};
+use medveil_run::{Released, Run, StudyHistory, deidentify, deidentify_with_outcome};
 use serde_json::{Value, json};
 
 use crate::common::runs;
@@ -219,8 +219,9 @@ fn release_with_notes(hospital: &Hospital, patients: &[Patient], files: &[Input]
     }
     let run = Run::new(plan(PLAN), hospital.options()).unwrap();
     let request = run.request(&inputs, Language::En).unwrap();
-    deidentify(&request, &hospital.path("a"), false, &runs::job(&AtomicBool::new(false))).unwrap();
-    request.study.measurement().unwrap()
+    let cancelled = AtomicBool::new(false);
+    let (out, job) = (hospital.path("a"), runs::job(&cancelled));
+    deidentify_with_outcome(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap().measurement
 }
 
 fn note(hospital: &Hospital, pseudonym: &str) -> String {
