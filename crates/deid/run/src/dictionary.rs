@@ -155,10 +155,11 @@ fn introduction(table: &Table, language: Language) -> String {
 
 fn treatment(plan: &Plan, done: &RuleReceipt, language: Language) -> String {
     let action = done.rule.map(|rule| &plan.rules[rule - 1].action);
-    let own = action.filter(|action| action.method().name == done.action);
+    let applied = action::method(&done.action);
+    let own = action.filter(|action| Some(action.method()) == applied);
     let parameters = own.map(|action| action.parameters()).unwrap_or_default();
     let mut text = labels::describe(language, &done.action, &parameters);
-    let removes = action::method(&done.action).is_none_or(|method| method == REDACT);
+    let removes = applied.is_none_or(|method| method == REDACT);
     if !removes && done.counts.removed + done.counts.invalid > 0 {
         text.push_str(Text { en: "; cells removed", zh: "；有单元格被删除" }.in_language(language));
     }

@@ -130,7 +130,8 @@ impl TableSpelling {
             let identifies = subject == Some(i)
                 || kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
             let ties = column.change().is_token();
-            let Fate::Apply { action, transform, .. } = &mut column.fate else {
+            let is_generalised = column.method() == Some(GENERALIZE);
+            let Fate::Apply { transform, .. } = &mut column.fate else {
                 if reading.rounded && subject == Some(i) {
                     return Err(TableError::at_column(
                         i + 1,
@@ -165,7 +166,7 @@ impl TableSpelling {
                     let orders = orders_of(reading);
                     let pads = binding.model.is_some()
                         && matches!(inner.reads(), Reads::Subject)
-                        && *action != GENERALIZE.name;
+                        && !is_generalised;
                     Box::new(DateAction { inner, pads, orders, newest })
                 }
                 Takes::Numbers => {
