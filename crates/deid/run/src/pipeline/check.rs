@@ -17,7 +17,7 @@ use crate::cluster;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
-use crate::measurement::holds_at_upper_end;
+use crate::measurement::{add_earlier_columns, holds_at_upper_end};
 use crate::request::Request;
 
 /// A release that meets its plan's requirements, with its report.
@@ -43,7 +43,7 @@ impl<'a> Check<'a> {
         let recoding = recoding.as_ref();
         let ComparisonResult { loss, linked, mut earlier } =
             compare_patients(schema, &report, release.patients, release.earlier, recoding)?;
-        let with_earlier_columns = release.succession.risk_with_earlier_columns;
+        let with_earlier_columns = release.succession.risk_with_earlier_columns.clone();
         let delivered =
             release.succession.finish(request, earlier.as_mut(), (folder, &files), schema.job)?;
         let report = match loss {
@@ -60,8 +60,9 @@ impl<'a> Check<'a> {
         let mut measurement = release.measurement;
         // A refusal would not take back what the recipient has, and would delay the deletions.
         let exceeds_alone = measurement.excess().is_some();
-        if let Some(grade) = with_earlier_columns {
-            measurement.add(grade);
+        if let Some(with_columns) = &with_earlier_columns {
+            add_earlier_columns(&mut measurement, with_columns);
+            raise_found(&measurement, &mut report, &mut assessments);
         }
         let excess = match with_earlier_columns {
             Some(_) => medveil_report::excess_risk_of_deliveries(&measurement),
@@ -177,6 +178,21 @@ fn add_breach(report: &mut Report, reason: Option<Words>) {
     if let Some(reason) = reason {
         report.reasons.push(reason);
         report.verdict = Verdict::Breached;
+    }
+}
+
+/// Brings the figures of each table, in the report and the receipt, up to those of the release.
+fn raise_found(
+    measurement: &Measurement,
+    report: &mut Report,
+    assessments: &mut [(String, Assessment)],
+) {
+    let Some(grade) = measurement.stated_grade() else { return };
+    let of_report = report.files.iter_mut().flat_map(|file| &mut file.assessment);
+    let all = of_report.chain(assessments.iter_mut().map(|(_, assessment)| assessment));
+    for found in all.filter_map(|assessment| assessment.found.as_mut()) {
+        found.guess = found.guess.max(grade.guess);
+        found.certain = found.certain.max(grade.certain);
     }
 }
 

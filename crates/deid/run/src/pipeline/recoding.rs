@@ -137,7 +137,8 @@ impl<'a> Recoding<'a> {
                 break;
             }
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
-            let found = self.rehearse(&local, target(&tightening, &local, most), &needs_echo)?;
+            let limit = target(&tightening, &local, most);
+            let found = self.rehearse(&local)?.breakdown_while(limit, &needs_echo);
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
             };
@@ -149,8 +150,9 @@ impl<'a> Recoding<'a> {
         let restored = tightening.restoring(|place| self.succession.was_delivered(place, columns));
         if let Some(restored) = restored.filter(|_| local.refusals().is_empty()) {
             let trial = self.recode(tables.clone(), &restored)?;
-            let risk = self.rehearse(&trial, 0.0, &|_| false)?.map(|found| found.grade);
-            self.succession.risk_with_earlier_columns = risk;
+            let found = self.rehearse(&trial)?.measure();
+            let finds_any = found.assumed_risk().is_some_and(|risk| risk > 0.0);
+            self.succession.risk_with_earlier_columns = finds_any.then_some(found);
             local = self.recode(tables, &tightening)?;
         }
         Ok(local)
@@ -224,13 +226,8 @@ impl<'a> Recoding<'a> {
             .map_err(|error| fault_of_all(sources, error))
     }
 
-    /// Measures what the release would be under this recoding; `None` if that is within `limit`.
-    fn rehearse(
-        &mut self,
-        local: &LocalRecoding,
-        limit: f64,
-        needs_echo: &dyn Fn(&Breakdown) -> bool,
-    ) -> Result<Option<Breakdown>, DatasetError> {
+    /// Collects what the release would be under this recoding, ready to be searched.
+    fn rehearse(&mut self, local: &LocalRecoding) -> Result<Linker, DatasetError> {
         let (schema, tables) = (self.bound.schema, &mut self.bound.tables);
         let (request, sources) = (&schema.request(), &schema.sources.files);
         let job = &Job { progress: &|_| (), ..*schema.job };
@@ -253,7 +250,7 @@ impl<'a> Recoding<'a> {
             rows.measure(request.plan, labels.as_ref(), &mut linker)?;
         }
         self.succession.inform(&mut linker);
-        Ok(linker.breakdown_while(limit, needs_echo))
+        Ok(linker)
     }
 
     /// Adds the patients and visits of the other formats to the `tables`.

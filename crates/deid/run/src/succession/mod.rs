@@ -10,7 +10,7 @@ mod records;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use medveil_deid_core::assess::{Breach, Earlier, Grade};
+use medveil_deid_core::assess::{Breach, Earlier, Measurement};
 use medveil_deid_core::delivery::{Delivered, DeliveryCounts, Labels, Sealed};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
@@ -41,7 +41,7 @@ pub(crate) struct Succession {
     roll: Roll,
     kept_columns: BTreeSet<String>,
     /// If the run empties columns that the recipient already has: the patients found with them.
-    pub(crate) risk_with_earlier_columns: Option<Grade>,
+    pub(crate) risk_with_earlier_columns: Option<Measurement>,
 }
 
 impl Succession {

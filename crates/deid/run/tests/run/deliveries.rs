@@ -350,7 +350,15 @@ fn emptying_a_column_that_the_recipient_has_states_the_risk_with_it() {
     for was_delivered in [true, false] {
         let hospital = Hospital::new();
         hospital.deliver("first", &export(3)[..if was_delivered { 2 } else { 1 }]);
-        let second = hospital.deliver("second", &export(50));
+        let inputs = hospital.write("second", &export(50));
+        let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+        let request = run.request(&inputs, Language::En).unwrap();
+        let (folder, stop) = (hospital.path("second"), AtomicBool::new(false));
+        let second = deidentify(&request, &folder, false, &runs::job(&stop)).unwrap();
+        let grades = request.study.measurement().unwrap().grades;
+        assert_eq!(grades.iter().all(|grade| grade.guess > 0.2), was_delivered, "{grades:?}");
+        let tables = second.report.files.iter().flat_map(|file| &file.assessment);
+        assert!(tables.flat_map(|table| &table.found).all(|found| found.guess >= grades[0].guess));
         assert_eq!(second.report.verdict == Verdict::Breached, was_delivered);
         assert_eq!(hospital.last().risk.unwrap() > 0.2, was_delivered);
         let advice = String::from_iter(second.report.reasons.iter().map(|it| it.en.as_str()));
