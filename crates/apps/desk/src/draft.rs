@@ -9,6 +9,7 @@ use std::{
     sync::Arc,
 };
 
+use medveil_run::NOTE_FILES;
 use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
 
@@ -84,6 +85,7 @@ impl Draft {
             }
         }
         let needed = std::mem::take(&mut self.needed);
+        self.needed.extend(needed.get(NOTE_FILES).map(|is| (NOTE_FILES.to_owned(), *is)));
         let needed: BTreeMap<_, _> = needed.iter().map(|(it, is)| (header_key(it), *is)).collect();
         for column in scan.columns() {
             let key = header_key(&column.name);
@@ -112,6 +114,7 @@ impl Draft {
     /// Replaces the plan. Exceptions that suited one audience must not carry over to another.
     pub(crate) fn set_plan(&mut self, plan: Plan) {
         (self.base, self.k) = (Some(Arc::new(plan)), None);
+        self.needed.remove(NOTE_FILES);
         self.actions.clear();
     }
 
@@ -200,6 +203,20 @@ mod tests {
         assert!(!latest.merge(&old, &with_action("a", "redact")));
         assert_eq!(latest.actions.len(), 2);
         assert!(latest.merge(&old, &with_action("a", "keep")));
+    }
+
+    #[test]
+    fn needed_note_files_outlast_an_export_but_not_a_purpose() {
+        let plan = |name: &str| Plan::built_in(builtin::find(name).unwrap());
+        let keeps_notes = |it: &Draft| it.plan().unwrap().unwrap().needed().contains(NOTE_FILES);
+        assert!(plan("gbt-37964-enclave").may_empty_note_files());
+        let mut draft = Draft::default();
+        draft.set_plan(plan("gbt-37964-enclave"));
+        draft.needed.insert(NOTE_FILES.to_owned(), true);
+        draft.fit_edits(&Scan::default());
+        assert!(keeps_notes(&draft));
+        draft.set_plan(plan("gbt-37964-controlled"));
+        assert!(!keeps_notes(&draft));
     }
 
     #[test]

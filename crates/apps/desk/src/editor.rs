@@ -9,6 +9,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_errors::message;
+use medveil_run::NOTE_FILES;
 use medveil_web::Look;
 
 use crate::{
@@ -52,7 +53,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             data-busy=(look.say("Saving…", "正在保存…"))
             data-done=(look.say("The preview is up to date.", "预览已更新。")) {
             (form::revision(run.revision))
-            (group_size(look, &run))
+            (group_size(look, &scan, &run))
             div #outcome .outcome data-result {
                 (outcome::status(look, &work, &run, result.as_ref()))
             }
@@ -87,7 +88,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     }))
 }
 
-fn group_size(look: &Look, run: &Run) -> Markup {
+fn group_size(look: &Look, scan: &Scan, run: &Run) -> Markup {
     let (k, usual) = (run.plan.group(), run.draft.base.as_deref().and_then(Plan::group));
     html! {
         div #group data-setting {
@@ -110,7 +111,26 @@ fn group_size(look: &Look, run: &Run) -> Markup {
                     (look.say("This purpose normally requires k ≥ ", "该用途通常要求 k ≥ ")) (usual)
                 }
             }
+            @if scan.has_text_files() && run.plan.may_empty_note_files() {
+                (note_files_box(look, &run.plan))
+            }
         }
+    }
+}
+
+fn note_files_box(look: &Look, plan: &Plan) -> Markup {
+    let is_needed = plan.needed().contains(NOTE_FILES);
+    html! {
+        (form::was(NOTE_FILES, if is_needed { "on" } else { "" }))
+        label .check {
+            input type="checkbox" id=(NOTE_FILES) name=(NOTE_FILES) checked[is_needed];
+            (look.say("Note files are needed for the study", "文书文件为研究必需"))
+        }
+        p .note { (look.say(
+            "Otherwise they are emptied when visits are generalised. Notes can name a hidden \
+             diagnosis, and that risk is not measured.",
+            "若不勾选，就诊信息被泛化时会清空文书文件。文书可能写有已隐藏的诊断，该风险未经度量。"
+        )) }
     }
 }
 
@@ -203,6 +223,9 @@ async fn change(
     Ok(visitor.save(&work, &fields, &next, |draft| {
         if fields.find("k").is_some() {
             draft.k = k.filter(|_| k != draft.base.as_deref().and_then(Plan::group));
+        }
+        if let Some(value) = fields.changed(NOTE_FILES) {
+            draft.needed.insert(NOTE_FILES.to_owned(), !value.is_empty());
         }
         if let Some(table) = scan.tables.get(at) {
             apply(draft, table, &fields);

@@ -81,6 +81,10 @@ impl Scan {
         self.tables.iter().all(|table| Format::described(&table.format) == Some(Format::Dicom))
     }
 
+    pub(crate) fn has_text_files(&self) -> bool {
+        self.tables.iter().any(|table| Format::described(&table.format) == Some(Format::Text))
+    }
+
     /// The unpacked size.
     pub(crate) fn bytes(&self) -> u64 {
         self.sources.iter().map(|source| source.size).sum()

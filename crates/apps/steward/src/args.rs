@@ -181,7 +181,7 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// Refuse a draft: every table, and every column that leaves, must be confirmed
     #[arg(long)]
     pub require_confirmed: bool,
-    /// Columns that the study needs, by name or kind; others are generalised first
+    /// Needed columns or kinds, generalised last; `note-files` keeps note files
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
     /// 64 hexadecimal digits that vary the noise [default: from key and study]

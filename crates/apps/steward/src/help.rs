@@ -161,7 +161,7 @@ const TEXTS: &[Texts] = &[
         &[
             ("require_confirmed", "拒绝生成草稿：各表及所有要发布的列均须已确认"),
             ("require_reviewed", "仍有关于列的问题待确认时拒绝发布（见 `medveil review`）"),
-            ("need", "研究必需的列，可写列名或类别；其他列优先泛化"),
+            ("need", "研究必需的列名或类别，最后才泛化；note-files 表示保留文书文件"),
             ("about", "按方案对文件或文件夹去标识化"),
             (
                 "after",

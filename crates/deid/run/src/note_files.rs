@@ -17,7 +17,7 @@ use crate::source::Source;
 use crate::visits::Labels;
 
 /// Among the needed columns, this name keeps the note files.
-pub(crate) const NEED: &str = "note-files";
+pub const NOTE_FILES: &str = "note-files";
 
 /// The note files of a release whose visits are recoded.
 #[derive(Clone, Copy)]
@@ -48,7 +48,7 @@ impl RevealingNotes {
         let hides_facts = tables.iter().any(is_recoded) || labels.is_some_and(Labels::hides_facts);
         let is_note = |source: &&Source| source.format == Format::Text && !cda::is_cda(source);
         let count = sources.iter().filter(is_note).count();
-        let are_needed = privacy.need().any(|name| name == NEED);
+        let are_needed = privacy.need().any(|name| name == NOTE_FILES);
         (releases_text && hides_facts && count > 0).then_some(RevealingNotes { count, are_needed })
     }
 
@@ -65,9 +65,12 @@ impl RevealingNotes {
         }
         let words = words!(
             "note files emptied: {count}. They can name diagnoses and other facts that recoding \
-             hid. To release them cleaned but unmeasured, add `--need note-files`",
+             hid. To release them cleaned but unmeasured, mark them as needed: with `--need \
+             note-files` in `deid` or `contract publish`, or on the desk's plan page",
             "已清空 {count} 个文书文件：其中可能写有重编码已隐藏的诊断等信息。\
-             如需清理后发布（不度量其风险），请加上 `--need note-files`"
+             如需清理后发布（不度量其风险），请将其设为研究必需：\
+             在 `deid` 或 `contract publish` 中加上 `--need note-files`，\
+             或在工作台的“调整方案”页勾选"
         );
         Warning { code: Warning::FACT_LOST, words }
     }

@@ -18,6 +18,10 @@ impl Plan {
         self.requirements().metric.as_deref() == Some(LOCAL)
     }
 
+    pub(crate) fn may_empty_note_files(&self) -> bool {
+        Rules::from_toml(&self.text).is_ok_and(|rules| rules.recodes_all_visits())
+    }
+
     pub(crate) fn needed(&self) -> BTreeSet<String> {
         self.requirements().need().map(str::to_owned).collect()
     }

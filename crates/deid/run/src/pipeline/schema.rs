@@ -151,7 +151,7 @@ fn extract(
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
-    waived.extend(request.rules().follows_dictionary.then(|| note_files::NEED.to_owned()));
+    waived.extend(request.rules().follows_dictionary.then(|| note_files::NOTE_FILES.to_owned()));
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .with_comments_withheld(given.withholds_comments())

@@ -47,7 +47,7 @@ pub struct TermsArgs {
     /// digest [default: the dataset's, or else the template's]
     #[arg(long, value_name = "PLAN")]
     pub plan: Option<String>,
-    /// Columns that the study needs, by name or kind; others are generalised first
+    /// Needed columns or kinds, generalised last; `note-files` keeps note files
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
     /// Deliver no drafts: each dataset needs a confirmed source dictionary
