@@ -237,7 +237,7 @@ impl Rewriter<'_> {
 const DESCRIPTION: usize = 4;
 
 /// The null flavour for a withheld value, with its coding system (HL7 table 0396).
-const MASKED: [&[u8]; 3] = [b"MSK", b"masked", b"NULLFL"];
+pub(crate) const MASKED: [&[u8]; 3] = [b"MSK", b"masked", b"NULLFL"];
 
 /// The explicit null, which a field of any type may hold.
 pub(crate) const NULL: &str = "\"\"";

@@ -1,5 +1,5 @@
 //! Corrects the counts of rules outside tables, where recoding follows the rules and may remove
-//! what they have shifted or generalised.
+//! what they have released.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,8 +24,7 @@ pub(crate) fn settle(
         let removed = match plan.rules[at].action.method().change {
             // This includes the dates of withheld records, which recoding never sees.
             Change::Shifted if removes_dates && !is_for_births(&plan.rules[at]) => u64::MAX,
-            Change::Shifted | Change::Coarser => removals[at],
-            _ => continue,
+            _ => removals[at],
         };
         let changed = removed.min(counts.changed);
         let kept = (removed - changed).min(counts.kept);

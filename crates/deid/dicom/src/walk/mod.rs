@@ -229,7 +229,8 @@ impl Walk<'_, '_> {
         if self.executor.recoder.is_some()
             && recode::repeats_attribute(element.tag, !self.path.is_empty())
         {
-            if self.out.bytes.len() - start > element.value - element.start {
+            let kept = self.out.copied.get(copied).map(|(_, range)| range.len());
+            if kept.unwrap_or(self.out.bytes.len() - start) > element.value - element.start {
                 self.executor.count_removal(decision.rule);
             }
             self.out.bytes.truncate(start);

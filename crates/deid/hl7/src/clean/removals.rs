@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use super::Executor;
 use crate::message::{Message, find_lines, is_header};
 use crate::people::pieces;
-use crate::relabel::{NO_DATE, NULL};
-use crate::rules::{Fate, NO_RULE};
+use crate::relabel::{MASKED, NO_DATE, NULL};
+use crate::rules::{Decision, Fate, NO_RULE};
 
-/// The number of values that each rule transforms.
+/// The number of values that each rule releases.
 type ValueCounts = BTreeMap<u16, u64>;
 
 impl Executor {
@@ -52,6 +52,10 @@ impl Executor {
                 if &name == b"OBX" && number == 2 {
                     typed = self.rules.value(&text.bytes[range.clone()]).map(|it| it.declared);
                 }
+                // A hidden class of patient is written as unknown.
+                if &name == b"PV1" && number == 2 && text.bytes[range.clone()] == *b"U" {
+                    continue;
+                }
                 let usual = segment.fields.get(number - 1).copied().unwrap_or(segment.beyond);
                 let field = if number == 5 { typed.unwrap_or(usual) } else { usual };
                 self.count_field(text, field, range, &mut counts);
@@ -69,17 +73,30 @@ impl Executor {
         counts: &mut ValueCounts,
     ) {
         let (field, separators) = (&self.rules.fields[usize::from(field)], text.separators);
-        if range.is_empty() || field.whole.is_some() {
+        let is_blank = |range: Range<usize>| {
+            ["", NULL, NO_DATE].map(str::as_bytes).contains(&&text.bytes[range])
+        };
+        let components = text.bytes[range.clone()].split(|byte| *byte == separators.component);
+        if is_blank(range.clone()) || components.eq(MASKED) {
             return;
         }
-        let values = pieces(text, range, separators.repetition)
-            .flat_map(|range| pieces(text, range, separators.component).zip(&field.parts))
-            .flat_map(|(range, parts)| pieces(text, range, separators.subcomponent).zip(parts));
-        for (range, part) in values {
-            let is_blank = ["", NULL, NO_DATE].map(str::as_bytes).contains(&&text.bytes[range]);
-            let decision = part.decision;
-            if !is_blank && decision.rule != NO_RULE && matches!(decision.fate, Fate::Apply(_)) {
-                *counts.entry(decision.rule).or_default() += 1;
+        let mut count = |Decision { fate, rule }: Decision| {
+            if rule != NO_RULE && fate != Fate::Remove {
+                *counts.entry(rule).or_default() += 1;
+            }
+        };
+        if let Some(whole) = field.whole.filter(|_| !field.watched) {
+            count(whole);
+            return;
+        }
+        for repetition in pieces(text, range, separators.repetition) {
+            let mut is_alone = true;
+            for (range, parts) in pieces(text, repetition, separators.component).zip(&field.parts) {
+                let values = pieces(text, range.clone(), separators.subcomponent).zip(parts);
+                for (_, part) in values.filter(|(value, _)| !is_blank(value.clone())) {
+                    count(if is_alone { part.alone } else { part.decision });
+                }
+                is_alone = range.is_empty();
             }
         }
     }

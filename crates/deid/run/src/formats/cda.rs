@@ -142,10 +142,10 @@ impl CdaDocuments {
         }
         if let Some(labeller) = self.labeller.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let labels = VisitLabels { labeller, keys: [patient, outcome.flat.visit()] };
-            let (xml, lost_dates) = cda_labels::relabel(&outcome.xml, labels)
+            let (xml, lost) = cda_labels::relabel(&outcome.xml, labels)
                 .map_err(|error| unreadable(error.into()))?;
             outcome.xml = xml;
-            outcome.removed.extend(std::iter::repeat_n(Kind::EventDate, lost_dates));
+            outcome.removed.extend(lost);
         }
         if let Some(sink) = self.sink.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let cells = Vec::from_iter(outcome.before.iter().zip(&outcome.after).map(Into::into));

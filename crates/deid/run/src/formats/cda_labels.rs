@@ -1,21 +1,27 @@
 //! Writes the labels of a visit into a CDA document that the rules have cleaned.
 
+use std::collections::BTreeMap;
+use std::iter::repeat_n;
+
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::{Fact, Label, VisitLabels};
 use medveil_documents::DocumentError;
 use medveil_documents::cda::{Cda, Field};
 
-/// Returns the new document, and the number of dates that it has lost.
+/// Returns the new document, and the kind of each value that it has lost.
 pub(super) fn relabel(
     xml: &str,
     labels: VisitLabels<'_>,
-) -> Result<(String, usize), DocumentError> {
+) -> Result<(String, Vec<Kind>), DocumentError> {
     let is_omitted = |kind: Kind, code: &str| {
         Fact::from_kind(kind).is_some_and(|fact| labels.get(fact, code) == Label::Omitted)
     };
-    let is_date = |field: &Field<'_>| field.kind == Some(Kind::EventDate);
-    let (document, mut dates, mut dates_left) = (Cda::parse(xml)?, 0_usize, 0_usize);
-    document.visit(&mut |field| dates += usize::from(is_date(field) && !field.value.is_empty()));
+    let (document, mut lost) = (Cda::parse(xml)?, BTreeMap::<Kind, usize>::new());
+    document.visit(&mut |field| {
+        if let Some(kind) = field.kind.filter(|_| !field.value.is_empty()) {
+            *lost.entry(kind).or_default() += 1;
+        }
+    });
     let pruned = document.pruned(&is_omitted, !labels.hides(Fact::Text));
     let (mut is_changed, mut is_bare) = (false, false);
     let written = Cda::parse(&pruned)?.rewrite(&mut |field| {
@@ -26,10 +32,14 @@ pub(super) fn relabel(
         };
         is_bare = matches!(&label, Label::New(text) if text == field.value);
         is_changed |= label != Label::Same;
-        dates_left += usize::from(is_date(field) && !label.text(field.value).is_empty());
-        Some(label.text(field.value).to_owned())
+        let text = label.text(field.value);
+        if let Some(kind) = field.kind.filter(|_| !text.is_empty()) {
+            lost.entry(kind).and_modify(|count| *count = count.saturating_sub(1));
+        }
+        Some(text.to_owned())
     });
-    Ok((if is_changed { written.text } else { pruned }, dates.saturating_sub(dates_left)))
+    let lost = lost.into_iter().flat_map(|(kind, count)| repeat_n(kind, count)).collect();
+    Ok((if is_changed { written.text } else { pruned }, lost))
 }
 
 /// Whether a field is the `displayName` of the code before it, if there is one.

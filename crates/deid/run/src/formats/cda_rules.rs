@@ -43,7 +43,7 @@ pub(super) struct CdaOutcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
-    /// The kind of each attribute and date that recoding has removed.
+    /// The kind of each value that recoding has removed.
     pub(super) removed: Vec<Kind>,
     pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,

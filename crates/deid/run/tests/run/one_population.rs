@@ -433,6 +433,21 @@ fn changed_and_removed(released: &Released, place: &str) -> Vec<[u64; 2]> {
 }
 
 #[test]
+fn codes_that_recoding_removes_from_documents_are_not_counted_as_kept() {
+    let (hospital, patients) = (Hospital::new(), inpatients(40));
+    add_documents_and_images(&hospital, "a", &patients);
+    let files = tables(&patients);
+    let released = hospital.try_release("a", &files, one_visit(), hospital.options()).unwrap();
+    let documents = released.receipt.files.iter().filter(|file| file.path.contains(".xml"));
+    let rules = documents.flat_map(|file| &file.rules);
+    let diagnoses = rules.filter(|rule| rule.matched.contains("diagnosis"));
+    let removed: u64 = diagnoses.map(|rule| rule.counts.removed).sum();
+    let hidden = hospital.rows("a/visits.csv", &[0, 4]).iter().filter(|row| row[1] == "*").count();
+    // One document also loses a rare further diagnosis.
+    assert_eq!(removed, hidden as u64 + 1);
+}
+
+#[test]
 fn birth_dates_that_recoding_removes_are_not_counted_as_generalised() {
     let (hospital, mut feed, mut export) = (Hospital::new(), String::new(), String::new());
     for at in 0..40 {
