@@ -206,7 +206,8 @@ impl<'a> Extract<'a> {
         let includes = |(draft, parent): &&(&Draft, &Field)| {
             let (found, compared) = values.found_in(&parent.values.sample);
             let is_own_row = std::ptr::eq(*draft, own) && field.values.is_unique;
-            found > 0 && found * 10 >= compared * 9 && !is_own_row
+            // A renamed file may be one of many parts.
+            found > 0 && (found * 10 >= compared * 9 || draft.is_nameless) && !is_own_row
         };
         let mut parents: Vec<_> = self.primaries.values().filter(includes).collect();
         parents.sort_by_key(|(_, parent)| parent.values.sample.distinct());

@@ -111,6 +111,7 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
 pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     let mut ambiguous = Vec::new();
     references::adopt_namesakes(tables);
+    references::name_renamed_tables(tables);
     let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));
     let former = crate::frozen::keys(tables);
     code_lists::resolve_items(tables, &keys);

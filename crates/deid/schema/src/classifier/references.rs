@@ -42,6 +42,78 @@ pub(super) fn adopt_namesakes(tables: &mut [Draft]) {
     }
 }
 
+/// Names the parts of a table that has lost its name after the foreign key that matches their `id`,
+/// if neither has another match. The key must cover half of the rows, since any short run of
+/// numbers is included in a longer one.
+pub(super) fn name_renamed_tables(tables: &mut [Draft]) {
+    let mut layouts: BTreeMap<Vec<&str>, (Vec<usize>, Sample<()>)> = BTreeMap::new();
+    for (at, draft) in tables.iter().enumerate().filter(|(_, draft)| draft.is_nameless) {
+        let Some(id) = draft.fields.iter().find(|field| is_own_id(field)) else { continue };
+        let headers = draft.fields.iter().map(|field| field.verdict.column.name.as_str());
+        let entry = layouts.entry(headers.collect());
+        let (parts, ids) = entry.or_insert_with(|| (Vec::new(), Sample::new(4096)));
+        if id.values.sample.found_in(ids).0 > 0 {
+            // These may be different tables, and any of them the parent.
+            return;
+        }
+        parts.push(at);
+        ids.merge(&id.values.sample);
+    }
+    if layouts.is_empty() {
+        return;
+    }
+    let mut matches: Vec<(String, Vec<usize>)> = Vec::new();
+    for (name, values) in keys_without_table(tables) {
+        for (parts, ids) in layouts.values() {
+            let (found, compared) = values.found_in(ids);
+            let is_included = found > 0 && found * 10 >= compared * 9;
+            let is_own = tables[parts[0]].fields.iter().any(|field| stem_name(field) == name);
+            if is_included && !is_own && values.distinct() * 2 >= ids.distinct() {
+                matches.push((name.clone(), parts.clone()));
+            }
+        }
+    }
+    for (name, parts) in &matches {
+        if matches.iter().filter(|other| other.0 == *name || other.1 == *parts).count() == 1 {
+            for part in parts {
+                tables[*part].name.clone_from(name);
+                tables[*part].is_nameless = false;
+            }
+        }
+    }
+}
+
+/// By stem, the values of each key that names no table and is unique in none.
+fn keys_without_table(tables: &[Draft]) -> BTreeMap<String, Sample<()>> {
+    let names = Vec::from_iter(tables.iter().map(|draft| super::header(&draft.name).words));
+    let fields = tables.iter().flat_map(|draft| &draft.fields).filter(|field| {
+        let stem = stem_words(&field.header);
+        is_record_number(field.verdict.column.kind)
+            && field.header.is_key()
+            && !field.header.is_generic()
+            && !stem.is_empty()
+            && names.iter().all(|name| fit(&stem, name).is_none())
+    });
+    let (unique, foreign): (Vec<&Field>, Vec<&Field>) = fields.partition(|it| it.values.is_unique);
+    let mut keys: BTreeMap<String, Sample<()>> = BTreeMap::new();
+    for field in foreign {
+        let values = keys.entry(stem_name(field)).or_insert_with(|| Sample::new(4096));
+        values.merge(&field.values.sample);
+    }
+    for field in unique {
+        keys.remove(&stem_name(field));
+    }
+    keys
+}
+
+fn stem_name(field: &Field) -> String {
+    stem_words(&field.header).join("_")
+}
+
+fn is_own_id(Field { header, values, .. }: &Field) -> bool {
+    header.is_generic() && !header.numbers_rows() && values.is_unique
+}
+
 /// The pairs of keys that join. Columns with several likely parents are added to `ambiguous`.
 pub(super) fn pairs(
     keys: &[Key],
@@ -64,10 +136,7 @@ pub(super) fn pairs(
 
 /// The table in which this key is the unique column `id`.
 fn own_table(key: &Key, tables: &[Draft]) -> Option<usize> {
-    let is_id = |(table, at): &&Place| {
-        let Field { header, values, .. } = &tables[*table].fields[*at];
-        header.is_generic() && !header.numbers_rows() && values.is_unique
-    };
+    let is_id = |(table, at): &&Place| is_own_id(&tables[*table].fields[*at]);
     key.members.iter().find(is_id).map(|(table, _)| *table)
 }
 

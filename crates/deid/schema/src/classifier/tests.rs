@@ -596,3 +596,22 @@ fn a_column_that_repeats_part_of_the_name_in_its_row_is_a_name() {
     assert_eq!(column(&schema, "t.zq").kind, Some(Kind::PersonName));
     assert_ne!(column(&schema, "t.zr").kind, Some(Kind::PersonName));
 }
+
+#[test]
+fn parts_without_a_name_join_the_key_that_covers_their_ids() {
+    let names = ["b", "c"].map(|letter| format!("file-{}", letter.repeat(16)));
+    for (step, joins) in [(1, true), (4, false)] {
+        let mut inference = Inference::new(Classifier::Dictionary);
+        for (part, name) in names.iter().enumerate() {
+            let row = |n: usize| format!("{},P{:05},2023-03-1{}", part * 60 + n + 1, n / 2, n % 9);
+            inference.add(profile(name, "id,patient_id,visit_date", 60, row));
+        }
+        let result = |n: usize| format!("{},5.{n}", n * step % 120 + 1);
+        inference.add(profile("labs", "appointment_id,glucose", 200, result));
+        let schema = inference.finish(&Schema::default(), None).unwrap();
+        let key = &column(&schema, "labs.appointment_id").key;
+        for name in &names {
+            assert_eq!(column(&schema, &format!("{name}.id")).key == *key, joins);
+        }
+    }
+}
