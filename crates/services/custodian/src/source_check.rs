@@ -175,10 +175,10 @@ fn read(
     let inferred = found.schema_with_models(inputs, None, &job).map_err(unreadable)?;
     let corrections = Corrections::read(&settings.plans, dataset.label)?;
     let inferred = SchemaFile::parse(&corrections.apply(&inferred)?).unwrap_or_default();
-    let patient = choose_patient(&inferred, &dataset.patient)?;
+    let folder = input.parent().filter(|_| input.is_file()).unwrap_or(&input);
+    let patient = choose_patient(folder, &inferred, &dataset.patient)?;
     let schema = found.schema_with_models(inputs, Some(&patient), &job).map_err(unreadable)?;
     let schema = corrections.apply(&schema)?;
-    let folder = input.parent().filter(|_| input.is_file()).unwrap_or(&input);
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;
     let of_records = RecordPatients::read(&source, &patient)?;
@@ -233,7 +233,9 @@ fn unclassified(files: &[SchemaFile], patient: &str) -> BTreeMap<String, Vec<Str
 
 /// `named`, or else the most common inferred column that means the patient wherever it occurs. In
 /// Synthea that is `PATIENT`, since `Id` also numbers encounters.
-fn choose_patient(files: &[SchemaFile], named: &str) -> Result<String, Reason> {
+///
+/// The ids of all other tables are checked against this column, so it must list many patients.
+fn choose_patient(folder: &Path, files: &[SchemaFile], named: &str) -> Result<String, Reason> {
     if !named.is_empty() || !files.iter().any(is_table) {
         return Ok(named.to_owned());
     }
@@ -246,10 +248,26 @@ fn choose_patient(files: &[SchemaFile], named: &str) -> Result<String, Reason> {
             file.inferred_patient().is_none_or(|own| same_header(own, file.patient_column(column)))
         })
     });
-    let most_common = counts.into_iter().max_by_key(|(_, count)| *count);
-    most_common.map(|(column, _)| column.to_owned()).ok_or_else(|| Reason::Source {
+    let mut candidates = Vec::new();
+    for (&column, &tables) in &counts {
+        let patients = if counts.len() > 1 { count_patients(folder, files, column)? } else { 0 };
+        candidates.push((tables, patients, column));
+    }
+    let most = candidates.iter().map(|(_, patients, _)| *patients).max().unwrap_or(0);
+    let best = candidates.into_iter().filter(|(_, patients, _)| 2 * patients >= most).max();
+    best.map(|(_, _, column)| column.to_owned()).ok_or_else(|| Reason::Source {
         fault: "the patient column cannot be inferred; name it with --patient".into(),
     })
+}
+
+/// The number of distinct ids in the tables whose patient column is `column`.
+fn count_patients(folder: &Path, files: &[SchemaFile], column: &str) -> Result<usize, Reason> {
+    let mut ids = BTreeSet::<String>::new();
+    for file in files.iter().filter(|file| file.inferred_patient() == Some(column)) {
+        let records = Dataset::read_file(folder, file)?;
+        records.each_patient(column, |id| ids.extend(id.map(str::to_owned)))?;
+    }
+    Ok(ids.len())
 }
 
 /// Refuses a table that shares no patient with any other, unless it is a part of the same table or

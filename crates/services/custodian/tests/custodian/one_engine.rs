@@ -149,6 +149,31 @@ fn the_patient_column_of_a_new_dataset_follows_the_confirmed_schema() {
     assert_eq!((found.patient.as_str(), found.patients), ("card", 30));
 }
 
+/// Three tables with different patient columns. The small ones have no patient in common.
+fn differently_named_patients() -> World {
+    let tables = [("people", "card", 1..=30), ("labs", "who", 1..=9), ("exams", "zz", 11..=19)];
+    let entries = tables
+        .clone()
+        .map(|(name, column, _)| format!("[[table]]\nfile = '{name}.csv'\npatient = '{column}'\n"));
+    let files = tables.map(|(name, column, numbers)| {
+        let rows: Vec<_> = numbers.map(|n| format!("{},female\n", patient(n))).collect();
+        (format!("{name}.csv"), format!("{column},sex\n{}", rows.concat()))
+    });
+    let world = World::new(1).holding(files, builtin::text(PLAN).unwrap());
+    confirm(&world, &entries.concat());
+    world
+}
+
+#[test]
+fn the_patient_column_of_a_new_dataset_comes_from_the_table_with_most_patients() {
+    let world = differently_named_patients();
+    let settings = world.settings();
+    let mut dataset = settings.datasets[0].clone();
+    dataset.patient.clear();
+    let found = medveil_custodian::source_check::check(&settings, &dataset).unwrap();
+    assert_eq!((found.patient.as_str(), found.patients), ("card", 30));
+}
+
 #[test]
 fn a_changed_schema_is_registered_and_a_misspelt_one_is_refused() {
     let world = hospital(PLAN);
