@@ -174,7 +174,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (sizes, redraws_noise) = (&comparison.sizes, is_noisy && comparison.rewrites_records);
         let fault = SourceFault::of_export((old, new), sizes, &settings.patient, redraws_noise);
         let fault = fault.and_then(|fault| export.unless_accepted(fault));
-        if fault.is_none() && !columns(&new_files).is_subset(&columns(&old_files)) {
+        if fault.is_none() && may_lose_patients(&old_files, &new_files, &settings.patient) {
             // A table whose rows reach no patient would stop all releases.
             RecordPatients::read(&Dataset::read(&new_folder, &schema)?, &settings.patient)?;
         }
@@ -223,6 +223,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             })
         }))
     }
+}
+
+/// Whether a table has new headers, or lacks the `patient` column and so depends on matching ids.
+fn may_lose_patients(old: &[SchemaFile], new: &[SchemaFile], patient: &str) -> bool {
+    let known = columns(old);
+    columns(new).iter().any(|names| !known.contains(names) || !names.contains(&patient))
 }
 
 /// The headers of the tables.

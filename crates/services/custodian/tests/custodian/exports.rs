@@ -236,3 +236,16 @@ fn a_person_who_registers_first_takes_the_number_of_a_copy() {
     world.chain().apply_action(&key(HOSPITAL), action);
     assert_eq!((export(&world, &table(1..=21)), version(&world)), (None, 2));
 }
+
+#[test]
+fn an_export_whose_ids_stop_matching_is_not_registered() {
+    let world = hospital(20);
+    let export_labs = |prefix: &str| {
+        let rows: Vec<_> = (1..=20).map(|n| format!("{prefix}{},female\n", patient(n))).collect();
+        let text = format!("subject_id,sex\n{}", rows.concat());
+        std::fs::write(world.home.path().join("data/labs.csv"), text).unwrap();
+        (fault(&world).is_some(), version(&world))
+    };
+    assert_eq!(export_labs(""), (false, 2));
+    assert_eq!(export_labs("X9"), (true, 2));
+}
