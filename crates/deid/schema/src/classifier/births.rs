@@ -26,6 +26,9 @@ const ADULT: f64 = 25.0;
 /// A date is not that of birth if it follows another by a median of so many years.
 const LATER: f64 = 5.0;
 
+/// Dates that spread over so many years may be births.
+const GENERATION: f64 = 25.0;
+
 /// A column of dates, with the number of the day in each sampled row.
 struct Dates {
     at: usize,
@@ -33,6 +36,18 @@ struct Dates {
 }
 
 impl Dates {
+    /// The years that the distinct dates cover, without the outer 5 % on each side.
+    fn spread(&self) -> f64 {
+        let mut days: Vec<i32> = self.days.iter().flatten().copied().collect();
+        days.sort_unstable();
+        days.dedup();
+        if days.len() < FEWEST_ROWS {
+            return 0.0;
+        }
+        let outliers = days.len().div_ceil(20);
+        f64::from(days[days.len() - 1 - outliers] - days[outliers]) / DAYS_PER_YEAR
+    }
+
     /// The years from these dates to `later` ones, by row.
     fn years_until(&self, later: &Dates) -> impl Iterator<Item = Option<f64>> {
         let pairs = self.days.iter().zip(&later.days);
@@ -77,12 +92,38 @@ impl Neighbours<'_> {
         if self.verdicts.iter().all(|it| it.column.kind != Some(Kind::BirthDate))
             && let Some((at, clues)) = dates.iter().find_map(|it| self.as_birth(it, &dates))
         {
-            let (verdict, was) = (&mut self.verdicts[at], Some(Kind::EventDate));
-            let value_type = verdict.column.value_type;
-            verdict.revise(value_type, Some(Kind::BirthDate), clues);
-            if clues != [Clue::Derived] {
-                verdict.grounds.runner_up = Some(((value_type, was), vec![Clue::LikelyForm]));
-            }
+            self.propose_birth(at, clues);
+        }
+    }
+
+    /// Proposes a birth date, with a doubt, where a table gives the sex but no birth. Such a table
+    /// often has no event to compare with, or has too many children for [`ADULT`].
+    pub(super) fn births_by_spread(&mut self) {
+        let has = |kind: Kind| self.verdicts.iter().any(|it| it.column.kind == Some(kind));
+        if has(Kind::BirthDate) || !has(Kind::Sex) {
+            return;
+        }
+        let dates = self.dates();
+        let is_birth = |first: &&Dates| {
+            let spread = first.spread();
+            let precedes = |later: &Dates| {
+                first.lead(later).is_none_or(|lead| lead > 0.0 && 2.0 * later.spread() < spread)
+            };
+            spread >= GENERATION
+                && !self.headers[first.at].has(&words().dated_event)
+                && !self.verdicts[first.at].grounds.clues.contains(&Clue::Label)
+                && dates.iter().filter(|other| other.at != first.at).all(precedes)
+        };
+        let Some(birth) = dates.iter().find(is_birth) else { return };
+        self.propose_birth(birth.at, &[Clue::Possible, Clue::Neighbours]);
+    }
+
+    fn propose_birth(&mut self, at: usize, clues: &[Clue]) {
+        let (verdict, was) = (&mut self.verdicts[at], Some(Kind::EventDate));
+        let value_type = verdict.column.value_type;
+        verdict.revise(value_type, Some(Kind::BirthDate), clues);
+        if clues != [Clue::Derived] {
+            verdict.grounds.runner_up = Some(((value_type, was), vec![Clue::LikelyForm]));
         }
     }
 

@@ -99,7 +99,7 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
         }
         verdicts.push(verdict);
     }
-    Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
+    Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise(classifier);
     if classifier == Classifier::Dictionary {
         name_parts::revise(profiles, &mut verdicts);
     }

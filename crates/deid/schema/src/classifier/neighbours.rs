@@ -8,6 +8,7 @@ use super::words::{lists, words};
 use crate::draft::{Verdict, is_record_number};
 use crate::evidence::Clue;
 use crate::header::Header;
+use crate::infer::Classifier;
 use crate::model::ValueType;
 use crate::profile::ColumnProfile;
 use crate::sample::determines;
@@ -22,7 +23,7 @@ pub(super) struct Neighbours<'a> {
 }
 
 impl Neighbours<'_> {
-    pub(super) fn revise(&mut self) {
+    pub(super) fn revise(&mut self, classifier: Classifier) {
         (0..self.verdicts.len()).for_each(|at| self.diagnosis(at));
         let has = |kinds: &[Kind]| {
             self.verdicts.iter().filter_map(|v| v.column.kind).any(|kind| kinds.contains(&kind))
@@ -60,6 +61,9 @@ impl Neighbours<'_> {
             }
         }
         self.births();
+        if classifier == Classifier::Dictionary {
+            self.births_by_spread();
+        }
         self.derived_columns();
         self.occasions_of_ages();
         for at in (0..self.verdicts.len()).filter(|at| self.headers[*at].is_result()) {

@@ -615,3 +615,18 @@ fn parts_without_a_name_join_the_key_that_covers_their_ids() {
         }
     }
 }
+
+#[test]
+fn dates_over_decades_beside_the_sex_are_proposed_as_births() {
+    let kind = |step: i32| {
+        let row = |n: usize| {
+            let date = day(0).shifted(-step * n as i32).unwrap();
+            format!("P{:05},{},{}", n * 7, ["F", "M"][n % 2], date.to_iso())
+        };
+        let mut inference = Inference::new(Classifier::Dictionary);
+        inference.add(profile("t", "patient_id,sex,zq_date", 40, row));
+        let schema = inference.finish(&Schema::default(), None).unwrap();
+        column(&schema, "t.zq_date").kind
+    };
+    assert_eq!([kind(311), kind(17)], [Some(Kind::BirthDate), Some(Kind::EventDate)]);
+}
