@@ -112,7 +112,7 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let figures = &output.figures;
     let line = |file: &str, text: &str| format!("{file}{}{text}", look.say(": ", "："));
     let lost = figures.lost_columns.iter();
-    let lost = lost.map(|(file, columns)| line(file, &columns.join(look.say(", ", "、"))));
+    let lost = lost.flat_map(|(file, columns)| columns.iter().map(move |name| line(file, name)));
     let (mut urgent, mut other) = (Vec::new(), Vec::new());
     let mut has_open_columns = figures.is_draft();
     let empty = figures.files.iter().filter(|file| file.input.records == 0);
