@@ -115,6 +115,11 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
         @if sheet.tables.len() > 1 { (diagram::tables(look, scan)) }
         (parts::table(look, look.say("Patients and joins", "患者与关联"), &heads, rows))
         (new_join(look, sheet))
+        p .note { (look.say(
+            "A correction can change the other proposals, so this page then returns for you to \
+             confirm them.",
+            "更正可能影响其余各项建议，因此更正后会回到本页，请再确认一次。"
+        )) }
         (confirmer_field(look, work))
         p .next {
             button { (look.say("Confirm patients and joins", "确认患者与关联")) }
