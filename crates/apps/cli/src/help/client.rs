@@ -167,7 +167,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  \n  medveil dataset show \
                  9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200",
             ),
-            ("dataset", "数据集标识；配合 --organisation 时可用标签"),
+            ("dataset", "数据集：机构/标签，或其标识"),
             ("organisation", "所有者；DATASET 为标签时需要"),
             ("version", "查看此版本，而非最新版本"),
             ("at", "查看在此高度有效的版本"),

@@ -18,6 +18,7 @@ use tempfile::TempDir;
 
 use super::arguments::ListArgs;
 use super::labels::Label as _;
+use super::references::IdOrLabel;
 use super::{catalogue, dataset_accept, dataset_add, output};
 use crate::args::RunArgs;
 use crate::command::{job, read_key, total_size};
@@ -144,7 +145,7 @@ pub enum HashesArg {
 /// `medveil dataset show`.
 #[derive(Args, Debug)]
 pub struct ShowArgs {
-    /// The dataset's id, or with --organisation its label
+    /// The dataset: OWNER/LABEL or its id
     pub dataset: String,
     /// The owner, if DATASET is a label
     #[arg(long, value_name = "NAME")]
@@ -434,10 +435,13 @@ fn show(args: &ShowArgs, console: &Console) -> Result<(), Failure> {
             )
         }
         (Err(_), None) => {
-            return Err(Failure::unusable(console.text(
-                "a dataset is named by its id, or by its label with --organisation",
-                "请用数据集标识，或用标签加 --organisation 指明数据集",
-            )));
+            let Ok(name) = args.dataset.parse::<IdOrLabel>() else {
+                return Err(Failure::unusable(console.text(
+                    "a dataset is named by OWNER/LABEL, its id, or its label with --organisation",
+                    "请用“机构/标签”、数据集标识，或标签加 --organisation 指明数据集",
+                )));
+            };
+            name.dataset(client.status().map_err(|error| error.failure(console))?.chain)
         }
     };
     let path = match args.version {
