@@ -209,12 +209,20 @@ impl<'a> SheetProposer<'a> {
         let needs_answer = suspicion.is_some() || is_exposed && may_leak;
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
         let evidence = doubt.map(|doubt| doubt.in_input(self.sources)).or(objection.cloned());
+        let is_screened = handling.change == Change::Kept
+            && examples.iter().any(|example| example.output.is_empty());
+        let treatment = if is_screened {
+            let (en, zh) = (&handling.description.en, &handling.description.zh);
+            words!("{en}, but some values are withheld", "{zh}，但部分取值不予发布")
+        } else {
+            handling.description
+        };
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
             label: model.label.clone(),
             examples,
-            treatment: handling.description,
+            treatment,
             choices: aspects.filter_map(|aspect| aspect.read(model)).collect(),
             doubts: Vec::from_iter(evidence.or(suspicion.map(Words::from))),
             needs_answer,
