@@ -223,6 +223,8 @@ fn a_trail_is_complete_only_with_its_head() {
     let object = ObjectRef::external(Digest([3; 32]));
     let question = Question::Trail(object);
     assert_eq!(chain.read(&question.keys(0, 0)).answer(&question), Some(Answer::Trail(&[])));
+    let empty = chain.read(&question.keys(0, 0)).statements[0].words().en;
+    assert!(empty.contains("has 0 notes; this covers notarised notes only"), "{empty}");
     for _ in 0..3 {
         chain.note(object);
     }
@@ -230,7 +232,7 @@ fn a_trail_is_complete_only_with_its_head() {
     let reading = chain.read(&keys);
     let Some(Answer::Trail(entries)) = reading.answer(&question) else { panic!() };
     assert_eq!(entries.iter().map(|entry| entry.from).collect::<Vec<_>>(), [1, 2, 3]);
-    assert!(reading.statements[0].words().en.ends_with("has 3 entries, all of them shown"));
+    assert!(reading.statements[0].words().en.contains("has 3 notes, all of them shown; this"));
     for left_out in 0..keys.len() {
         let mut fewer = keys.clone();
         fewer.remove(left_out);

@@ -59,38 +59,37 @@ impl Statement {
 impl History {
     fn words(&self) -> Words {
         let subject = &self.subject;
-        let unit = if matches!(subject, Subject::Trail(_)) {
-            Text::new("entries", "条记录")
-        } else {
-            Text::new("versions", "个版本")
-        };
-        if self.is_absent() {
+        let is_trail = matches!(subject, Subject::Trail(_));
+        if self.is_absent() && !is_trail {
             return words(
                 format!("there is no `{subject}`, and there never was one"),
                 format!("不存在 `{subject}`，此前也从未存在"),
             );
         }
-        if self.is_complete() {
-            let count = self.versions.len();
-            return words(
-                format!("`{subject}` has {count} {}, all of them shown", unit.en),
-                format!("`{subject}` 共有 {count} {}，已全部列出", unit.zh),
-            );
+        let (has, count) = match self.at_most {
+            Some(most) if most == self.at_least => (Text::new("has", "共有"), most),
+            Some(most) => (Text::new("has at most", "至多有"), most),
+            None => (Text::new("has at least", "至少有"), self.at_least),
+        };
+        let unit = if is_trail {
+            Text::new("note", "条存证")
+        } else {
+            Text::new("version", "个版本")
+        };
+        let plural = if count == 1 { "" } else { "s" };
+        let mut said = words(
+            format!("`{subject}` {} {count} {}{plural}", has.en, unit.en),
+            format!("`{subject}` {} {count} {}", has.zh, unit.zh),
+        );
+        if self.is_complete() && count > 0 {
+            said.en += if count == 1 { ", which is shown" } else { ", all of them shown" };
+            said.zh += "，已全部列出";
         }
-        match self.at_most {
-            Some(most) if most == self.at_least => words(
-                format!("`{subject}` has {most} {}", unit.en),
-                format!("`{subject}` 共有 {most} {}", unit.zh),
-            ),
-            Some(most) => words(
-                format!("`{subject}` has at most {most} {}", unit.en),
-                format!("`{subject}` 至多有 {most} {}", unit.zh),
-            ),
-            None => words(
-                format!("`{subject}` has at least {} {}", self.at_least, unit.en),
-                format!("`{subject}` 至少有 {} {}", self.at_least, unit.zh),
-            ),
+        if is_trail {
+            said.en += "; this covers notarised notes only, not the object's other events";
+            said.zh += "；此结论仅涉及存证，不涉及该对象的其他事件";
         }
+        said
     }
 }
 

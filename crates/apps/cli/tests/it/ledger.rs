@@ -145,7 +145,7 @@ fn the_life_of_a_dataset_on_the_ledger_is_provable_to_others() {
     let before = network.evidence(&object, &["--at", &(height - 1).to_string()], "before.evidence");
     assert!(before.contains("version 1"), "{before}");
     let trail = network.evidence(&format!("trail/{object}"), &[], "trail.evidence");
-    assert!(trail.contains("has 1 entries, all of them shown"), "{trail}");
+    assert!(trail.contains("has 1 note, which is shown"), "{trail}");
     let nothing =
         network.evidence(&format!("dataset/{}", "00".repeat(32)), &[], "nothing.evidence");
     assert!(nothing.contains("there never was one"), "{nothing}");

@@ -366,7 +366,12 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
     match &checked {
         Some((absent, _, reading)) => {
             evidence::print(reading, console)?;
-            if *absent {
+            if matches!(args.object, Target::Subject(Subject::Trail(_))) {
+                console.note(console.text(
+                    "to prove an event that `medveil audit trail` lists, export event/HEIGHT/INDEX",
+                    "要证明 `medveil audit trail` 列出的事件，请导出 event/HEIGHT/INDEX",
+                ));
+            } else if *absent {
                 let answer = console
                     .text("asked for: nothing, then or now", "所问的对象：不存在，或当时不存在");
                 return console.print(answer);

@@ -234,7 +234,7 @@ fn print_notes(args: &TrailArgs, items: &[TrailItem], console: &Console) -> Resu
         return console.json(&json!({ "object": args.object, "entries": items }));
     }
     if items.is_empty() {
-        return console.print(console.text("the object has no audit entries", "没有关于它的记录"));
+        return console.print(console.text("the object has no notes", "该对象没有存证"));
     }
     let columns = console.say(
         ["entry", "time", "step", "reason", "organisation", "account", "details"],
