@@ -116,8 +116,8 @@ reasons! {
             /// The number of others that may fail before no more blocks are made.
             spare: u64
         } = "members.away",
-            "{away} validators are offline or far behind: {members}; the chain tolerates {spare} \
-             more failures",
+            "{away} validators are offline or far behind: {members}; the chain tolerates at most \
+             {spare} more failures",
             "{away} 个验证者失联或严重落后：{members}；再有超过 {spare} 个故障时将无法产生区块";
     }
 }

@@ -529,6 +529,8 @@ fn a_disk_that_takes_nothing_and_data_that_are_gone_are_told_and_harm_nothing() 
     network.reach(3, network.height(0));
     let ready = network.get(3, "/readyz").unwrap();
     assert!(ready["warnings"].to_string().contains("node.votes_missing"), "{ready}");
+    let said = network.home.run(&["node", "status", "--dir", &network.dir(3)]);
+    assert!(said.all().contains("(does not vote until the next epoch)"), "{}", said.all());
     let height = network.note(3, 1);
     network.agree(height);
 }

@@ -12,7 +12,7 @@ use medveil_node::control::{self, Request, Response};
 use medveil_node::folder::{self, Opened};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::status::Report;
-use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, clock};
+use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, Warning, clock};
 use medveil_protocol::{Readiness, paths};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
@@ -409,16 +409,14 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
             format!("{}（{}）", reason.chinese, reason.name),
         )
     };
-    let (mut report, unready, warnings): (_, Vec<String>, Vec<String>) = match &args.dir {
+    let (mut report, unready, warnings): (_, Vec<String>, Vec<control::Reason>) = match &args.dir {
         Some(dir) => {
             match control::ask(&Folder::new(dir), &Request::Status, TIMEOUT)
                 .map_err(|refusal| refused(&refusal, console))?
             {
-                Response::Status { report, unready, warnings } => (
-                    json!(report),
-                    unready.iter().map(say).collect(),
-                    warnings.iter().map(say).collect(),
-                ),
+                Response::Status { report, unready, warnings } => {
+                    (json!(report), unready.iter().map(say).collect(), warnings)
+                }
                 other => return Err(unexpected(other, console)),
             }
         }
@@ -428,12 +426,10 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
                 client.get_as::<Value>(&paths::status()).map_err(|error| error.failure(console))?;
             match client.get_as::<Readiness>(&paths::readiness()) {
                 Ok(ready) => {
-                    let warnings = ready.warnings.into_iter().map(|notice| {
-                        say(&control::Reason {
-                            name: notice.reason,
-                            english: notice.detail,
-                            chinese: notice.detail_zh,
-                        })
+                    let warnings = ready.warnings.into_iter().map(|notice| control::Reason {
+                        name: notice.reason,
+                        english: notice.detail,
+                        chinese: notice.detail_zh,
                     });
                     (report, Vec::new(), warnings.collect())
                 }
@@ -444,12 +440,15 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
             }
         }
     };
+    let votes_missing = Warning::VotesMissing {}.name();
+    let abstains = warnings.iter().any(|warning| warning.name == votes_missing);
+    let warnings: Vec<String> = warnings.iter().map(say).collect();
     if args.json {
         report["unready"] = json!(unready);
         report["warnings"] = json!(warnings);
         console.json(&report)?;
     } else {
-        print(&report, console)?;
+        print(&report, abstains, console)?;
         for warning in &warnings {
             console.note(format_args!("{}{warning}", console.text("warning: ", "提醒：")));
         }
@@ -458,15 +457,18 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
 }
 
 /// Prints the status of a node.
-fn print(report: &Value, console: &Console) -> Result<(), Failure> {
+fn print(report: &Value, abstains: bool, console: &Console) -> Result<(), Failure> {
     let report: Report = serde_json::from_value(report.clone())
         .map_err(|error| Failure::unusable(format!("invalid response from the node: {error}")))?;
     let line = |name: (&str, &str), value: String| {
         console.print(format_args!("{:<14}{value}", console.text(name.0, name.1)))
     };
     line(("chain", "链"), format!("{} {}", report.chain, report.chain_id))?;
-    let vote = if report.validator {
-        console.text("votes", "有表决权")
+    let vote = if abstains {
+        console.text("does not vote until the next epoch", "下一纪元前不投票")
+    } else if report.validator {
+        // A node that is not ready sends no warnings over HTTP, so only its seat is certain.
+        console.text("validator", "验证节点")
     } else {
         console.text("follows", "仅跟随")
     };
