@@ -22,10 +22,6 @@ impl Node {
         let seat = |key: &PublicKey| seats.get(key.as_ref());
         let organisation =
             |key: &PublicKey| seat(key).map(|(organisation, _)| organisation.to_string());
-        let own = match organisation(&status.key) {
-            None => self.seat_holder(&status.key).await,
-            known => known,
-        };
         let validators = status.validators.iter().map(|key| Member {
             organisation: organisation(key),
             key: text(key),
@@ -41,7 +37,7 @@ impl Node {
         Some(Report {
             chain: self.rules().genesis().chain.to_string(),
             chain_id: self.rules().chain().to_string(),
-            organisation: own,
+            organisation: organisation(&status.key),
             key: text(&status.key),
             validator: status.validator,
             tip: status.tip.as_ref().map(|tip| Tip {
@@ -61,15 +57,8 @@ impl Node {
         })
     }
 
-    /// A new member has a seat before the epoch in which it first validates.
-    async fn seat_holder(&self, key: &PublicKey) -> Option<String> {
-        let seats = self.latest::<Roster>(&()).await.ok()??.value.seats;
-        let key: &[u8] = key.as_ref();
-        seats.iter().find(|(_, seat)| seat.key.0 == key).map(|(holder, _)| holder.to_string())
-    }
-
-    /// The organisation and address of each validator's key, from the present state and from the
-    /// genesis.
+    /// The organisation and address of each validator's key, from the genesis, the present epoch
+    /// and the roster. A new member is on the roster before the epoch in which it first validates.
     async fn seats(&self) -> BTreeMap<[u8; 32], (OrganisationId, String)> {
         let key = ValidatorSet::head_key(&()).as_ref().to_vec();
         let values =
@@ -80,13 +69,19 @@ impl Node {
             .find_map(|value| Versioned::<ValidatorSet>::decode(&value).ok());
         let now = now.map(|set| set.value.validators).unwrap_or_default();
         let first = self.rules().genesis().validators().validators;
-        let seats = first.into_iter().chain(now);
+        let mut seats = BTreeMap::new();
+        if let Ok(Some(roster)) = self.latest::<Roster>(&()).await {
+            seats.extend(
+                roster.value.seats.iter().map(|(holder, seat)| {
+                    (seat.key.0, (*holder, seat.address.as_str().to_owned()))
+                }),
+            );
+        }
+        seats.extend(first.into_iter().chain(now).map(|validator| {
+            let ValidatorKey(key) = validator.key;
+            (key, (validator.organisation, validator.address.as_str().to_owned()))
+        }));
         seats
-            .map(|validator| {
-                let ValidatorKey(key) = validator.key;
-                (key, (validator.organisation, validator.address.as_str().to_owned()))
-            })
-            .collect()
     }
 }
 
