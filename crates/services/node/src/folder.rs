@@ -27,7 +27,7 @@ use medveil_ledger::{AccountId, ChainId, Genesis, OrganisationId, PublicKey};
 use medveil_vault::store::MemberStore;
 
 use crate::{
-    AccountKey, Agent, OperatorToken, Rules,
+    AccountKey, Agent, OperatorToken, Rules, backup_history,
     config::{Bounded, Settings, api_section},
     custody, disk_check,
     files::create_private,
@@ -51,8 +51,9 @@ impl Folder {
     /// The name of the genesis file in the folder.
     pub const GENESIS: &str = "genesis.toml";
 
-    /// Files that a node writes to `data` before it writes the marker.
-    const BEFORE_MARKER: &[&str] = &["lock", "control.sock", OperatorToken::FILE, disk_check::FILE];
+    /// Files that may be written to `data` before the marker.
+    const BEFORE_MARKER: &[&str] =
+        &["lock", "control.sock", OperatorToken::FILE, disk_check::FILE, backup_history::FILE];
 
     /// The folder at `root`, which need not exist yet.
     pub fn new(root: impl Into<PathBuf>) -> Self {
@@ -254,12 +255,14 @@ impl Folder {
         let data = self.data();
         if let Ok(entries) = std::fs::read_dir(&data) {
             let empty = |name: &std::ffi::OsStr| {
-                // Shards and the custodian's private data do not belong to the state of the chain.
+                // Shards and the member's private records do not belong to the state of the chain.
                 name == Marker::FILE
                     || name == start_count::FILE
                     || name == "custody"
                     || name == "custodian"
                     || name == "alerts"
+                    || name == "cases"
+                    || name.to_string_lossy().starts_with("notified-")
                     || name == crate::staff::Directory::FILE
                     || Self::BEFORE_MARKER.iter().any(|known| name == *known)
             };
@@ -657,6 +660,11 @@ mod tests {
         std::fs::write(&file, "no snapshot").unwrap();
         assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.snapshot");
         assert!(!folder.restored_snapshot().exists());
+        std::fs::create_dir(folder.data().join("cases")).unwrap();
+        for name in [backup_history::FILE, "notified-mail.json"] {
+            std::fs::write(folder.data().join(name), "").unwrap();
+        }
+        assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.snapshot");
         std::fs::create_dir_all(folder.data().join("engine")).unwrap();
         assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.not_empty");
     }
