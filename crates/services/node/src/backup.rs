@@ -106,6 +106,7 @@ impl Folder {
             copy_file(&starts, &work.join("node/keys/node.starts")).map_err(fault(&starts))?;
         }
         let height = self.save_chain(&work)?;
+        backup_history::copy(&self.data(), &work.join("node/data"), out, height);
 
         let manifest = Manifest { format: FORMAT, files: checksums(&work)? };
         let manifest = serde_json::to_vec_pretty(&manifest).map_err(fault(out))?;

@@ -51,7 +51,22 @@ pub(crate) fn record(
     result
 }
 
-fn read(data: &Path) -> Result<Vec<Backup>, Refusal> {
+/// Copies the history into the data folder of the running backup to `out`. There, that backup is
+/// complete, since only a complete one can be restored.
+pub(crate) fn copy(data: &Path, to: &Path, out: &Path, height: Option<u64>) {
+    let mut history = read(data).unwrap_or_default();
+    let destination = out.display().to_string();
+    let is_running =
+        |entry: &Backup| entry.finished_ms.is_none() && entry.destination == destination;
+    let Some(at) = history.iter().position(is_running) else { return };
+    history[at].finished_ms = Some(now_ms());
+    history[at].height = height;
+    if let Err(error) = json_file::write(&to.join(FILE), FORMAT, history) {
+        tracing::warn!(%error, "cannot copy the backup history");
+    }
+}
+
+pub(crate) fn read(data: &Path) -> Result<Vec<Backup>, Refusal> {
     Ok(json_file::read(&data.join(FILE), FORMAT)?.unwrap_or_default())
 }
 

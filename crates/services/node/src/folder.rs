@@ -677,4 +677,16 @@ mod tests {
         let refusal = bind("listen", "192.0.2.1:7001".parse().unwrap()).unwrap_err();
         assert_eq!(refusal.name(), "node.address_unavailable");
     }
+
+    #[test]
+    fn a_restored_folder_has_its_backup_on_record() {
+        let (parent, folder) = network();
+        drop(folder.open(NOW).unwrap());
+        let backup = parent.path().join("monday");
+        folder.backup(&backup).unwrap();
+        let restored = Folder::new(parent.path().join("restored"));
+        restored.restore_backup(&backup, None, NOW).unwrap();
+        let history = backup_history::read(&restored.data()).unwrap();
+        assert!(history.len() == 1 && history[0].is_complete());
+    }
 }
