@@ -2,6 +2,7 @@
 //! language.
 
 use medveil_client::{ClientError, Problem, RuleRefusal, SignerError};
+use medveil_ledger::refusal::CATALOGUE;
 use medveil_node::Refusal;
 
 use crate::console::Console;
@@ -83,7 +84,13 @@ impl IntoFailure for SignerError {
             SignerError::Refused(refusal) => advice(&refusal.name, console),
             _ => "",
         };
-        let english = self.to_string();
+        let english = match &self {
+            SignerError::Refused(refusal) if refusal.facts.is_empty() => {
+                let facts = rule(&refusal.name).to_owned();
+                RuleRefusal { facts, ..refusal.clone() }.to_string()
+            }
+            _ => self.to_string(),
+        };
         let chinese = match self {
             SignerError::Client(error) => return error.failure(console),
             SignerError::UnknownAccount(account) => {
@@ -94,7 +101,8 @@ impl IntoFailure for SignerError {
                 format!("至高度 {expires} 仍没有区块收录交易 {id}")
             }
             SignerError::Refused(RuleRefusal { name, facts, height, id, chinese: Some(title) }) => {
-                format!("被规则拒绝：{title}（{name}：{facts}）；已记录于高度 {height}，交易 {id}")
+                let reason = if facts.is_empty() { name } else { format!("{name}：{facts}") };
+                format!("被规则拒绝：{title}（{reason}）；已记录于高度 {height}，交易 {id}")
             }
             _ => english.clone(),
         };
@@ -102,7 +110,13 @@ impl IntoFailure for SignerError {
     }
 }
 
-/// What a recipient can do about a refusal, on a line of its own.
+/// The rule behind a refusal, which explains one that compares no values.
+fn rule(refusal: &str) -> &'static str {
+    let known = CATALOGUE.iter().copied().flatten().find(|reason| reason.name == refusal);
+    known.map_or("no details", |reason| reason.rule.trim().trim_end_matches('.'))
+}
+
+/// What the user can do about a refusal, on a line of its own.
 fn advice(refusal: &str, console: &Console) -> &'static str {
     match refusal {
         "release.stale" => console.text(
@@ -114,6 +128,16 @@ fn advice(refusal: &str, console: &Console) -> &'static str {
              you with `medveil project team`.",
             "\n此处所列账户为数据的申请人。若属项目，可请其用 `medveil project team` \
              将您加入项目组。",
+        ),
+        "parameters.no_change" => console.text(
+            "\nThe consortium already has these values, so no vote is needed.",
+            "\n联盟已在使用这些参数值，无需表决。",
+        ),
+        "incident.kind" => console.text(
+            "\nThe cause does not fit this kind of object: see `medveil incident report --help`. \
+             A recipient-breach needs access/ID, which `medveil audit trail release/ID` lists.",
+            "\n各原因适用的对象见 `medveil incident report --help`。recipient-breach 须指定 \
+             access/ID，可用 `medveil audit trail release/ID` 查到。",
         ),
         _ => "",
     }
@@ -156,5 +180,18 @@ mod tests {
         assert!(matches!(failure(409, Lang::En), Failure::Refused(_)));
         assert!(matches!(failure(429, Lang::En), Failure::Unusable(_)));
         assert!(matches!(failure(503, Lang::En), Failure::Unusable(_)));
+    }
+
+    #[test]
+    fn a_refusal_without_facts_is_explained() {
+        let refusal = RuleRefusal {
+            name: "parameters.no_change".into(),
+            facts: String::new(),
+            height: 8,
+            id: "ab".into(),
+            chinese: None,
+        };
+        let text = SignerError::Refused(refusal).failure(&Console::new(Some(Lang::En))).to_string();
+        assert!(text.contains("no_change (PAR-3: ") && text.contains("already has"), "{text}");
     }
 }

@@ -581,6 +581,7 @@ fn whoever_reports_does_not_choose_who_is_liable(consortium: &Consortium, study:
     assert_eq!(reported["liable"], "hospital-1");
     let wrong = report(&contract, "recipient-breach");
     assert!(wrong.code == Some(1) && wrong.stderr.contains("incident.kind"), "{}", wrong.all());
+    assert!(wrong.stderr.contains("needs access/ID"), "{}", wrong.all());
     let unknown = format!("release/{}", "11".repeat(32));
     let order = ["destruction", "order", &unknown, "--why", "owner"];
     consortium.refused(0, &order, "release.unknown", &[]);
