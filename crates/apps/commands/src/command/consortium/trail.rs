@@ -202,7 +202,7 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
                 item.id.clone(),
                 evidence::time(item.time_ms),
                 what,
-                shorten_digests(&item.object.to_string()),
+                item.object.to_string(),
                 output::text(item.organisation),
                 facts(&item.facts),
             ]
@@ -212,20 +212,17 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
 
 /// The facts in one line.
 fn facts(facts: &Facts) -> String {
-    let each = facts.iter();
-    each.map(|(name, value)| format!("{name} {}", shorten_digests(&value.to_string())))
-        .collect::<Vec<_>>()
-        .join(", ")
+    output::join(facts.iter().map(|(name, value)| fact(name, &value.to_string())), ", ")
 }
 
-/// The text with its digests shortened to twelve digits.
-fn shorten_digests(text: &str) -> String {
-    let cut =
-        |part: &str| match part.len() == 64 && part.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            true => format!("{}…", &part[..12]),
-            false => part.to_owned(),
-        };
-    text.split('/').map(cut).collect::<Vec<_>>().join("/")
+/// A fact with its name. Digests are shortened, except the ids that other commands take.
+fn fact(name: &str, value: &str) -> String {
+    let is_digest = value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_digest && parse_object(&format!("{name}/{value}")).is_err() {
+        format!("{name} {}…", &value[..12])
+    } else {
+        format!("{name} {value}")
+    }
 }
 
 /// Prints only the notes.
@@ -266,15 +263,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_patient_is_an_account_and_digests_are_cut() {
+    fn a_patient_is_an_account_and_ids_stay_whole() {
         let handle = "ab".repeat(32);
         assert_eq!(
             parse_object(&format!("patient/{handle}")),
             parse_object(&format!("account/{handle}"))
         );
         assert!(parse_object("patient/1").is_err());
-        assert_eq!(shorten_digests(&format!("release/{handle}")), "release/abababababab…");
-        assert_eq!(shorten_digests("hospital-1"), "hospital-1");
+        assert_eq!(fact("release", &handle), format!("release {handle}"));
+        assert_eq!(fact("root", &handle), "root abababababab…");
     }
 
     #[test]
