@@ -8,14 +8,14 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_alerts::Period;
-use medveil_ledger::measure::Cause;
+use medveil_ledger::{Measure, ObjectRef, measure::Cause};
 use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
 use medveil_words::Text;
 use serde::de::IgnoredAny;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::{evidence::file, trail::entries};
+use super::{evidence::file, proposals, trail::entries};
 use crate::{
     Console,
     form::Form,
@@ -133,6 +133,7 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
     let name = title(look, &found.alert);
     let place = format!("/alerts/{}", part(&id));
     let is_open = matches!(found.alert.status.as_str(), "open" | "acknowledged");
+    let proposed = if is_open { proposed_freezes(&visit).await? } else { Vec::new() };
     let mut events = found.events.to_vec();
     events.reverse();
     Ok(visit.page(name.clone()).body(html! {
@@ -140,7 +141,7 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
         p { (status(look, &found.alert.status)) }
         (parts::facts(facts(look, &found.alert)))
         @if is_open {
-            (decisions(look, &found, &place))
+            (decisions(look, &found, &place, &proposed))
         }
         h2 { (look.say("Related events", "相关记录")) }
         (entries(look, &events, None))
@@ -201,8 +202,23 @@ fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
     facts
 }
 
+/// The objects whose freeze is being voted on, each with the id of its proposal.
+async fn proposed_freezes(visit: &Visit) -> Result<Vec<(ObjectRef, String)>, Fault> {
+    let open = proposals::open(visit).await?;
+    let freezes = open.iter().filter_map(|proposal| match &proposal.value.measure {
+        Measure::Freeze(freeze) => Some((freeze.object, proposal.id.clone())),
+        _ => None,
+    });
+    Ok(freezes.collect())
+}
+
 /// The buttons and forms for acting on an alert.
-fn decisions(look: &Look, detail: &AlertDetail, place: &str) -> Markup {
+fn decisions(
+    look: &Look,
+    detail: &AlertDetail,
+    place: &str,
+    proposed: &[(ObjectRef, String)],
+) -> Markup {
     let digest = hex::encode(Sha256::digest(record(detail)));
     html! {
         section .panel {
@@ -211,12 +227,19 @@ fn decisions(look: &Look, detail: &AlertDetail, place: &str) -> Markup {
                     button { (look.say("Investigate", "开始核查")) }
                 }
             }
-            @for actor in detail.actors.iter().map(ToString::to_string) {
+            @for object in &detail.actors {
+                @let actor = object.to_string();
                 p {
-                    a .button href={
-                        "/freeze?object=" (part(&actor)) "&cause=" (Cause::Breach) "&details="
-                        (digest)
-                    } { (look.say("Propose a freeze", "提议冻结")) }
+                    @if let Some((_, id)) = proposed.iter().find(|(target, _)| target == object) {
+                        a .button href={ "/proposals/" (part(id)) } {
+                            (look.say("View the proposed freeze", "查看冻结议案"))
+                        }
+                    } @else {
+                        a .button href={
+                            "/freeze?object=" (part(&actor)) "&cause=" (Cause::Breach) "&details="
+                            (digest)
+                        } { (look.say("Propose a freeze", "提议冻结")) }
+                    }
                     " " (parts::object(&actor))
                 }
             }
@@ -304,10 +327,18 @@ mod tests {
     #[test]
     fn a_freeze_is_proposed_with_its_object_and_the_digest_of_the_file() {
         let alert = example();
-        let page = decisions(&crate::visit::tests::look(), &alert, "/alerts/ab").into_string();
+        let page = decisions(&crate::visit::tests::look(), &alert, "/alerts/ab", &[]).into_string();
         let digest = hex::encode(Sha256::digest(record(&alert)));
         let id = "cd".repeat(32);
         let link = format!("/freeze?object=account%2F{id}&amp;cause=breach&amp;details={digest}");
         assert!(page.contains(&link), "{page}");
+    }
+
+    #[test]
+    fn an_open_proposal_replaces_the_offer_of_a_freeze() {
+        let (alert, look) = (example(), crate::visit::tests::look());
+        let proposed = [(alert.actors[0], "7".to_owned())];
+        let page = decisions(&look, &alert, "/alerts/ab", &proposed).into_string();
+        assert!(page.contains("/proposals/7") && !page.contains("/freeze?"), "{page}");
     }
 }
