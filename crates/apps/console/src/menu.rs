@@ -60,7 +60,7 @@ const MENU: &[Entry] = &[
         &["operator"],
         &["steward", "reader"],
     ),
-    entry(&["/challenges"], Text::new("Spot checks", "抽查"), &[], SUPERVISORS),
+    entry(&["/challenges"], Text::new("Challenges", "质询"), &[], SUPERVISORS),
     entry(&["/settlements", "/tariffs"], Text::new("Settlements", "结算"), &[], STAFF),
     entry(&["/sandboxes"], Text::new("Sandboxes", "监管沙盒"), &[], SUPERVISORS),
     entry(&["/exports"], Text::new("Cross-border transfers", "数据出境"), &[], SUPERVISORS),

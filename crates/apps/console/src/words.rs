@@ -57,7 +57,7 @@ pub(crate) fn object_kind(look: &Look, kind: &str) -> Option<&'static str> {
         "request" => look.say("Application", "申请"),
         "release" => look.say("Release", "发布包"),
         "access" => look.say("Access", "访问记录"),
-        "challenge" => look.say("Spot check", "抽查"),
+        "challenge" => look.say("Challenge", "质询"),
         "incident" => look.say("Incident", "安全事件"),
         "proposal" => look.say("Proposal", "议案"),
         "custody" => look.say("Stored object", "存储对象"),

@@ -68,9 +68,9 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
         (look.say("Started", "时间"), false),
         (look.say("Auditor", "审计方"), false),
         (look.say("Data owner", "数据方"), false),
-        (look.say("Rows", "抽查行数"), true),
+        (look.say("Rows", "抽样行数"), true),
         (look.say("Verdict", "结论"), false),
-        (look.say("Spot check", "抽查"), false),
+        (look.say("Challenge", "质询"), false),
     ];
     let rows = challenges.items.iter().map(|item| {
         let value = &item.value;
@@ -83,7 +83,7 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
             parts::link("challenge", &item.id),
         ]
     });
-    let title = look.say("Spot checks", "抽查");
+    let title = look.say("Challenges", "质询");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead {
@@ -94,10 +94,10 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
         }
         p {
             a href="/releases" {
-                (look.say("Choose a release to check", "选择要抽查的发布包"))
+                (look.say("Choose a release to challenge", "选择要质询的发布包"))
             }
         }
-        (parts::table(look, look.say("Spot checks", "抽查"), &columns, rows))
+        (parts::table(look, look.say("Challenges", "质询"), &columns, rows))
         (parts::next(look, &challenges, &[]))
         h2 { (look.say("Latest incidents", "最新安全事件")) }
         (incidents::table(look, &names, &latest))
@@ -110,7 +110,7 @@ async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fau
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let value = &found.value;
-    let title = look.say("Spot check", "抽查");
+    let title = look.say("Challenge", "质询");
     let due = block_time::deadline(&visit, value.due).await?;
     Ok(visit.page(title).body(html! {
         h1 { (title) }
@@ -120,7 +120,7 @@ async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fau
             (look.say("Data owner", "数据方").to_owned(), names.link(value.owner)),
             (look.say("Release", "发布包").to_owned(), parts::link("release", &value.release)),
             (
-                look.say("Sample size", "抽查行数").to_owned(),
+                look.say("Sample size", "抽样行数").to_owned(),
                 html! { (parts::number(value.rows)) }
             ),
             (look.say("Answer due", "答复期限").to_owned(), due),
@@ -135,7 +135,7 @@ fn check(look: &Look, id: &str, value: &Challenge) -> Markup {
     let reader: String = value.reader.to_string().chars().take(16).collect();
     let secret = format!("challenge-of-{reader}.secret");
     html! {
-        h2 { (look.say("For the auditor: check the rows", "审计方：核验抽查的记录")) }
+        h2 { (look.say("For the auditor: check the rows", "审计方：核验抽中的记录")) }
         p { (look.say(
             "This command reruns the plan on the sample and records the verdict. Run it in the \
              folder with the secret file:",
@@ -174,7 +174,7 @@ impl Challenged {
                 let title = Text {
                     en: "Only regulators and the committee of the contract may check a release"
                         .to_owned(),
-                    zh: "仅监管机构及合同委员会成员可抽查发布包".to_owned(),
+                    zh: "仅监管机构及合同委员会成员可质询发布包".to_owned(),
                 };
                 return Err(actor::refused(visit, "challenge.not_auditor", title));
             }
@@ -193,7 +193,7 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let (release, _) = Challenged::find(&visit, &id).await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
-    let title = look.say("Spot-check a release", "抽查发布包");
+    let title = look.say("Challenge a release", "质询发布包");
     Ok(visit.page(title).script("challenge.js").body(html! {
         h1 { (title) }
         p .lead {
@@ -204,7 +204,7 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         }
         form .panel method="post" action={ "/releases/" (release.id) "/challenge" } data-challenge {
             fieldset {
-                legend { (look.say("How many rows?", "抽查多少行？")) }
+                legend { (look.say("How many rows?", "抽取多少行？")) }
                 @for (rows, share) in ROWS {
                     label .check {
                         input type="radio" name="rows" value=(rows) checked[rows == 300];
@@ -225,7 +225,7 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
             p { (look.say(
                 "Your browser makes a one-time key and saves its secret as a file. Only with this \
                  file can the rows be read, so keep it until the verdict.",
-                "浏览器将生成一次性密钥，并将其私钥保存为文件。只有凭此文件才能读取抽查的记录，\
+                "浏览器将生成一次性密钥，并将其私钥保存为文件。只有凭此文件才能读取抽中的记录，\
                  请保管至作出结论。"
             )) }
             p .wrong role="alert" {}
@@ -251,7 +251,7 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
     let owner = names.of(&release.owner);
     let due = block_time::deadline(&visit, visit.tip().await?.1.height + ANSWER_HEIGHTS).await?;
     let asked = Asked {
-        title: look.say("Start the spot check", "发起抽查"),
+        title: look.say("Start the challenge", "发起质询"),
         words: html! {
             p .sentence {
                 bdi { (owner) } (look.say(" must disclose ", " 须提供 ")) (parts::number(rows))
@@ -269,11 +269,11 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
                 li {
                     (look.say(
                         "All members see the check and its verdict. Only you can read the rows.",
-                        "全体成员可见抽查及结论，样本仅您可读。"
+                        "全体成员可见质询及结论，样本仅您可读。"
                     ))
                 }
                 li { (look.say("A check cannot be withdrawn. If it fails, the release is blocked.",
-                               "抽查不可撤回。若未通过，发布包将被停用。")) }
+                               "质询不可撤回。若未通过，发布包将被停用。")) }
                 li {
                     (look.say("Keep this file: ", "请保管文件：")) code {
                         "challenge-of-" (reader.to_string()[..16]) ".secret"
