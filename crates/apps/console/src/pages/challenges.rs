@@ -172,7 +172,7 @@ impl Challenged {
             let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
             if !actor.is_among(&contract.value.terms.approvals.committee) {
                 let title = Text {
-                    en: "Only regulators and the committee of the contract may check a release"
+                    en: "Only regulators and the contract's committee may challenge a release"
                         .to_owned(),
                     zh: "仅监管机构及合同委员会成员可质询发布包".to_owned(),
                 };
@@ -262,17 +262,17 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
                 li {
                     (look.say("The answer is due ", "答复期限：")) (due)
                     (look.say(
-                        ". After that, you can declare the check failed.",
+                        ". After that, you can declare the challenge failed.",
                         "。逾期可判定为未通过。"
                     ))
                 }
                 li {
                     (look.say(
-                        "All members see the check and its verdict. Only you can read the rows.",
+                        "All members see the challenge and verdict. Only you can read the rows.",
                         "全体成员可见质询及结论，样本仅您可读。"
                     ))
                 }
-                li { (look.say("A check cannot be withdrawn. If it fails, the release is blocked.",
+                li { (look.say("A challenge cannot be withdrawn. A release that fails is blocked.",
                                "质询不可撤回。若未通过，发布包将被停用。")) }
                 li {
                     (look.say("Keep this file: ", "请保管文件：")) code {
