@@ -12,6 +12,8 @@ pub(crate) struct TableNoise(Vec<Option<Passed>>);
 struct Passed {
     figure: Figure,
     seed: Seed,
+    /// The seed of the counts of the figure's cell.
+    cell_seed: Seed,
     patients: u64,
     noisy_patients: u64,
     records: u64,
@@ -46,10 +48,18 @@ impl TableNoise {
             sort_distinct(&mut groups);
             let measure = figure.1.map(|index| &question.measure[index]);
             let measure = measure.map(|measure| (&measure.column, measure.range));
-            let seed = Seed::new(people.keys(), &total.narrowed(&(groups, measure)));
+            let seed = Seed::new(people.keys(), &total.narrowed(&(&groups, measure)));
+            let cell_seed = Seed::new(tally.people.keys(), &total.narrowed(&(&groups, None::<()>)));
             let noisy_patients = seed.patients(people.count, rules)?;
             let records = figure.1.map_or(tally.records, |index| tally.measures[index].values);
-            Some(Passed { figure, seed, patients: people.count, noisy_patients, records })
+            Some(Passed {
+                figure,
+                seed,
+                cell_seed,
+                patients: people.count,
+                noisy_patients,
+                records,
+            })
         };
         TableNoise(counts.figures().into_iter().map(pass).collect())
     }
@@ -102,7 +112,7 @@ impl TableNoise {
         for (index, passed) in self.0.iter().enumerate() {
             let Some(passed) = passed else { continue };
             let flat = flattened.get(index).and_then(|(limits, sums)| Some(((*limits)?, *sums)));
-            let mut amounts = passed.amounts(flat, counts.cells.get(&passed.figure.0));
+            let mut amounts = passed.amounts(flat);
             amounts.people.count = passed.noisy_patients;
             let (key, measure) = &passed.figure;
             if measure.is_none() {
@@ -138,8 +148,18 @@ impl Passed {
         1.0 + (16.0 / self.noisy_patients as f64).min(1.0)
     }
 
-    /// `cell` is the noisy count of the cell, if this figure is one of its measures.
-    fn amounts(&self, flattened: Option<(Limits, Moments)>, cell: Option<&Tally>) -> Amounts {
+    /// The noisy number of values in a sum, which the recipient gets by dividing it by the mean.
+    ///
+    /// It repeats the noise of the cell's count, so that the sums of many columns do not average to
+    /// the true count. Further noise hides how many values are missing, and whether any is.
+    fn summands(&self, weight: f64, limits: Limits) -> f64 {
+        let cell = &self.cell_seed;
+        let shared = cell.normal("patients") + (limits.records - 1.0) * cell.normal("records");
+        let own = limits.records * self.seed.normal("missing");
+        (weight + SD * (shared + own)).round().max(1.0)
+    }
+
+    fn amounts(&self, flattened: Option<(Limits, Moments)>) -> Amounts {
         let noise = |label| SD * self.seed.normal(label);
         let factor = self.patients as f64 / self.noisy_patients as f64;
         let rank_noise = Some(RankNoise { patients: self.patients, factor, shift: noise("shift") });
@@ -157,11 +177,7 @@ impl Passed {
         let variance = (variance + on_variance * noise("variance")).max(on_variance);
         let precision = limits.radius * on_mean;
         let mean = limits.center + limits.radius * (mean + on_mean * noise("mean"));
-        // A sum agrees with the count beside it, unless values are clearly missing.
-        let is_complete = |cell: &&Tally| {
-            cell.records as f64 <= amounts.values as f64 + 3.0 * SD * limits.records
-        };
-        let values = cell.filter(is_complete).map_or(amounts.values, |cell| cell.records) as f64;
+        let values = self.summands(weight, limits);
         amounts.noisy = Some([
             round_to(mean, precision),
             round_to(limits.radius * variance.sqrt(), precision),

@@ -133,6 +133,27 @@ fn one_patient_with_many_records_counts_like_the_others() {
 }
 
 #[test]
+fn a_sum_leaves_out_missing_values_and_hides_their_number() {
+    let row = |n: usize| {
+        let cost = if n < 92 { (100 + n % 5).to_string() } else { String::new() };
+        (0, format!("P{n:07},{cost}"))
+    };
+    let table = question("table", &["measure = [{ column = 'cost' }]"]);
+    let tables = Hospitals::new("patient_id,cost", (0..100).map(row)).tables(0, &table).unwrap();
+    let (mut bias, mut variance) = (0.0_f64, 0.0_f64);
+    for key in (0..100).map(key) {
+        let answer = Answer::new(&table, &tables, &key, CELL_KEY, &Told::default()).unwrap();
+        let read = |name: &str| figure(&answer, &format!("/cells/0/{name}")).unwrap();
+        let values = read("measures/cost/sum") / read("measures/cost/mean");
+        bias += (values - 92.0) / 100.0;
+        variance += (read("records") - values - 8.0).powi(2) / 100.0;
+    }
+    assert!(bias.abs() < 2.3, "{bias}");
+    // The count's noise cancels, and one draw with a variance of 16 remains.
+    assert!((8.0..26.0).contains(&variance), "{variance}");
+}
+
+#[test]
 fn learning_without_privacy_needs_review() {
     let learning = question("learning", &[DIED, "predictors = [{ column = 'age', bands = [60] }]"]);
     let error = trial(3, CELL_KEY).ask(&learning).err().unwrap();
