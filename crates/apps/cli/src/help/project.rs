@@ -85,7 +85,7 @@ pub(super) const TEXTS: &[Texts] = &[
                 "示例：\n  medveil project attest hospital-1/research --delivery 3 \
                  --account researcher.key",
             ),
-            ("release", "发布标识，或您唯一获批申请所属的合同（机构/标签）"),
+            ("release", "发布或申请的标识，或您唯一获批申请所属的合同（机构/标签）"),
             ("delivery", "已处理的最近一次交付的序号 [默认：本机构从各医院获取的最近一次交付]"),
             GENESIS,
         ],

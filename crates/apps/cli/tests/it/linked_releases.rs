@@ -91,7 +91,8 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
     ok(0, &format!("contract publish --label pooled --study {STUDY} {terms}"));
     ok(1, "contract countersign hospital-1/pooled");
     let asked = ok(RESEARCHER, "request submit hospital-1/pooled --ethics-of approval.txt");
-    ok(3, &format!("request vote {} --approve", asked["request"].as_str().unwrap()));
+    let request = asked["request"].as_str().unwrap();
+    ok(3, &format!("request vote {request} --approve"));
 
     let pseudonyms = |file: &str| BTreeSet::from_iter(home.column(file, "patient_id"));
     let mut released = Vec::new();
@@ -130,10 +131,10 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
     let spent = ok(1, &format!("study show {STUDY}"))["spent"].take();
     assert_eq!(spent, json!({ "hospital-1": 40, "hospital-2": 80 }));
 
-    one_command_attests_the_fetched_deletions_of_all_hospitals(&trial);
+    one_command_attests_the_fetched_deletions_of_all_hospitals(&trial, request);
 }
 
-fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial) {
+fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial, request: &str) {
     let ok = |member, line: &str| trial.ok(member, &words(line));
     for (member, row) in [(0, 0), (1, 39)] {
         let record = &trial.network.home.column(&format!("{member}.csv"), "patient_id")[row];
@@ -142,9 +143,15 @@ fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial) {
     }
     both(trial, "events?kind=deletion.ordered");
     let attest = "project attest hospital-1/pooled --delivery 9";
-    let early = trial.run(RESEARCHER, &words(attest));
-    assert!(early.code == Some(1) && early.stderr.contains("still open"), "{}", early.all());
+    let refused = |line: &str, reason: &str| {
+        let said = trial.run(RESEARCHER, &words(line));
+        assert!(said.code == Some(1) && said.stderr.contains(reason), "{line}: {}", said.all());
+    };
+    refused(attest, "still open");
+    refused(&format!("project attest {request}"), "still open");
+    refused(&format!("project attest {}", "11".repeat(32)), "object.not_found");
     ok(RESEARCHER, "release fetch hospital-1/pooled --out pooled");
+    ok(RESEARCHER, &format!("release fetch request/{request} --out by-request"));
     assert_eq!(ok(RESEARCHER, attest)["open"], json!([]));
     both(trial, "events?kind=deletion.attested");
 }

@@ -96,7 +96,7 @@ pub enum ProjectCommand {
     #[command(after_help = "Example:\n  medveil project attest hospital-1/research --delivery 3 \
                             --account researcher.key")]
     Attest {
-        /// The release's id, or the contract (OWNER/LABEL) of your only granted request
+        /// A release's or request's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
         release: IdOrContract<ReleaseId>,
         /// The number of the last delivery that you have applied [default: the last that your

@@ -6,13 +6,13 @@
 use medveil_ledger::action::DeliveryAttest;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
-use medveil_ledger::{ObjectRef, ReleaseId, RequestId};
+use medveil_ledger::{ObjectRef, ReleaseId};
 use medveil_protocol::{Event, List, Record, paths};
 use serde_json::{Value, json};
 
 use super::output::get;
 use super::project::deliveries;
-use super::request_lookup::IdOrContract;
+use super::request_lookup::{IdOrContract, Resolved};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::signer::{Signer, done};
@@ -69,11 +69,14 @@ fn releases(
     target: IdOrContract<ReleaseId>,
     console: &Console,
 ) -> Result<Vec<ReleaseId>, Failure> {
-    let contract = match target {
-        IdOrContract::Id(release) => return Ok(vec![release]),
-        IdOrContract::Contract(contract) => contract,
+    let id = match target.resolve(signer, console)? {
+        Resolved::Request(id) => id,
+        Resolved::Release(release) => {
+            // A mistyped id must not pass for a release without deletions.
+            get::<Record<Release>>(signer.client(), &paths::release(release), console)?;
+            return Ok(vec![release]);
+        }
     };
-    let id = IdOrContract::<RequestId>::Contract(contract).granted(signer, console)?;
     let request: Record<Request> = get(signer.client(), &paths::request(id), console)?;
     Ok(request.value.ask.datasets.iter().map(|dataset| ReleaseId::derive(id, *dataset)).collect())
 }

@@ -82,7 +82,7 @@ pub enum ReleaseCommand {
                             common model are also pooled in DIR/omop-5.4. A view-only release is \
                             shown instead, and no file is written.")]
     Fetch {
-        /// The release's id, or the contract (OWNER/LABEL) of your only granted request
+        /// A release's or request's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
         release: IdOrContract<ReleaseId>,
         /// A new folder, or one with an earlier delivery, whose files are replaced

@@ -62,17 +62,34 @@ impl IdOrContract<RequestId> {
 }
 
 impl IdOrContract<ReleaseId> {
+    /// Also takes a request's id. Only the ledger can [tell the two apart](Self::resolve).
     pub(super) fn parse_release(text: &str) -> Result<Self, String> {
-        release_id(text).map(Self::Id).or_else(|_| text.parse().map(Self::Contract))
+        let id = release_id(text.strip_prefix("request/").unwrap_or(text));
+        id.map(Self::Id).or_else(|_| text.parse().map(Self::Contract))
     }
 
-    /// The releases of the signer's granted request. Waits for a single one while it is prepared.
+    /// A contract stands for the signer's granted request.
+    pub(super) fn resolve(self, signer: &Signer, console: &Console) -> Result<Resolved, Failure> {
+        match self {
+            Self::Contract(contract) => {
+                let request = IdOrContract::<RequestId>::Contract(contract);
+                request.granted(signer, console).map(Resolved::Request)
+            }
+            Self::Id(release) => {
+                // If the node fails or refuses, reading the release reports it.
+                let id = RequestId(release.0);
+                let found = signer.client().get_as::<RequestRecord>(&paths::request(id));
+                Ok(if found.is_ok() { Resolved::Request(id) } else { Resolved::Release(release) })
+            }
+        }
+    }
+
+    /// The named release, or those of a request. Waits for a single one while it is prepared.
     pub(super) fn releases(self, signer: &Signer, console: &Console) -> Result<Releases, Failure> {
-        let contract = match self {
-            Self::Id(id) => return Ok(Releases::One(id)),
-            Self::Contract(contract) => contract,
+        let id = match self.resolve(signer, console)? {
+            Resolved::Release(release) => return Ok(Releases::One(release)),
+            Resolved::Request(id) => id,
         };
-        let id = IdOrContract::<RequestId>::Contract(contract).granted(signer, console)?;
         match deliveries(id, signer, console)?.1.as_slice() {
             [] => Err(no_single_release(console)),
             [only] => await_release(id, only.dataset, signer, console).map(Releases::One),
@@ -81,7 +98,13 @@ impl IdOrContract<ReleaseId> {
     }
 }
 
-/// What an id or a contract stands for.
+/// The object that an id or a contract names.
+pub(super) enum Resolved {
+    Release(ReleaseId),
+    Request(RequestId),
+}
+
+/// The releases that an id or a contract stands for.
 pub(super) enum Releases {
     One(ReleaseId),
     /// A request with its datasets, each of which has a release of its own.
