@@ -588,6 +588,11 @@ fn whoever_reports_does_not_choose_who_is_liable(consortium: &Consortium, study:
     consortium.refused(0, &["destruction", "attest", &unknown], "destruction.not_ordered", &[]);
     // A release can be named by its id alone where no other object is possible.
     consortium.refused(0, &["release", "access", &"11".repeat(32)], "object.not_found", &[]);
+    for command in
+        [["contract", "show", "hospital-1/typo"], ["project", "order", "hospital-1/typo"]]
+    {
+        consortium.refused(0, &command, "object.not_found", &["contract list"]);
+    }
     let listed = consortium.ok(0, &["incident", "list"]);
     assert_eq!(listed["items"][0]["id"], reported["incident"]);
 }

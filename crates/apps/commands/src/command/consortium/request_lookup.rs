@@ -7,6 +7,7 @@ use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, RequestRecord, paths};
 
+use super::contract::Terms;
 use super::output;
 use super::references::{IdOrLabel, release_id, request_id};
 use crate::console::Console;
@@ -179,6 +180,8 @@ fn only_request(
     if let [only] = requests.as_slice() {
         return only.id.parse().map_err(Failure::unusable);
     }
+    // An unknown contract has a better explanation than that no request matches.
+    Terms::of(signer.client(), contract, console)?;
     let count = requests.len();
     Err(Failure::Refused(console.say(
         format!("{count} requests of {applicant} match; see `request list`"),

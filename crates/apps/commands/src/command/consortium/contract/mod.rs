@@ -25,6 +25,7 @@ use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{Disease, Diseases};
 use medveil_ledger::{ContractId, Digest, Named as _, ObjectRef, OrganisationId, Slug};
 use medveil_protocol::{ContractTitle, Record, build, document::Document, paths};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use self::terms::TermsArgs;
@@ -231,7 +232,7 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
         ContractCommand::Show { contract, read } => {
             let client = read.node.client()?;
             let id = id(&client, *contract, console)?;
-            let mut found: Value = get(&client, &paths::contract(id), console)?;
+            let mut found: Value = get_contract(&client, id, console)?;
             if let Some(assumptions) = assumptions::read(&client, id, console)? {
                 found["assumptions"] = json!(assumptions);
             }
@@ -268,10 +269,24 @@ impl Terms {
     /// # Errors
     /// The contract does not exist, or the node does not answer.
     pub fn of(client: &Client, contract: ContractId, console: &Console) -> Result<Self, Failure> {
-        let found = get::<Record<Contract>>(client, &paths::contract(contract), console)?;
+        let found = get_contract::<Record<Contract>>(client, contract, console)?;
         let Contract { revision, terms, .. } = found.value;
         Ok(Terms { revision, terms })
     }
+}
+
+fn get_contract<T: DeserializeOwned>(
+    client: &Client,
+    id: ContractId,
+    console: &Console,
+) -> Result<T, Failure> {
+    output::find(client, &paths::contract(id), console)?.ok_or_else(|| {
+        let text = console.text(
+            "there is no such contract; see `medveil contract list` (object.not_found)",
+            "该合同不存在；请查看 `medveil contract list`（object.not_found）",
+        );
+        Failure::Refused(text.to_owned())
+    })
 }
 
 /// The id of the named contract.
