@@ -9,11 +9,11 @@ use medveil_deid_core::plan::Privacy;
 use medveil_deid_core::search::SearchedColumn;
 use medveil_words::Words;
 
-use crate::{FileReport, Item, Warning};
+use crate::{FileReport, Item, Warning, warning};
 
 impl FileReport {
     /// The columns of a table that lost more than half of their information, whether by a rule or
-    /// by recoding. Direct identifiers and empty columns do not count.
+    /// by recoding. Direct identifiers, empty columns and those outside a grant do not count.
     ///
     /// This is a heuristic. It needs the steward's report, because the figures in a release are
     /// rounded.
@@ -32,9 +32,23 @@ impl FileReport {
         self.items
             .iter()
             .filter(|item| item.kind.map(Kind::class) != Some(Class::DirectIdentifier))
+            .filter(|item| item.is_granted())
             .filter(|item| lost.contains(&item.place) || is_mostly_removed(item))
             .map(|item| item.place.as_str())
             .collect()
+    }
+
+    /// Marks the columns that were dropped because the recipient's grant does not cover them.
+    #[doc(hidden)]
+    pub fn mark_not_granted(&mut self, columns: &BTreeSet<String>) {
+        for item in &mut self.items {
+            if columns.iter().any(|name| same_header(name, &item.place)) {
+                item.parameters = serde_json::json!({ "granted": false });
+            }
+        }
+        self.warnings.retain(|it| ![Warning::COLUMNS_LOST, Warning::RECODED].contains(&it.code));
+        let on_utility = warning::on_utility(self);
+        self.warnings.extend(on_utility);
     }
 
     /// How the privacy models changed a column after its rule, if they did.
@@ -69,6 +83,12 @@ impl FileReport {
     }
 }
 
+impl Item {
+    pub(crate) fn is_granted(&self) -> bool {
+        self.parameters["granted"] != false
+    }
+}
+
 /// A refusal for each needed column that is lost in every written table, for whatever reason.
 #[doc(hidden)]
 pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
@@ -77,7 +97,9 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
             let items = file.items.iter().filter(|item| {
                 same_header(&item.place, name) || item.kind.map(Kind::name) == Some(*name)
             });
-            items.map(move |item| file.lost_columns().contains(&item.place.as_str()))
+            items.map(move |item| {
+                !item.is_granted() || file.lost_columns().contains(&item.place.as_str())
+            })
         });
         places.next() == Some(true) && places.all(|is_lost| is_lost)
     };

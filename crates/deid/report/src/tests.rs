@@ -490,6 +490,16 @@ fn only_the_stewards_page_shows_counts_of_the_input() {
 }
 
 #[test]
+fn a_column_outside_the_grant_is_not_lost() {
+    let mut file = run(&plan(""), "k0,glucose,weight\na,5.1,70\nb,6.2,81\n").files.remove(0);
+    assert_eq!(file.lost_columns(), ["glucose", "weight"]);
+    file.mark_not_granted(&["glucose".to_owned()].into());
+    assert_eq!(file.lost_columns(), ["weight"]);
+    let warning = file.warnings.iter().find(|it| it.code == Warning::COLUMNS_LOST).unwrap();
+    assert!(warning.words.en.ends_with(": weight"));
+}
+
+#[test]
 fn local_recoding_is_explained_without_levels_or_a_claim_of_optimality() {
     let found = serde_json::json!({
         "metric": "local", "score": 0.4, "suppressed": 0, "allowed": 0, "classes": 6, "models": [],

@@ -1,6 +1,6 @@
 //! A bar for each column that lost information.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 use medveil_deid_core::kind::{Class, Kind};
@@ -94,7 +94,10 @@ fn losses(document: &Document) -> Vec<Loss<'_>> {
     for file in &report.files {
         let Some(assessment) = &file.assessment else { continue };
         let lost = document.lost_columns.get(&file.path).map_or(&[][..], Vec::as_slice);
-        for column in &assessment.utility.columns {
+        let withheld = file.items.iter().filter(|item| !item.is_granted());
+        let withheld: BTreeSet<&String> = withheld.map(|item| &item.place).collect();
+        for column in assessment.utility.columns.iter().filter(|it| !withheld.contains(&it.column))
+        {
             let loss = Loss {
                 column: &column.column,
                 retained: file.retained(column),

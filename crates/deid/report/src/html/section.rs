@@ -172,7 +172,11 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
     let recoding = recoding(file, &item.place);
     let is_overridden = recoding.is_some() && item.action == "keep";
     let summary = action::method(&item.action).filter(|_| !is_overridden).map(|it| it.summary);
-    let dropped = Text { en: "not released: no rule names it", zh: "未发布：方案未涉及" };
+    let dropped = if item.is_granted() {
+        Text { en: "not released: no rule names it", zh: "未发布：方案未涉及" }
+    } else {
+        Text { en: "not released: outside the grant", zh: "未发布：不在获批范围内" }
+    };
     let parameters = item.parameters.as_object().filter(|map| !map.is_empty());
     html! {
         tr {

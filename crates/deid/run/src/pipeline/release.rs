@@ -245,6 +245,10 @@ impl<'a> ReleaseWriter<'a> {
         let all = [hidden.clone(), notes.clone()].concat();
         self.details.notes.insert(at, (source.name.clone(), all));
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
+        let withheld = request.study.extract().and_then(|it| it.withheld().get(&source.name));
+        if let Some(columns) = withheld.filter(|_| request.rules().follows_dictionary) {
+            report.mark_not_granted(columns);
+        }
         report.warnings.extend(intake::parts::warnings(source));
         report.warnings.extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
         if request.rules().tables.reports_table_notes {
