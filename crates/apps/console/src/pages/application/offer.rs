@@ -8,7 +8,7 @@ use medveil_ledger::{
 };
 use medveil_protocol::{CatalogueEntry, Record};
 
-use super::variables::Variables;
+use super::variables::{Variables, removes};
 use crate::{
     actor::{self, Actor},
     form::Form,
@@ -66,9 +66,17 @@ impl Offer {
             && parties.iter().any(|party| host.as_deref() == Some(party.as_str()))
             && !terms.is_about_one_patient();
         let rules = visit.get::<Record<Parameters>>("parameters/current").await?.value.rules;
+        let mut variables = Variables::common(described, terms, form, answers.is_some());
+        if answers.is_none()
+            && let Some(plan) = catalogue::plan(visit, part(id), terms).await?
+        {
+            variables
+                .0
+                .retain(|variable| catalogue::is_field(variable) || !removes(&plan, variable));
+        }
         Ok(Self {
             id: id.parse().map_err(|_| unreadable(visit))?,
-            variables: Variables::common(described, terms, form, answers.is_some()),
+            variables,
             takes_selections: takes_documents && rules >= 3,
             contract,
             answers,

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use maud::{Markup, html};
-use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_ledger::{
@@ -18,7 +17,10 @@ use medveil_ledger::{
 use medveil_protocol::{CatalogueEntry, Dossier, Record, Variable, document::DocumentKind};
 use serde::Deserialize;
 
-use super::{Offer, variables::is_unclassified};
+use super::{
+    Offer,
+    variables::{is_unclassified, removes},
+};
 use crate::{
     pages::catalogue::{self, kind},
     visit::{Fault, Look, Visit},
@@ -153,11 +155,6 @@ impl Columns {
                     && table.columns.as_ref().is_none_or(lists)
             })
     }
-}
-
-fn removes(plan: &Plan, variable: &Variable) -> bool {
-    let rule = plan.rule_in_table(&variable.table, &variable.name, kind(variable));
-    rule.is_some_and(|rule| plan.rules[rule].action.method().change == Change::Removed)
 }
 
 fn same_or_none(look: &Look, earlier: &[String]) -> String {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use medveil_deid_core::{action::Change, plan::Plan};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_ledger::{terms::Terms, vocabulary::DataClass};
 use medveil_protocol::{Description, Variable};
@@ -142,6 +143,14 @@ pub(super) fn is_unclassified(variable: &Variable) -> bool {
     variable.classes.is_empty() && !is_field(variable)
 }
 
+/// Whether a rule of the plan is known to remove a variable from every release.
+pub(super) fn removes(plan: &Plan, variable: &Variable) -> bool {
+    let kind = variable.kind.as_deref().and_then(Kind::from_name).or(kind(variable));
+    let is_described = kind.is_some() || !variable.classes.is_empty();
+    let rule = plan.rule_in_table(&variable.table, &variable.name, kind).filter(|_| is_described);
+    rule.is_some_and(|rule| plan.rules[rule].action.method().change == Change::Removed)
+}
+
 /// Explains an empty list.
 pub(super) fn missing(look: &Look) -> Markup {
     html! { p .notice { (look.say(
@@ -153,4 +162,22 @@ pub(super) fn missing(look: &Look) -> Markup {
 
 fn key(variable: &Variable) -> String {
     format!("{}/{}", variable.table, variable.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid_core::plan::builtin;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_research_plan_removes_a_postcode_but_no_study_variable() {
+        let plan = builtin::find("research-cohort").unwrap().plan();
+        let removed = [Kind::Postcode, Kind::Age, Kind::LaboratoryValue].map(|kind| {
+            let variable = json!({ "table": "visits", "name": "x", "kind": kind.name() });
+            removes(&plan, &serde_json::from_value(variable).unwrap())
+        });
+        assert_eq!(removed, [true, false, false]);
+    }
 }
