@@ -425,11 +425,11 @@ fn dates_that_recoding_removes_are_not_reported_as_shifted() {
     assert_eq!(changed_and_removed(&released, "event-date"), [[0, 18]]);
 }
 
-/// What the receipt says of the rules whose place has this text, in each file.
+/// The exact counts of the rules whose place has this text, in each file. A receipt rounds them.
 fn changed_and_removed(released: &Released, place: &str) -> Vec<[u64; 2]> {
-    let rules = released.receipt.files.iter().flat_map(|file| &file.rules);
-    let rules = rules.filter(|rule| rule.matched.contains(place));
-    rules.map(|rule| [rule.counts.changed, rule.counts.removed]).collect()
+    let items = released.report.files.iter().flat_map(|file| &file.items);
+    let items = items.filter(|item| item.place.contains(place));
+    items.map(|item| [item.counts.changed, item.counts.removed]).collect()
 }
 
 #[test]

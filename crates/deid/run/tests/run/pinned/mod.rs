@@ -112,8 +112,8 @@ fn assert_pinned(name: &str, generate: impl Fn(&Path)) {
         fs::write(&path, &found).unwrap();
     }
     let pinned = fs::read_to_string(&path).unwrap();
-    let changed: Vec<&str> = pinned.lines().filter(|line| !found.contains(line)).collect();
-    assert!(changed.is_empty(), "released results have changed:\n{}", changed.join("\n"));
+    let changed: Vec<&str> = found.lines().filter(|line| !pinned.contains(line)).collect();
+    assert!(changed.is_empty(), "released results have changed to:\n{}", changed.join("\n"));
     assert_eq!(found, pinned);
 }
 
