@@ -369,3 +369,17 @@ fn emptying_a_column_that_the_recipient_has_states_the_risk_with_it() {
         assert_eq!(warned.contains("with those columns"), was_delivered, "{warned}");
     }
 }
+
+#[test]
+fn a_small_cohort_keeps_most_of_its_common_ethnic_group() {
+    let cells = |at: u32| {
+        let rare = ["Asian", "Black", "Mixed", "Other"][at as usize / 10 % 4];
+        let group = if at.is_multiple_of(5) { rare } else { "White" };
+        format!("{},{}-03-{:02},{group}", sex(at), 1940 + at.pow(3) % 41, 1 + at % 28)
+    };
+    let hospital = Hospital::new();
+    hospital.deliver("a", &[table("patients.csv", "sex,birth_date,ethnicity", 0..200, cells)]);
+    let rows = hospital.rows("a/patients.csv", &[0, 3]);
+    let kept = rows.iter().filter(|row| row[1] == "White").count();
+    assert!(kept > 80, "{kept} of 160");
+}
