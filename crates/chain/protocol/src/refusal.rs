@@ -263,10 +263,10 @@ reasons! {
         /// The key in the folder.
         key: String
     } = "node.data_of_other_key",
-        "{path} was written with the key {data}, this node's key is {key}; a node with a new key \
-         begins with an empty data folder or a snapshot",
+        "{path} was written with the key {data}, this node's key is {key}; to go on with the \
+         new key, move {path}/engine away and keep everything else",
         "{path} 由密钥 {data} 写成，而本节点的密钥为 {key}；\
-         更换密钥后须以空数据文件夹或快照重新开始";
+         如要改用新密钥，请移走 {path}/engine，其余内容须保留";
     /// The data belong to another chain.
     OtherChain {
         /// The folder.
@@ -293,9 +293,10 @@ reasons! {
         path: String
     } = "node.data_damaged",
         "the node cannot resume from {path}; see its log. If the disk failed, or the folder was \
-         copied from a running node, move it away and restore a snapshot",
+         copied from a running node, move {path}/engine away, keep everything else, and restore \
+         a snapshot",
         "节点无法从 {path} 继续，原因见日志。若磁盘曾出故障，或该文件夹是在节点运行时复制的：\
-         请将其移走，并以快照重新开始";
+         请移走 {path}/engine，保留其余内容，再恢复快照";
     /// The data were written by a newer version.
     NewerData {
         /// The folder.
@@ -366,8 +367,9 @@ reasons! {
         /// The folder.
         path: String
     } = "node.not_empty",
-        "{path} holds data already: a snapshot is restored into an empty data folder",
-        "{path} 中已有数据：快照只能恢复到空的数据文件夹";
+        "{path} already holds a chain: to replace it, stop the node, move {path}/engine away, and \
+         keep everything else",
+        "{path} 中已有链数据：如要替换，请停止节点并移走 {path}/engine，其余内容须保留";
     /// No node uses the folder.
     NotRunning {
         /// The folder.

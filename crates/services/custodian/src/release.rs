@@ -134,6 +134,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.restart(job, &mut progress)?;
                 continue;
             }
+            // A hold may have been raised, or found lost, since the selection.
+            self.review_refusals()?;
+            self.check_holds(&grant, self.ledger.tip()?, &self.store.members(id, job.version)?)?;
             figures.custody = Some(custody);
             let since = Instant::now();
             if !progress.handed_in {

@@ -216,6 +216,7 @@ impl Store {
         db.execute_batch(crate::project::removals::TABLE)?;
         db.execute_batch(crate::recovery::TABLES)?;
         db.execute_batch(crate::register::TABLES)?;
+        db.execute_batch(crate::register::ANCHOR_TABLES)?;
         db.execute_batch(crate::selection::TABLES)?;
         db.execute_batch(crate::trace::TABLES)?;
         // An earlier run may have erased rows just before it ended.

@@ -33,6 +33,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub fn turn(&mut self) -> Result<Turn, CustodianError> {
         self.turn = Turn::default();
         self.reconcile_register()?;
+        self.anchor_changes()?;
         for id in self.datasets.keys().copied().collect::<Vec<_>>() {
             self.sync(id)?;
         }

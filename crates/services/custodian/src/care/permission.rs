@@ -53,6 +53,10 @@ impl<L: Ledger + Clone> CareDesk<'_, L> {
     ) -> Result<Vec<Permission>, CareError> {
         let (ledger, store) = (&self.custodian.ledger, &self.custodian.store);
         let (tip, patient) = (ledger.tip()?, identity(&scope.patient));
+        store.compare_anchors(ledger, ledger.organisation())?;
+        if !store.lost_changes()?.is_empty() {
+            return Err(CareError::failed("holds were lost: see `medveil consent holds`"));
+        }
         let others = self.other_numbers(&patient)?;
         let numbers = || std::iter::once(&*patient).chain(others.iter().map(String::as_str));
         if store.holds()?.iter().any(|hold| numbers().any(|number| hold.may_name(number))) {

@@ -216,6 +216,10 @@ impl Store {
         } else {
             write.execute("INSERT INTO extra_tie VALUES (?2, ?1, ?3)", values)?;
         }
+        // A steward's link cannot be derived again.
+        if tie.salt == UNKNOWN_SALT {
+            self.add_anchor()?;
+        }
         Ok(write.commit()?)
     }
 

@@ -17,6 +17,7 @@ use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
 use crate::ledger::Ledger;
 use crate::reason::Reason;
+use crate::register::LostChange;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
@@ -54,6 +55,9 @@ pub struct Unrecovered {
     pub lacks_decisions: bool,
     /// The number of refusals that hold releases until a steward resolves them.
     pub unresolved_refusals: usize,
+    /// The holds and steward's decisions that the ledger has anchors for, and the folder lacks.
+    #[doc(hidden)]
+    pub lost_changes: Vec<LostChange>,
 }
 
 /// The results of earlier attempts, which are too costly for every turn.
@@ -66,6 +70,9 @@ pub(crate) struct Attempts {
     pub(crate) lacks_decisions: bool,
     /// The height from which a refused batch of decisions is posted again.
     pub(crate) repost_at: u64,
+    pub(crate) lost_changes: Vec<LostChange>,
+    /// The height from which a refused anchor is posted again.
+    pub(crate) anchor_at: u64,
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -78,6 +85,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             releases,
             lacks_decisions: self.recovery.lacks_decisions,
             unresolved_refusals: self.review.unresolved(),
+            lost_changes: self.recovery.lost_changes.clone(),
         }
     }
 

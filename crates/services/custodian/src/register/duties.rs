@@ -9,7 +9,7 @@ use medveil_ledger::{Outcome, Versioned};
 
 use super::database::{Database, Person};
 use super::recorder::lock_file;
-use super::{RegisterError, View};
+use super::{Recorder, RegisterError, View};
 use crate::custodian::Custodian;
 use crate::eligibility::{Arrival, Eligibility, Forms};
 use crate::error::{CustodianError, JobError};
@@ -31,6 +31,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Posts a batch whose command has died, and notes whether the register lacks any.
     pub(crate) fn reconcile_register(&mut self) -> Result<(), CustodianError> {
+        if matches!(Database::open(&self.settings.folder), Ok(None))
+            && let Err(error) = self.restore_empty_register()
+        {
+            tracing::debug!(%error, "cannot open the consent register");
+        }
         let Ok(Some(database)) = Database::open(&self.settings.folder) else {
             self.recovery.lacks_decisions = self.posted_register()?.is_some();
             return Ok(());
@@ -58,6 +63,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         Ok(())
+    }
+
+    /// Makes a lost register again, which is complete if its batches only suspended releases.
+    fn restore_empty_register(&self) -> Result<(), RegisterError> {
+        if self.posted_register()?.is_none() {
+            return Ok(());
+        }
+        Recorder::open(&self.settings, &self.ledger, self.ledger.organisation())?
+            .adopt_suspensions()
     }
 
     /// What the forms of patients say about a use. Decisions are kept only for patients who

@@ -1,6 +1,6 @@
 //! Refusals that could not be applied. Each holds releases until a steward resolves it.
 //!
-//! They are kept in the custodian's private database, and never reach the ledger.
+//! They are kept in the custodian's private database, and the ledger gets only their anchors.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -9,6 +9,7 @@ use medveil_protocol::register::RecordedDecision;
 use rusqlite::params;
 use serde::{Deserialize, Serialize};
 
+use super::LostChange;
 use super::spelling::loose;
 use crate::store::{Store, StoreError, Tie, integer, number};
 
@@ -51,6 +52,9 @@ pub struct Hold {
     /// The id under which the refusal was given, if `patient` may be the same person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refuser: Option<String>,
+    /// The changes that a restore has lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_changes: Vec<LostChange>,
 }
 
 /// The reason for a [`Hold`].
@@ -76,6 +80,8 @@ pub enum HoldCause {
     SkippedPart,
     /// The patient may be the person who refused under another number.
     PossibleDuplicate,
+    /// The database is older than the ledger, and lacks holds or decisions about them.
+    LostChanges,
 }
 
 impl Hold {
@@ -93,6 +99,7 @@ impl Hold {
             field: None,
             possible_ids: BTreeSet::new(),
             refuser: None,
+            lost_changes: Vec::new(),
         }
     }
 
@@ -208,17 +215,28 @@ impl Store {
         if ended.is_empty() && added.is_empty() {
             return Ok(());
         }
-        self.change_holds(|db| {
-            for id in ended {
-                db.prepare_cached("DELETE FROM hold WHERE id = ?1")?.execute([id])?;
-            }
-            for hold in added {
-                let body = serde_json::to_string(hold).expect("a hold has only text and numbers");
-                db.prepare_cached("INSERT OR IGNORE INTO hold VALUES (?1, ?2, 0)")?
-                    .execute(params![hold.id, body])?;
-            }
-            Ok(())
-        })
+        let write = self.db.unchecked_transaction()?;
+        self.count_hold_change()?;
+        for id in ended {
+            write.prepare_cached("DELETE FROM hold WHERE id = ?1")?.execute([id])?;
+        }
+
+        // After a restore, the review raises its own holds again, and an ended hold only returns.
+        let mut needs_anchor = false;
+        for hold in added {
+            needs_anchor |= self.insert_hold(hold)? && !hold.is_from_review();
+        }
+        if needs_anchor {
+            self.add_anchor()?;
+        }
+        Ok(write.commit()?)
+    }
+
+    /// Returns whether the hold is new.
+    pub(super) fn insert_hold(&self, hold: &Hold) -> Result<bool, StoreError> {
+        let body = serde_json::to_string(hold).expect("a hold has only text and numbers");
+        let mut insert = self.db.prepare_cached("INSERT OR IGNORE INTO hold VALUES (?1, ?2, 0)")?;
+        Ok(insert.execute(params![hold.id, body])? > 0)
     }
 
     /// Ends the holds on a patient's faulty rows, after a new refusal of theirs was recorded.
@@ -286,15 +304,22 @@ impl Store {
         Ok(self.db.query_row(sql, [], |row| number(row, 0))?)
     }
 
+    pub(super) fn count_hold_change(&self) -> Result<(), StoreError> {
+        let sql = "INSERT INTO hold_revision VALUES (1, 1)
+                   ON CONFLICT (one) DO UPDATE SET number = number + 1";
+        self.db.execute(sql, [])?;
+        Ok(())
+    }
+
+    /// Stores a steward's decision, with its anchor.
     fn change_holds(
         &self,
         change: impl FnOnce(&rusqlite::Connection) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let write = self.db.unchecked_transaction()?;
-        let sql = "INSERT INTO hold_revision VALUES (1, 1)
-                   ON CONFLICT (one) DO UPDATE SET number = number + 1";
-        write.execute(sql, [])?;
+        self.count_hold_change()?;
         change(&write)?;
+        self.add_anchor()?;
         Ok(write.commit()?)
     }
 }

@@ -12,6 +12,7 @@
 //! No refusal is lost on the way. One that an import cannot read, or that the custodian's review
 //! cannot match to a patient, becomes a hold, which stops the releases that it may concern.
 
+mod anchor;
 mod database;
 mod duties;
 mod fhir;
@@ -32,6 +33,9 @@ mod view;
 
 use std::path::Path;
 
+#[doc(hidden)]
+pub use anchor::LostChange;
+pub(crate) use anchor::TABLES as ANCHOR_TABLES;
 pub(crate) use holds::TABLES;
 #[doc(hidden)]
 pub use holds::{Hold, HoldCause};

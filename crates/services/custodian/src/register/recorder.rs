@@ -6,7 +6,7 @@ use std::path::Path;
 
 use medveil_errors::message;
 use medveil_ledger::action::ConsentRecord;
-use medveil_ledger::state::register::Register;
+use medveil_ledger::state::register::{Permits, Register};
 use medveil_ledger::vocabulary::{Effect, Purpose};
 use medveil_ledger::{Canonical as _, Digest, OrganisationId};
 use medveil_protocol::register::{RecordedDecision, tree};
@@ -126,6 +126,7 @@ impl<'a> Recorder<'a> {
         if let Some(ConsentRecord { batch, .. }) = self.pending()? {
             return Err(LedgerError(format!("the node does not have batch {batch} yet")).into());
         }
+        self.adopt_suspensions()?;
         let last = self.database.last_batch(u64::MAX)?;
         let (batch, root, permits) = last
             .map_or((0, Digest([0; 32]), Default::default()), |last| {
@@ -145,6 +146,27 @@ impl<'a> Recorder<'a> {
             buckets: BTreeSet::new(),
             summary: Summary { batch, ..Summary::default() },
         })
+    }
+
+    /// Adds the next posted batches, as long as they have no decision. They only suspended releases,
+    /// so after a restore no import can repeat them.
+    pub(super) fn adopt_suspensions(&self) -> Result<(), RegisterError> {
+        let last = self.database.last_batch(u64::MAX)?;
+        let mut batch = last.as_ref().map_or(0, |last| last.batch);
+        let (root, permits) = match last {
+            Some(last) => (last.root, last.permits),
+            None => (self.database.root(0)?, Permits::new()),
+        };
+        while let Some(next) = version::<Register>(self.ledger, &self.hospital, batch + 1)?
+            && next.value.root == root
+        {
+            batch += 1;
+            let (permits, denied) = (permits.clone(), BTreeSet::new());
+            let action = ConsentRecord { batch, root, permits, denied, after_loss: false };
+            let sql = "INSERT INTO batch VALUES (?1, ?2)";
+            self.database.sql.execute(sql, params![integer(batch), action.encode()])?;
+        }
+        Ok(())
     }
 
     /// The first batch on the ledger, from `from` on, that has this root.
@@ -241,9 +263,12 @@ impl Batch<'_> {
             }
         }
         action.root = database.root(action.batch)?;
-        if let Some(last) = ahead.map(|posted| posted.version) {
+        if let Some(posted) = ahead {
+            let last = posted.version;
             let from = if accept_loss { last.max(action.batch) } else { action.batch };
             match recorder.find_posted(action.root, from)? {
+                // The remaining batches only suspended releases.
+                Some(batch) if posted.value.root == action.root => action.batch = batch,
                 Some(batch) => {
                     (action.batch, summary.missing_batches) = (batch, last.saturating_sub(batch))
                 }

@@ -137,6 +137,7 @@ impl Review {
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Brings the review up to date. This is cheap if no decision or dataset has changed.
     pub(crate) fn review_refusals(&mut self) -> Result<(), CustodianError> {
+        self.store.compare_anchors(&self.ledger, self.ledger.organisation())?;
         let reviewed = self.try_review();
         self.review.has_failed = reviewed.is_err();
         match reviewed {
@@ -177,6 +178,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         if self.review.has_failed {
             return held("custodian.register_incomplete");
+        }
+        // A lost hold may have named the patient, so not even their own care goes on.
+        if !self.store.lost_changes()?.is_empty() {
+            return held("custodian.unresolved_refusals");
         }
         let awaits_batch = self.review.additions.iter().any(|(id, _)| members.contains(id));
         if awaits_batch || self.is_stopped(grant, tip, members, true) {

@@ -11,6 +11,7 @@ use medveil_protocol::care::{CareSection, CareStanding, CareView, DetailRole};
 use medveil_protocol::front_desk::PaperForm;
 use serde_json::{Value, json};
 
+use crate::anchors::{back_up, import_faulty, restore, settle};
 use crate::common::{key, organisation};
 use crate::scene::{DAY_MS, particulars, permit, set, wallet};
 use crate::world::*;
@@ -186,6 +187,19 @@ fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
     hospital.form(1, "withdrawal", Purpose::Referral);
     assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
     assert_eq!(hospital.world.applied("care.open"), 1);
+}
+
+#[test]
+fn a_referral_waits_while_a_restore_may_have_lost_its_patients_withdrawal() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let backup = back_up(&hospital.world);
+    import_faulty(&hospital.world, 1);
+    restore(&hospital.world, &backup);
+    assert_eq!(hospital.open(code).unwrap_err(), CareError::Failed);
+    settle(&hospital.world);
+    hospital.open(code).unwrap();
 }
 
 #[test]

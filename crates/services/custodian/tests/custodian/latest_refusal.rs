@@ -514,7 +514,7 @@ fn a_hold_on_another_patient_leaves_a_posted_release_accessible() {
 }
 
 /// The ledger's answer to the recipient, once the custodian has nothing left to do.
-fn access_after_turns(world: &World, request: RequestId, version: u64) -> Result<(), String> {
+pub fn access_after_turns(world: &World, request: RequestId, version: u64) -> Result<(), String> {
     let mut keeper = world.keeper();
     for _ in 0..3 {
         keeper.turn().unwrap();
@@ -527,7 +527,7 @@ fn access_after_turns(world: &World, request: RequestId, version: u64) -> Result
     }
 }
 
-const HEADER: &str = "patient,decision,date,purpose\n";
+pub const HEADER: &str = "patient,decision,date,purpose\n";
 
 /// A form about health research, dated some days after the genesis.
 pub fn row(id: &str, decision: &str, days: u64) -> String {
@@ -595,15 +595,21 @@ pub fn import_files(world: &World, paths: &[&std::path::Path]) -> Result<Issues,
     let recorder =
         Recorder::open(&world.settings(), &world.book, world.book.organisation()).unwrap();
     let mut import = Import::begin(&recorder, keeper.store(), &defaults, &names).unwrap();
-    if paths.iter().any(|path| import.read(path, &job).is_err())
+    let issues = if paths.iter().any(|path| import.read(path, &job).is_err())
         || import.skipped_parts().any(|part| part.is_suspect)
         || import.has_unreadable_rows()
     {
-        return Err(import.reject().unwrap());
+        Err(import.reject().unwrap())
+    } else {
+        let summary = import.store(false).unwrap();
+        if let Some(action) = recorder.pending().unwrap() {
+            world.book.act(action.into()).unwrap();
+        }
+        Ok(import.finish(&summary).unwrap().issues)
+    };
+    let anchor = keeper.store().due_anchor(&world.book, world.book.organisation()).unwrap();
+    if let Some(anchor) = anchor {
+        world.book.act(anchor.into()).unwrap();
     }
-    let summary = import.store(false).unwrap();
-    if let Some(action) = recorder.pending().unwrap() {
-        world.book.act(action.into()).unwrap();
-    }
-    Ok(import.finish(&summary).unwrap().issues)
+    issues
 }

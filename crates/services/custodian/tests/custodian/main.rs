@@ -8,6 +8,7 @@
     reason = "these are tests"
 )]
 
+mod anchors;
 mod association;
 mod audits;
 mod buckets;

@@ -15,9 +15,11 @@ use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
 use medveil_ledger::{Canonical as _, Digest, ObjectRef, RequestId, Versioned};
 use medveil_protocol::document::{Document, DocumentKind};
 
+use crate::anchors::import_faulty;
 use crate::challenge::audited;
 use crate::common::key;
 use crate::latest_refusal::{import, record, row};
+use crate::restores::lose_folder;
 use crate::world::*;
 
 const RULES: &str = "
@@ -163,6 +165,15 @@ fn a_count_leaves_out_held_patients_and_is_refused_while_a_hold_may_be_about_any
     import(&world, "undated.csv", &format!("patient,decision,date\n{undated}")).unwrap_err();
     assert!(matches!(count(&world, &everyone), Feasibility::Below(_) | Feasibility::About(..=20)));
     record(&world, &row("X9999", "withdrawal", 0));
+    let Feasibility::Refused(obstacle, _) = count(&world, &everyone) else { panic!("counted") };
+    assert_eq!(obstacle.name, "custodian.unresolved_refusals");
+}
+
+#[test]
+fn a_count_is_refused_while_a_restore_has_lost_a_hold() {
+    let (world, everyone) = (hospital(""), criteria(&["n > 0"]));
+    import_faulty(&world, 2);
+    lose_folder(&world);
     let Feasibility::Refused(obstacle, _) = count(&world, &everyone) else { panic!("counted") };
     assert_eq!(obstacle.name, "custodian.unresolved_refusals");
 }
