@@ -153,6 +153,7 @@ kinds! {
     "job.failed" "a job ended without an answer" "联合计算结束且无结果";
     "audit.challenged" "rows of a release were challenged" "发布受到质询";
     "audit.answered" "a challenge was answered" "质询已答复";
+    "audit.opened" "an auditor was given access to raw rows" "已向审计方开启原始记录";
     "audit.decided" "there is a verdict on a challenge" "质询已有结论";
     "destruction.ordered" "a destruction was ordered" "已下令销毁";
     "destruction.attested" "an organisation attested a destruction" "已证明销毁";

@@ -70,6 +70,7 @@ pub const CATALOGUE: &[&[Reason]] = &[
     crate::state::export::ExportRefusal::ALL,
     crate::state::job::JobRefusal::ALL,
     crate::state::challenge::ChallengeRefusal::ALL,
+    crate::state::opening_quota::QuotaRefusal::ALL,
     crate::state::destruction::DestructionRefusal::ALL,
     crate::state::incident::IncidentRefusal::ALL,
     crate::state::custody::CustodyRefusal::ALL,

@@ -12,6 +12,8 @@ use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record;
 use crate::state::challenge::{Challenge, ChallengeRefusal};
 use crate::state::key::Key;
+use crate::state::opening_quota::{QUOTA_RULES, ROWS_PER_DRAW};
+use crate::state::request::Subject;
 use crate::transaction::Body;
 
 /// Commits the owner of a release to the sealed openings that it sends to the auditor. Neither of
@@ -19,6 +21,8 @@ use crate::transaction::Body;
 ///
 /// # Rules
 /// > CHA-2: the owner answers once, within 10,000 heights, with the digest of the sealed openings.
+/// >
+/// > CHA-6: from rules 5, an answer is recorded as the auditor's access to the dataset's rows.
 ///
 /// See `docs/spec/audit.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -43,7 +47,7 @@ impl Execute for AuditAnswer {
             key: KeyUse::Everyday,
             while_frozen: false,
         },
-        rules: &["CHA-2"],
+        rules: &["CHA-2", "CHA-6"],
     };
 
     fn verify(&self, _: ChainId) -> Result<(), Halt> {
@@ -76,10 +80,36 @@ impl Execute for AuditAnswer {
             ObjectRef::challenge(self.challenge),
             vec![fact("openings", self.openings)],
         );
+        if call.parameters.rules >= QUOTA_RULES {
+            record_access(call, self.challenge, &challenge)?;
+        }
         Ok(())
     }
 
     fn reads(&self, _: &Body, keys: &mut Vec<Key>) {
         keys.push(Challenge::head_key(&self.challenge));
     }
+}
+
+/// CHA-6: the owner signs the answer, so the facts say who sees the rows.
+fn record_access(
+    call: &mut Call<'_, '_>,
+    id: ChallengeId,
+    challenge: &Challenge,
+) -> Result<(), Halt> {
+    let release = call.state.release(&challenge.release)?.value;
+    let request = call.state.request(&release.request)?.value;
+    let mut facts = vec![
+        fact("viewer", challenge.auditor),
+        fact("member", challenge.organisation),
+        fact("dataset", release.dataset),
+        fact("release", challenge.release),
+        fact("version", challenge.version),
+        fact("rows", u64::from(challenge.rows) * ROWS_PER_DRAW),
+    ];
+    if let Subject::Patient { patient, .. } = request.ask.subject {
+        facts.push(fact("patient", patient));
+    }
+    call.emit("audit.opened", ObjectRef::challenge(id), facts);
+    Ok(())
 }

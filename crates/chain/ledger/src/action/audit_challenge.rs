@@ -10,10 +10,12 @@ use crate::call::{Call, Halt};
 use crate::id::{ChainId, ChallengeId, Digest, ObjectRef, ReleaseId};
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
-use crate::state::Record;
 use crate::state::challenge::{ANSWER_HEIGHTS, Challenge, ChallengeRefusal, MAX_ROWS};
+use crate::state::dataset::Dataset;
 use crate::state::key::Key;
+use crate::state::opening_quota::QUOTA_RULES;
 use crate::state::release::Release;
+use crate::state::{Missing, Record, State, Versioned};
 use crate::transaction::Body;
 
 /// Requires the owner to open rows of a release's source for the auditor only. The transaction's
@@ -23,6 +25,9 @@ use crate::transaction::Body;
 /// > CHA-1: a regulator or an organisation of the contract's committee challenges the latest
 /// > version of a release; 1 to 10,000 rows follow from the transaction's digest, and are opened to
 /// > the one-time key that it names.
+/// >
+/// > CHA-5: from rules 5, a challenge is reduced to its share of the dataset's yearly quota, and is
+/// > refused if nothing is left.
 ///
 /// See `docs/spec/audit.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -50,7 +55,7 @@ impl Execute for AuditChallenge {
             key: KeyUse::Everyday,
             while_frozen: false,
         },
-        rules: &["CHA-1"],
+        rules: &["CHA-1", "CHA-5"],
     };
 
     fn verify(&self, _: ChainId) -> Result<(), Halt> {
@@ -78,6 +83,16 @@ impl Execute for AuditChallenge {
                 return Err(ChallengeRefusal::NotAuditor { organisation }.into());
             }
         }
+
+        let (mut rows, mut quota_facts) = (self.rows, Vec::new());
+        if call.parameters.rules >= QUOTA_RULES {
+            let records = source_records(call.state, &release.value)?;
+            let dataset = release.value.dataset;
+            let allotted = call.state.allot_draws(dataset, records, call.caller.role, rows)?;
+            quota_facts = vec![fact("asked", rows), fact("left", allotted.left)];
+            rows = allotted.draws;
+        }
+
         let id = ChallengeId(call.transaction.0);
         let due = call.height().saturating_add(ANSWER_HEIGHTS);
         let challenge = Challenge {
@@ -86,7 +101,7 @@ impl Execute for AuditChallenge {
             owner: release.value.organisation,
             auditor: call.caller.id,
             organisation,
-            rows: self.rows,
+            rows,
             reader: self.reader,
             seed: call.transaction,
             due,
@@ -94,21 +109,29 @@ impl Execute for AuditChallenge {
             verdict: None,
         };
         call.state.create(&id, challenge);
-        call.emit(
-            "audit.challenged",
-            ObjectRef::challenge(id),
-            vec![
-                fact("release", self.release),
-                fact("version", version),
-                fact("owner", release.value.organisation),
-                fact("rows", self.rows),
-                fact("due", due),
-            ],
-        );
+        let mut facts = vec![
+            fact("release", self.release),
+            fact("version", version),
+            fact("owner", release.value.organisation),
+            fact("rows", rows),
+            fact("due", due),
+        ];
+        facts.extend(quota_facts);
+        call.emit("audit.challenged", ObjectRef::challenge(id), facts);
         Ok(())
     }
 
     fn reads(&self, _: &Body, keys: &mut Vec<Key>) {
         keys.push(Release::head_key(&self.release));
     }
+}
+
+/// The number of records in the version of the dataset that a release was made of.
+fn source_records(state: &State<'_>, release: &Release) -> Result<u64, Missing> {
+    let (dataset, version) = (&release.dataset, release.figures.dataset_version);
+    let source = match state.latest::<Dataset>(dataset)? {
+        Some(latest) if latest.version == version => Some(latest),
+        _ => state.read::<Versioned<Dataset>>(&Dataset::version_key(dataset, version))?,
+    };
+    Ok(source.map_or(0, |source| source.value.fingerprint.count))
 }

@@ -182,7 +182,7 @@ impl Regime {
 }
 
 /// The year of a time in UTC+8.
-fn year_in_beijing(time_ms: u64) -> u64 {
+pub(crate) fn year_in_beijing(time_ms: u64) -> u64 {
     let days = time_ms.saturating_add(8 * 3_600_000) / DAY_MS;
     // The calendar repeats after 400 years, which are 146,097 days.
     let (mut year, mut days) = (1970 + days / 146_097 * 400, days % 146_097);

@@ -36,6 +36,8 @@ pub mod job;
 pub(crate) mod job_review;
 pub mod key;
 pub mod offer;
+#[doc(hidden)]
+pub mod opening_quota;
 pub mod organisation;
 pub mod parameters;
 pub mod patient;

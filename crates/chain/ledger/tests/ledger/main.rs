@@ -22,6 +22,7 @@ mod governance;
 mod history;
 mod jobs;
 mod life;
+mod opening_quota;
 mod patients;
 mod payments;
 mod policies;
