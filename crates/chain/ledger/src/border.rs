@@ -4,15 +4,15 @@
 //! a threshold without the papers for it is refused whole. A request is checked with the smallest
 //! cohort that it can get, so that nobody prepares a release that could never leave.
 
-use borsh::{BorshDeserialize, BorshSerialize};
-
+use crate::action::ExportDeclare;
 use crate::call::{Call, Halt};
 use crate::encoding::Canonical;
-use crate::id::{DatasetId, ObjectRef, OrganisationId, ReleaseId};
+use crate::id::{DatasetId, Digest, ObjectRef, OrganisationId, ReleaseId};
 use crate::refusal::fact;
 use crate::state::dataset::Dataset;
-use crate::state::export::{ExportRefusal, Filing, Outflow, Regime, Review, Route};
-use crate::state::key::{self, Domain};
+use crate::state::destruction::HOLDER_RULES;
+use crate::state::export::{Departure, ExportRefusal, Filing, Outflow, Regime, Review, Route};
+use crate::state::key::{self, Domain, Key};
 use crate::state::release::Release;
 use crate::state::request::Ask;
 use crate::state::{Record, State, Versioned};
@@ -25,15 +25,6 @@ pub(crate) struct Crossing<'a> {
     recipient: OrganisationId,
     terms: &'a Terms,
     datasets: &'a [(DatasetId, Versioned<Dataset>)],
-}
-
-/// The last version of a release that has left.
-#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
-struct Departure {
-    year: u64,
-    version: u64,
-    /// Whether every version up to this one has left in this year.
-    unbroken: bool,
 }
 
 impl<'a> Crossing<'a> {
@@ -66,7 +57,7 @@ impl<'a> Crossing<'a> {
         Ok(())
     }
 
-    /// EXP-4 to EXP-6: lets a version of a release leave, and counts its patients.
+    /// EXP-4 to EXP-7: lets a version of a release leave, and counts its patients.
     pub(crate) fn send(
         &self,
         call: &mut Call<'_, '_>,
@@ -74,7 +65,7 @@ impl<'a> Crossing<'a> {
         version: u64,
         release: &Release,
     ) -> Result<(), Halt> {
-        let (exporter, key) = (release.organisation, key::plain(Domain::Departure, &id));
+        let (exporter, key) = (release.organisation, Departure::last_key(&id));
         let filing = Filing::head_key(&Filing::id(exporter, self.recipient));
         call.state.request_keys([filing, Outflow::head_key(&exporter), key])?;
         let year = Outflow::default().at(call.now_ms()).year;
@@ -87,7 +78,17 @@ impl<'a> Crossing<'a> {
             }
             _ => (false, version == 1),
         };
-        let persons = if is_counted { 0 } else { release.figures.patients };
+        let mut persons = if is_counted { 0 } else { release.figures.patients };
+        if let Some(last) = last.filter(|last| last.version != version)
+            && call.parameters.rules >= HOLDER_RULES
+        {
+            let declared = declared(call.state, (id, version), release, last)?;
+            persons = persons.min(declared.unwrap_or(persons));
+            // The owner's next declaration needs all versions that have left.
+            let before = call.state.latest::<Departure>(&id)?.map_or(0, |before| before.version);
+            call.state.append_version(&id, before, last);
+        }
+
         let found = self.datasets.iter().find(|(id, _)| *id == release.dataset);
         let (dataset, record) = found.expect("a release is of a dataset of its request");
         let (count, route) = self.admit(call.state, *dataset, &record.value, persons)?;
@@ -153,4 +154,23 @@ impl<'a> Crossing<'a> {
         self.terms.classes.iter().any(|class| *class != DataClass::Demographics)
             || dataset.fingerprint.level.number() > 3
     }
+}
+
+/// The key of the [`ExportDeclare`] about a version of a release.
+pub(crate) fn declaration_key(release: ReleaseId, version: u64) -> Key {
+    let id = Digest::of("medveil/export-declaration/1", &[&release.0, &version.to_be_bytes()]);
+    key::plain(Domain::Departure, &id).in_table(1)
+}
+
+/// EXP-7: the new persons of a version that leaves after `last`, if its owner has declared them.
+fn declared(
+    state: &State<'_>,
+    (id, version): (ReleaseId, u64),
+    release: &Release,
+    last: Departure,
+) -> Result<Option<u64>, Halt> {
+    let found = state.read::<ExportDeclare>(&declaration_key(id, version))?;
+    let found = found.filter(|found| (found.root, found.year) == (release.figures.root, last.year));
+    let follows_last = last.version + 1 == version;
+    Ok(found.map(|found| if follows_last { found.persons_after_present } else { found.persons }))
 }

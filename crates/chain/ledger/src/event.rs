@@ -137,6 +137,8 @@ kinds! {
     "export.rule-set" "the cross-border transfer rule was set" "已设定数据出境规则";
     "export.filed" "a cross-border filing was submitted" "已提交出境材料";
     "export.reviewed" "a cross-border filing was confirmed or revoked" "出境材料已确认或撤销";
+    "export.declared"
+        "an owner declared the new persons of a delivery abroad" "数据方已申报出境交付的新增人数";
     "export.counted" "data have left the country" "数据已出境并计数";
     "job.submitted" "a federated query was submitted" "已提交联合计算任务";
     "job.key-ordered" "the members make a key for a job" "成员开始为联合计算任务生成密钥";
@@ -157,6 +159,8 @@ kinds! {
     "audit.decided" "there is a verdict on a challenge" "质询已有结论";
     "destruction.ordered" "a destruction was ordered" "已下令销毁";
     "destruction.attested" "an organisation attested a destruction" "已证明销毁";
+    "destruction.node-attested"
+        "a recipient's node destroyed its own copy" "接收方节点已销毁自身副本";
     "incident.opened" "an incident was reported" "事件已立案并定责";
     "incident.notified" "a hospital notified its patients of an incident" "医院已向患者通知事件";
     "custody.retired"

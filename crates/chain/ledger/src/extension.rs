@@ -19,13 +19,14 @@ use crate::transaction::Body;
 const ENVELOPE: u8 = u8::MAX;
 
 macro_rules! extensions {
-    ($($action:ident;)*) => {
+    ($($(#[$attribute:meta])* $action:ident;)*) => {
         /// An extension action.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Extension {
             $(
                 #[doc = concat!("See [`action::", stringify!($action), "`].")]
+                $(#[$attribute])*
                 $action(action::$action),
             )*
         }
@@ -111,6 +112,8 @@ extensions! {
     CareOpen;
     ContractAllowSummaries;
     DatasetUpdate;
+    #[doc(hidden)] DeletionOrder;
+    #[doc(hidden)] ExportDeclare;
 }
 
 /// The registration of the action that an envelope names.

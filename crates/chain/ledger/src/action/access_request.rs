@@ -19,7 +19,7 @@ use crate::state::Record;
 use crate::state::access::{Access, AccessRefusal};
 use crate::state::coverage::Withdrawals;
 use crate::state::custody::{Custody, CustodyRefusal, KeyRequest, OneTimeKeys, check_keys};
-use crate::state::destruction::Destruction;
+use crate::state::destruction::{Destruction, HOLDER_RULES};
 use crate::state::key::Key;
 use crate::state::release::Release;
 use crate::state::request::{Obligations, Subject};
@@ -80,8 +80,13 @@ impl Execute for AccessRequest {
             return Err(AccessRefusal::Superseded { version, latest }.into());
         }
         let release = release.value;
-        check_usable(call.state, self.release, Some(&release))?;
         let request = call.state.request(&release.request)?.value;
+        // The end of a sandbox brings an order of destruction, whose cause cannot name it.
+        if call.parameters.rules >= HOLDER_RULES {
+            let terms = call.state.contract(&request.ask.contract)?.value.terms;
+            call.state.check_sandbox(&request.ask.contract, &terms, request.organisation)?;
+        }
+        check_usable(call.state, self.release, Some(&release))?;
         if !call.may_use(release.request, &request)? {
             return Err(AccessRefusal::NotYours { account: request.requester }.into());
         }

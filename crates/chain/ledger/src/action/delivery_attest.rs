@@ -8,8 +8,9 @@ use crate::Text;
 use crate::call::{Call, Halt};
 use crate::id::{ChainId, ObjectRef, ReleaseId};
 use crate::refusal::fact;
-use crate::role::{Authority, Capacity, KeyUse, Role};
+use crate::role::{Authority, AuthorityRefusal, Capacity, KeyUse, Role};
 use crate::state::Record as _;
+use crate::state::destruction::HOLDER_RULES;
 use crate::state::project::{Deliveries, ProjectRefusal};
 use crate::state::release::Release;
 
@@ -18,7 +19,7 @@ use crate::state::release::Release;
 ///
 /// # Rules
 /// > PRJ-6: the team attests all deletions up to a delivery, also after the project has ended.
-/// > The attestation says whether it was in time.
+/// > The attestation says whether it was in time. From rules 5 on, a node cannot give it.
 ///
 /// See `docs/spec/contracts.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -52,6 +53,12 @@ impl Execute for DeliveryAttest {
     }
 
     fn execute(&self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
+        let capacity = call.caller.account.capacity;
+        if capacity == Capacity::Custodian && call.parameters.rules >= HOLDER_RULES {
+            let allowed = "administrator, staff".to_owned();
+            return Err(AuthorityRefusal::Capacity { capacity, allowed }.into());
+        }
+
         let Self { release: id, number } = *self;
         call.state.request_keys([Release::head_key(&id), Deliveries::head_key(&id)])?;
         let release = call.state.release(&id)?;
@@ -61,7 +68,8 @@ impl Execute for DeliveryAttest {
         }
         let nothing = || ProjectRefusal::NothingToAttest { number };
         let mut found = call.state.latest::<Deliveries>(&id)?.ok_or_else(nothing)?;
-        if number > release.version {
+        // PRJ-7: a deletion may be ordered ahead of its delivery.
+        if number > release.version && !found.value.deletions.contains_key(&number) {
             let (described, posted) = (found.value.number, release.version);
             return Err(ProjectRefusal::Number { number, described, posted }.into());
         }

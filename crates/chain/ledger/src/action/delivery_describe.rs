@@ -1,12 +1,14 @@
 //! `delivery.describe`: says what a delivery has changed.
 
+use std::collections::BTreeMap;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
 use super::{ActionSpec, Execute};
 use crate::Text;
 use crate::call::{Call, Halt};
-use crate::id::{ChainId, ObjectRef, ReleaseId};
+use crate::id::{ChainId, ObjectRef, ReleaseId, RequestId};
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record as _;
@@ -82,27 +84,44 @@ impl Execute for DeliveryDescribe {
         ];
         call.emit("delivery.described", object, facts);
         if patients.withdrawn > 0 {
-            let request = call.state.request(&project)?.value;
-            let terms = call.state.contract(&request.ask.contract)?.value.terms;
-            let mut due_ms = call.now_ms().saturating_add(terms.term.destroy_ms);
-            if deletions.len() >= MAX_DELETIONS {
-                due_ms = deletions.pop_last().map_or(due_ms, |(_, earlier_ms)| earlier_ms);
-            }
-            deletions.insert(number, due_ms);
-            let facts = vec![
-                fact("request", project),
-                fact("version", number),
-                fact("member", request.organisation),
-                fact("patients", patients.withdrawn),
-                fact("due_ms", due_ms),
-            ];
-            call.emit("deletion.ordered", object, facts);
+            call.order_deletion((id, number), project, patients.withdrawn, &mut deletions)?;
         }
         call.state.append_version(
             &id,
             version,
             Deliveries { number, patients, risk_ppm, deletions },
         );
+        Ok(())
+    }
+}
+
+impl Call<'_, '_> {
+    /// PRJ-5, PRJ-7: adds the deletion of a delivery to the open ones of its release.
+    pub(super) fn order_deletion(
+        &mut self,
+        (release, number): (ReleaseId, u64),
+        project: RequestId,
+        patients: u64,
+        deletions: &mut BTreeMap<u64, u64>,
+    ) -> Result<(), Halt> {
+        let request = self.state.request(&project)?.value;
+        let terms = self.state.contract(&request.ask.contract)?.value.terms;
+        let mut due_ms = self.now_ms().saturating_add(terms.term.destroy_ms);
+        if let Some(earlier_ms) = deletions.get(&number) {
+            due_ms = *earlier_ms;
+        } else if deletions.len() >= MAX_DELETIONS {
+            due_ms = deletions.pop_last().map_or(due_ms, |(_, earlier_ms)| earlier_ms);
+        }
+        deletions.insert(number, due_ms);
+
+        let facts = vec![
+            fact("request", project),
+            fact("version", number),
+            fact("member", request.organisation),
+            fact("patients", patients),
+            fact("due_ms", due_ms),
+        ];
+        self.emit("deletion.ordered", ObjectRef::release(release), facts);
         Ok(())
     }
 }

@@ -42,10 +42,14 @@ pub mod custody_retire;
 pub mod dataset_register;
 #[doc(hidden)]
 pub mod dataset_update;
+#[doc(hidden)]
+pub mod deletion_order;
 pub mod delivery_attest;
 pub mod delivery_describe;
 pub mod destruction_attest;
 pub mod destruction_order;
+#[doc(hidden)]
+pub mod export_declare;
 pub mod export_file;
 pub mod export_review;
 pub mod export_set_rule;
@@ -132,10 +136,14 @@ pub use custody_retire::CustodyRetire;
 pub use dataset_register::DatasetRegister;
 #[doc(hidden)]
 pub use dataset_update::DatasetUpdate;
+#[doc(hidden)]
+pub use deletion_order::DeletionOrder;
 pub use delivery_attest::DeliveryAttest;
 pub use delivery_describe::DeliveryDescribe;
 pub use destruction_attest::DestructionAttest;
 pub use destruction_order::DestructionOrder;
+#[doc(hidden)]
+pub use export_declare::ExportDeclare;
 pub use export_file::ExportFile;
 pub use export_review::ExportReview;
 pub use export_set_rule::ExportSetRule;
@@ -220,7 +228,8 @@ impl ActionSpec {
             ..200 => 1,
             200..300 => 2,
             300..400 => 3,
-            400.. => 4,
+            400..500 => 4,
+            500.. => 5,
         }
     }
 }

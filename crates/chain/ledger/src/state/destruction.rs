@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Missing, Record, State};
-use crate::id::{ObjectRef, OrganisationId};
+use crate::id::{ObjectRef, OrganisationId, ReleaseId};
 use crate::refusal::refusals;
 use crate::role::vocabulary;
 
@@ -23,6 +23,20 @@ pub struct Destruction {
     pub due_ms: u64,
     /// The organisations that have attested the destruction, with the heights.
     pub attested: BTreeMap<OrganisationId, u64>,
+}
+
+/// The first edition of the rules in which only a person attests for a release's recipient.
+#[doc(hidden)]
+pub const HOLDER_RULES: u64 = 5;
+
+/// The attestations of a release's recipient since [`HOLDER_RULES`], with their heights.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct RecipientAttestations {
+    /// That of its node, which covers only the node's own copy.
+    pub node: Option<u64>,
+    /// That of a person, which covers all copies.
+    pub person: Option<u64>,
 }
 
 vocabulary! {
@@ -44,6 +58,12 @@ vocabulary! {
 impl Record for Destruction {
     const DOMAIN: Domain = Domain::Destruction;
     type Id = ObjectRef;
+}
+
+impl Record for RecipientAttestations {
+    const DOMAIN: Domain = Domain::Destruction;
+    const TABLE: u8 = 1;
+    type Id = ReleaseId;
 }
 
 refusals! {

@@ -7,9 +7,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
 use super::Record;
-use super::key::Domain;
+use super::key::{self, Domain, Key};
 use crate::bounded::BoundedSet;
-use crate::id::{DatasetId, Digest, OrganisationId};
+use crate::id::{DatasetId, Digest, OrganisationId, ReleaseId};
 use crate::refusal::refusals;
 use crate::role::vocabulary;
 
@@ -159,6 +159,33 @@ impl Outflow {
     pub fn at(self, now_ms: u64) -> Self {
         let year = year_in_beijing(now_ms);
         if self.year == year { self } else { Outflow { year, ordinary: 0, sensitive: 0 } }
+    }
+}
+
+/// A version of a release that has left the country.
+///
+/// The last one is under [`Departure::last_key`]. Since rules 5, those before it in the same year
+/// become the versions of this record.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Departure {
+    /// The year, in Beijing.
+    pub year: u64,
+    /// The version of the release.
+    pub version: u64,
+    /// Whether every version up to this one has left in this year.
+    pub unbroken: bool,
+}
+
+impl Record for Departure {
+    const DOMAIN: Domain = Domain::Departure;
+    type Id = ReleaseId;
+}
+
+impl Departure {
+    /// The key of a release's last departure.
+    pub fn last_key(release: &ReleaseId) -> Key {
+        key::plain(Domain::Departure, release)
     }
 }
 

@@ -99,7 +99,7 @@ pub enum Domain {
     Filing = 68,
     /// [`Outflow`](super::export::Outflow).
     Outflow = 69,
-    /// Releases that have left the country (plain).
+    /// Versions of releases that have left the country, and their owners' declarations.
     Departure = 70,
     /// [`Exposure`](super::exposure::Exposure).
     Exposure = 24,

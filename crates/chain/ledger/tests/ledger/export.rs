@@ -166,3 +166,49 @@ fn critical_operators_and_important_data_always_need_an_assessment() {
     let laxer = ExportSetRule { version: 4, regime: Regime { thresholds, ..law() } };
     assert_eq!(market.refused(REGULATOR, laxer), "export.threshold");
 }
+
+#[test]
+fn a_later_version_counts_only_the_persons_that_its_owner_has_declared() {
+    let mut market = border(DataClass::Observations);
+    market.chain.adopt_newest_rules();
+    market.confirmed(ABROAD, Route::StandardContract);
+    let (request, release) = market.prepared(ABROAD, 100);
+    let root = figures(&market.chain).root;
+    let declare = |version, persons, persons_after_present| ExportDeclare {
+        release,
+        version,
+        root,
+        year: 2026,
+        persons,
+        persons_after_present,
+    };
+    assert_eq!(market.refused(ABROAD, declare(2, 0, 0)), "release.not_owner");
+    assert_eq!(market.refused(1, declare(3, 0, 0)), "release.version");
+
+    // The first version is fetched after the declaration about the second.
+    market.apply(1, declare(2, 110, 10));
+    market.chain.access(ABROAD, release, 1);
+    market.version(request, 2, 110, 10);
+    market.chain.access(ABROAD, release, 2);
+    assert_eq!(market.count(), (2026, 0, 110));
+
+    // The third is skipped, and the fourth is counted once.
+    market.version(request, 3, 120, 10);
+    market.apply(1, declare(4, 9, 0));
+    market.version(request, 4, 119, 0);
+    market.chain.access(ABROAD, release, 4);
+    market.chain.access(ABROAD, release, 4);
+    assert_eq!(market.count(), (2026, 0, 119));
+
+    // A declaration about other files, or another year, lowers nothing.
+    market.apply(1, ExportDeclare { root: Digest([1; 32]), ..declare(5, 0, 0) });
+    market.version(request, 5, 130, 11);
+    market.chain.access(ABROAD, release, 5);
+    assert_eq!(market.count(), (2026, 0, 249));
+    market.apply(1, declare(6, 0, 0));
+    market.chain.wait_ms(365 * DAY_MS);
+    market.chain.access(ABROAD, release, 5);
+    market.version(request, 6, 140, 10);
+    market.chain.access(ABROAD, release, 6);
+    assert_eq!(market.count(), (2027, 0, 270));
+}

@@ -3,6 +3,8 @@
 use medveil_ledger::action::*;
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
+use medveil_ledger::state::incident::IncidentCause;
 use medveil_ledger::state::project::{Deliveries, PatientChanges, Project};
 use medveil_ledger::state::request::RequestStatus;
 use medveil_ledger::terms::{Approvals, ReleaseModel, Terms};
@@ -136,6 +138,74 @@ fn a_withdrawal_orders_a_deletion_that_stays_open_until_it_is_attested() {
     chain.wait_ms(200 * DAY_MS);
     chain.apply_action(&key(RESEARCHER), attest(3));
     assert_eq!(chain.events.last().unwrap().fact("in_time"), Some(&false.into()));
+}
+
+/// Gives the recipient a node's account with the key of this number.
+fn node(chain: &mut Chain, number: u8) -> AccountId {
+    let create = AccountCreate { key: key(number).public(), capacity: Capacity::Custodian };
+    chain.apply_action(&key(RESEARCHER), create);
+    chain.account(&key(number))
+}
+
+#[test]
+fn a_deletion_is_ordered_ahead_of_its_delivery_and_attested_by_a_person() {
+    let mut scene = project_with(|_| {});
+    let (release, project) = (scene.release, scene.request);
+    let order = |number| DeletionOrder { release, number, patients: 1 };
+    let attest = |number| DeliveryAttest { release, number };
+    let open = |chain: &Chain| chain.latest::<Deliveries>(&release).unwrap().value.deletions;
+    let chain = &mut scene.chain;
+    assert_eq!(chain.refused(&key(RESEARCHER), order(2)).name, "release.not_owner");
+    assert_eq!(chain.refused(&key(1), order(1)).name, "project.number");
+    chain.apply_action(&key(1), order(2));
+    let first = open(chain);
+    chain.apply_action(&key(1), order(2));
+    assert_eq!(open(chain), first, "a second order keeps the deadline");
+
+    let team = set([node(chain, 30)]);
+    chain.apply_action(&key(RESEARCHER), ProjectSetTeam { project, team });
+    assert_eq!(chain.refused(&key(30), attest(2)).name, "authority.capacity");
+    assert_eq!(chain.refused(&key(RESEARCHER), attest(1)).name, "project.nothing_to_attest");
+    assert_eq!(chain.refused(&key(RESEARCHER), attest(3)).name, "project.number");
+    chain.apply_action(&key(RESEARCHER), attest(2));
+    assert!(open(chain).is_empty());
+}
+
+#[test]
+fn a_recipient_s_node_attests_only_its_own_copy() {
+    let mut scene = project_with(|_| {});
+    let (object, chain) = (ObjectRef::release(scene.release), &mut scene.chain);
+    let attest = DestructionAttest { object };
+    node(chain, 30);
+    chain.apply_action(&key(1), DestructionOrder { object, cause: DestructionCause::Owner });
+    chain.apply_action(&key(30), attest.clone());
+    assert_eq!(chain.last_kinds(1), ["destruction.node-attested"]);
+    assert_eq!(chain.refused(&key(30), attest.clone()).name, "destruction.attested");
+    assert!(chain.latest::<Destruction>(&object).unwrap().value.attested.is_empty());
+
+    chain.wait_ms(8 * DAY_MS);
+    let overdue =
+        IncidentReport { cause: IncidentCause::NotDestroyed, object, details: Digest([1; 32]) };
+    chain.apply_action(&key(6), overdue.clone());
+    chain.apply_action(&key(RESEARCHER), attest.clone());
+    assert_eq!(chain.refused(&key(RESEARCHER), attest).name, "destruction.attested");
+    assert_eq!(chain.refused(&key(6), overdue).name, "incident.unfounded");
+}
+
+#[test]
+fn after_the_vote_a_person_attests_what_a_node_attested_under_earlier_rules() {
+    let mut scene = granted().released();
+    let (object, chain) = (ObjectRef::release(scene.release), &mut scene.chain);
+    let attest = DestructionAttest { object };
+    node(chain, 30);
+    chain.apply_action(&key(1), DestructionOrder { object, cause: DestructionCause::Owner });
+    chain.apply_action(&key(30), attest.clone());
+    assert_eq!(chain.refused(&key(RESEARCHER), attest.clone()).name, "destruction.attested");
+
+    chain.adopt_newest_rules();
+    chain.apply_action(&key(RESEARCHER), attest);
+    let order = chain.latest::<Destruction>(&object).unwrap().value;
+    assert!(order.attested.values().eq([&chain.height]));
 }
 
 #[test]
