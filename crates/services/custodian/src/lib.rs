@@ -76,6 +76,7 @@
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
 //! | `proven_file` | their Merkle proofs |
+//! | `exclusions`, `proven_consents` | the evidence in place of rows that are withheld |
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
 //! | [`preview`] | what a request would get, for the steward and the committee |
@@ -105,6 +106,7 @@ mod destroy;
 mod durable;
 mod eligibility;
 mod error;
+mod exclusions;
 mod exports;
 mod failed_grants;
 mod fhir_source;
@@ -136,6 +138,7 @@ mod profile;
 mod progress;
 #[doc(hidden)]
 pub mod project;
+mod proven_consents;
 mod proven_file;
 mod prune;
 mod reason;

@@ -9,6 +9,7 @@
 //!                           each: record, proof · the row it was made of: raw record, proof
 //!
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
+//!  for a row that must not leave: only its number, its fate and the ground for withholding it
 //!  if the plan links: for each released patient, who it is and the members' proven answers
 //!  if a drawn patient keeps the pseudonym of an earlier identity: that identity
 //!  if the release was made with a list of known people: that list
@@ -35,6 +36,7 @@ use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
 
 use crate::amendments::Amendments;
+use crate::exclusions::Exclusions;
 use crate::linkage::pins::Pins;
 use crate::register::OpenedRegister;
 use crate::selection::evidence::Evidence;
@@ -51,6 +53,11 @@ pub struct OpenedRecord {
     pub record: Vec<u8>,
     /// The hashes that prove it, from the leaf upwards.
     pub path: Vec<Hash>,
+}
+
+impl OpenedRecord {
+    /// What stands in place of a record that is withheld.
+    pub(crate) const WITHHELD: Self = Self { record: Vec::new(), path: Vec::new() };
 }
 
 /// A file of the source or of the release.
@@ -74,7 +81,7 @@ pub struct OpenedFile {
 pub struct OpenedRow {
     /// Its number over all files, from 0.
     pub row: u64,
-    /// The record.
+    /// The record. It is empty if the row is withheld, like the released record and the handle.
     pub raw: OpenedRecord,
     /// The handle and salt of its patient, if it has one.
     pub tie: Option<(AccountId, Digest)>,
@@ -191,8 +198,13 @@ const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
 const LOOKUPS: &[u8; 32] = b"medveil/openings/run-lookups/1\n\n";
 const PARENTS: &[u8; 32] = b"medveil/openings/parent-rows/1\n\n";
 
-/// The mark before pinned identities, which precede all else.
+/// The mark before pinned identities, which precede all of these.
 const PINS: &[u8; 32] = b"medveil/openings/pinned-links/1\n";
+
+/// The mark before exclusions, which precede all else. It also stands before the sealed bytes, and
+/// gives them another [`digest`]. An earlier version then gives no verdict on such an answer. It
+/// would otherwise fail to read it, and convict an honest owner.
+const EXCLUSIONS: &[u8; 32] = b"medveil/openings/withheld-row/1\n";
 
 /// A row through which rows of another table reach their patient.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -213,6 +225,7 @@ impl Drop for OpenedParent {
 /// What is sealed together with [`Openings`].
 #[derive(Default)]
 pub(crate) struct Attachments {
+    pub(crate) exclusions: Option<Exclusions>,
     pub(crate) pins: Pins,
     pub(crate) lookups: Lookups,
     pub(crate) parents: Vec<OpenedParent>,
@@ -297,7 +310,9 @@ impl Openings {
     ) -> Result<Vec<u8>, BadSealKey> {
         let text = self.encode_with(attachments);
         let sealed = Sealed::seal(&SealKey(reader.0), PURPOSE, &self.challenge.0, &text, rng)?;
-        Ok(borsh::to_vec(&sealed).expect("writing into memory does not fail"))
+        let mut bytes = attachments.exclusions.as_ref().map_or(Vec::new(), |_| EXCLUSIONS.to_vec());
+        borsh::to_writer(&mut bytes, &sealed).expect("writing into memory does not fail");
+        Ok(bytes)
     }
 
     /// The digest of the unsealed openings. It stays private, since short openings could be guessed
@@ -325,9 +340,11 @@ impl Openings {
         challenge: ChallengeId,
         secret: &OneTimeSecret,
     ) -> Result<(Self, Attachments), OpenError> {
+        let bytes = bytes.strip_prefix(EXCLUSIONS).unwrap_or(bytes);
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
         let mut rest = text.as_slice();
+        let exclusions = read_marked(EXCLUSIONS, &mut rest)?;
         let pins = read_marked(PINS, &mut rest)?.unwrap_or_default();
         let lookups = read_marked::<String>(LOOKUPS, &mut rest)?;
         let lookups = lookups.as_deref().map(serde_json::from_str).transpose();
@@ -335,6 +352,7 @@ impl Openings {
         let amendments = read_marked::<String>(AMENDMENTS, &mut rest)?;
         let amendments = amendments.as_deref().map(serde_json::from_str).transpose();
         let attachments = Attachments {
+            exclusions,
             pins,
             lookups: lookups.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             parents,
@@ -346,7 +364,9 @@ impl Openings {
     }
 
     fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
-        let Attachments { pins, lookups, parents, amendments, selection, register } = attachments;
+        let Attachments { exclusions, pins, lookups, parents, amendments, selection, register } =
+            attachments;
+        let exclusions = marked(EXCLUSIONS, exclusions.as_ref());
         let pins = marked(PINS, Some(pins).filter(|pins| !pins.is_empty()));
         let json = (!lookups.is_empty()).then(|| serde_json::json!(lookups).to_string());
         let lookups = marked(LOOKUPS, json.as_ref());
@@ -355,8 +375,16 @@ impl Openings {
         let amendments = marked(AMENDMENTS, json.as_ref());
         let selection = marked(SELECTION, selection.as_ref());
         let register = marked(REGISTER, Some(register).filter(|register| !register.is_empty()));
-        let parts =
-            [&pins[..], &lookups, &parents, &amendments, &selection, &register, &self.encode()];
+        let parts = [
+            &exclusions[..],
+            &pins,
+            &lookups,
+            &parents,
+            &amendments,
+            &selection,
+            &register,
+            &self.encode(),
+        ];
         Zeroizing::new(parts.concat())
     }
 
@@ -378,5 +406,8 @@ impl Openings {
 
 /// The digest of sealed openings, which `audit.answer` puts on the ledger.
 pub fn digest(sealed: &[u8]) -> Digest {
-    Digest::of("medveil/openings-digest/1", &[sealed])
+    match sealed.starts_with(EXCLUSIONS) {
+        true => Digest::of("medveil/openings-digest/2", &[sealed]),
+        false => Digest::of("medveil/openings-digest/1", &[sealed]),
+    }
 }

@@ -11,12 +11,10 @@ use medveil_deid_core::receipt::repeats;
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::day_of_run;
 use medveil_ledger::state::challenge::{Challenge, Verdict, row};
-use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::dataset::Dataset as Registered;
-use medveil_ledger::state::register::Register;
 use medveil_ledger::state::release::Release;
-use medveil_ledger::state::request::{Request, RequestStatus, Subject};
+use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
 use medveil_schema::{Identifiers, table_name};
@@ -26,15 +24,18 @@ use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree, names};
 use super::context::{Context, Row, header_holds, sides};
+use super::exclusions::{Circumstances, review};
 use super::links::proven_codes;
 use super::parents;
 use super::rerun::{Opened, Rerun, rerun};
-use super::selection::repeat;
+use super::selection::{Shown, repeat};
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
 use crate::common_model;
-use crate::eligibility::{Arrival, Eligibility, Forms, includes_everyone, prefetch};
+use crate::eligibility::includes_everyone;
+use crate::exclusions::Witness;
+use crate::grant::Grant;
 use crate::keys::{ReleaseKeys, suite};
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{LedgerError, Reader, at, latest, version};
@@ -47,8 +48,11 @@ use crate::plans::{
 };
 use crate::project::continuation;
 use crate::project::register::frozen_class_size;
+use crate::proven_consents::{Claim, Moment, ProvenConsents, height_before};
+use crate::register::OpenedRegister;
 use crate::run::Purpose;
 use crate::selection::Selection;
+use crate::selection::evidence::{MAX_ROWS, row_limit};
 use crate::source::{place, root};
 
 /// Rows, by file and number.
@@ -97,6 +101,7 @@ pub fn judge(
         findings,
         checked,
         draws,
+        has_unchecked_records: false,
         attachments: Attachments::default(),
     };
     let mut unproven = Vec::new();
@@ -115,7 +120,9 @@ pub fn judge(
             let lookups = &audit.attachments.lookups;
             let recoded = lookups.recoded_formats().map(|format| (format, "demographics"));
             let pinned = (!audit.attachments.pins.is_empty()).then_some(("linkage", "pseudonyms"));
-            for (file, column) in recoded.chain(lookups.substituted()).chain(pinned) {
+            let withdrawn = audit.has_unchecked_records.then_some(("consents", "withdrawn-since"));
+            let stated = recoded.chain(lookups.substituted()).chain(pinned).chain(withdrawn);
+            for (file, column) in stated {
                 unproven.push(Unproven { file: file.to_owned(), column: column.to_owned() });
             }
         }
@@ -132,8 +139,9 @@ pub fn judge(
 struct Case {
     challenge: Challenge,
     posted: Versioned<Release>,
-    request: Request,
-    contract: Contract,
+    /// The last height whose withdrawals count.
+    challenged_at: u64,
+    grant: Grant,
     source: Registered,
     /// The release whose key this one continues.
     first: Option<ReleaseId>,
@@ -143,7 +151,7 @@ impl Case {
     fn scope<'a>(&'a self, context: &'a Context<'_>) -> Scope<'a> {
         let (schema, patient) = (&context.schema, &context.openings.patient);
         Scope {
-            granted: &self.request.ask.classes,
+            granted: &self.grant.request.ask.classes,
             schema,
             patient,
             selection: context.selection.as_ref(),
@@ -187,7 +195,13 @@ impl Case {
         let source = source.ok_or_else(unknown)?.value;
         let first = continuation::first_request(ledger, of.request, of.dataset)?;
         let first = first.map(|first| ReleaseId::derive(first, of.dataset));
-        Ok(Case { challenge, posted, request, contract, source, first })
+        let RequestStatus::Granted(obligations) = request.status.clone() else {
+            return Err(unknown());
+        };
+        let Contract { terms, standing, .. } = contract;
+        let grant = Grant { request, terms, obligations, standing };
+        let challenged_at = height_before(ledger, id)?;
+        Ok(Case { challenge, posted, challenged_at, grant, source, first })
     }
 }
 
@@ -239,10 +253,12 @@ struct Audit<'a> {
     checked: Checked,
     /// The number of draws on each side that had to be opened.
     draws: u32,
+    /// Whether drawn records of the release were withheld, since their patients have withdrawn.
+    has_unchecked_records: bool,
     attachments: Attachments,
 }
 
-impl Audit<'_> {
+impl<'c> Audit<'c> {
     fn find(
         &mut self,
         verdict: Verdict,
@@ -270,8 +286,14 @@ impl Audit<'_> {
         self.check_mapping(&context, &rows);
         self.check_strength(&context)?;
         let codes = context.plan.links().then(|| self.codes(&context, &rows)).transpose()?;
-        let (mut may, mut must) = self.admitted(&context, &rows)?;
-        self.apply_selection(&context, &rows, (&mut may, &mut must), scratch)?;
+
+        let register = std::mem::take(&mut self.attachments.register);
+        let consents = self.consents(&rows, &register)?;
+        let (mut may, mut must) = self.admitted(&context, &rows, &consents)?;
+        let is_sample_full =
+            self.apply_selection(&context, &rows, (&mut may, &mut must), scratch)?;
+        self.check_exclusions(&context, &consents, is_sample_full)?;
+
         // A sample cannot show which drugs the released orders refer to.
         let is_drug = |row: &Row<'_>| {
             let record = &row.opened.raw.record;
@@ -283,6 +305,50 @@ impl Audit<'_> {
         let made = self.rerun_plan(&context, &rows, &may, codes.as_ref(), scratch)?;
         self.check_fates(&context, &rows, (&may, &must), &made);
         Ok(())
+    }
+
+    /// The decisions of the opened patients, and of those who are said to be excluded.
+    fn consents<'a>(
+        &self,
+        rows: &BTreeMap<(usize, u64), Row<'_>>,
+        register: &'a OpenedRegister,
+    ) -> Result<ProvenConsents<'a>, LedgerError>
+    where
+        'c: 'a,
+    {
+        let Case { posted, grant, challenged_at, .. } = self.case;
+        let witnesses = self.attachments.exclusions.iter().flat_map(|it| &it.witnesses);
+        let ties = rows.values().map(|row| row.opened.tie).chain(witnesses.map(|it| it.tie));
+        let handles = ties.flatten().map(|(handle, _)| handle);
+        ProvenConsents::new(self.ledger, (posted, grant), *challenged_at, register, handles)
+    }
+
+    /// Checks the grounds of the withheld rows.
+    fn check_exclusions(
+        &mut self,
+        context: &Context<'_>,
+        consents: &ProvenConsents<'_>,
+        is_sample_full: bool,
+    ) -> Result<(), LedgerError> {
+        let Some(exclusions) = &self.attachments.exclusions else { return Ok(()) };
+        let Grant { request, terms, .. } = &self.case.grant;
+        let circumstances = Circumstances {
+            consents,
+            scope: self.case.scope(context),
+            includes_everyone: includes_everyone(request, terms),
+            is_sample_full,
+        };
+        let reviewed = review(context, exclusions, &circumstances)?;
+        self.findings.extend(reviewed.findings);
+        self.checked.rows += reviewed.accepted.len() as u64;
+        self.checked.outside += reviewed.accepted.len() as u64;
+        self.draws = self.draws.saturating_sub(reviewed.unchecked_draws);
+        self.has_unchecked_records = reviewed.unchecked_draws > 0;
+        Ok(())
+    }
+
+    fn is_withheld(&self, row: &OpenedRow) -> bool {
+        self.attachments.exclusions.as_ref().is_some_and(|it| it.grounds.contains_key(&row.row))
     }
 
     /// Checks that the codes and units of the opened rows are those of the registered mapping.
@@ -311,9 +377,9 @@ impl Audit<'_> {
         }
         let plan = Plan::from_json(&openings.plan).ok();
         let plan = plan.filter(|plan| {
-            figures.plan == self.case.contract.terms.plan && named_by(plan, figures.plan).is_some()
+            figures.plan == self.case.grant.terms.plan && named_by(plan, figures.plan).is_some()
         });
-        let (ask, evidence) = (&self.case.request.ask, self.attachments.selection.as_ref());
+        let (ask, evidence) = (&self.case.grant.request.ask, self.attachments.selection.as_ref());
         let selection = evidence
             .and_then(|evidence| Document::from_bytes(evidence.document.clone()))
             .filter(|document| Selection::is_bound_to(ask) && document.digest() == ask.query)
@@ -403,13 +469,16 @@ impl Audit<'_> {
         Some(context)
     }
 
-    /// The drawn rows that are in the source, each once.
+    /// The drawn rows that are opened and in the source, each once.
     fn rows<'a>(&mut self, context: &Context<'a>) -> BTreeMap<(usize, u64), Row<'a>> {
         let (openings, figures) = (context.openings, &self.case.posted.value.figures);
         let (seed, count) = (self.case.challenge.seed, self.case.source.fingerprint.count);
         let mut rows: BTreeMap<(usize, u64), Row<'a>> = BTreeMap::new();
         for (number, opened) in (0..).zip(&openings.rows) {
             let drawn = row(&seed, number, count);
+            if opened.row == drawn && self.is_withheld(opened) {
+                continue;
+            }
             match context.proven(opened).filter(|row| row.opened.row == drawn) {
                 Some(row) => {
                     let before = rows.insert((row.file, row.record), row);
@@ -433,7 +502,11 @@ impl Audit<'_> {
                     opened.fate, Fate::Released { place, .. } if place == drawn
                 )
             };
-            match opened.as_ref().filter(at_place).and_then(|opened| context.proven(opened)) {
+            let opened = opened.as_ref().filter(at_place);
+            if opened.is_some_and(|opened| self.is_withheld(opened)) {
+                continue;
+            }
+            match opened.and_then(|opened| context.proven(opened)) {
                 Some(row) => {
                     if let Some(before) = rows.get(&(row.file, row.record))
                         && before.opened.fate != row.opened.fate
@@ -581,8 +654,7 @@ impl Audit<'_> {
 
     /// Checks that the plan was strengthened for the case that the ledger shows.
     fn check_strength(&mut self, context: &Context<'_>) -> Result<(), LedgerError> {
-        let Case { request, posted, .. } = self.case;
-        let RequestStatus::Granted(obligations) = &request.status else { return Ok(()) };
+        let Case { grant: Grant { request, obligations, .. }, posted, .. } = self.case;
         let figures = &posted.value.figures;
         let source = (posted.value.dataset, figures.dataset_version);
         let Some(agreed) = named_by(&context.plan, figures.plan) else { return Ok(()) };
@@ -606,7 +678,7 @@ impl Audit<'_> {
         let is_first = self.case.posted.version == 1 && self.case.first.is_none();
         self.attachments.pins.retain(|_, input| input.is_none() || !is_first);
         let pins = &self.attachments.pins;
-        let proven = match study_of(&self.case.contract.terms) {
+        let proven = match study_of(&self.case.grant.terms) {
             Ok(study) => {
                 proven_codes(self.ledger, context, rows.values(), (study, &secrets), pins)?
             }
@@ -629,16 +701,17 @@ impl Audit<'_> {
         &self,
         context: &Context<'_>,
         rows: &BTreeMap<(usize, u64), Row<'_>>,
+        consents: &ProvenConsents<'_>,
     ) -> Result<(Places, Places), LedgerError> {
         let posted = &self.case.posted;
-        let mut may = self.admitted_at(context, rows, posted.value.figures.cohort_at)?;
+        let mut may = self.admitted_at(context, rows, consents, &consents.selection)?;
         let scope = self.case.scope(context);
         may.retain(|at| scope.covers_record(&context.schema[at.0], &rows[at].opened.raw.record));
         let mut must = may.clone();
         let (figures, earlier) =
             (&posted.value.figures, continuation::earlier_figures(self.ledger, posted)?);
-        for earlier in &earlier {
-            let then = self.admitted_at(context, rows, earlier.cohort_at)?;
+        for moment in &consents.earlier {
+            let then = self.admitted_at(context, rows, consents, moment)?;
             must.retain(|at| then.contains(at));
         }
         // Patients may also be new in the source, with consents that are older. Few of them wait.
@@ -651,7 +724,7 @@ impl Audit<'_> {
                 rows.filter_map(|row| context.patient(row)).collect()
             };
             let waiting = &patients(true) - &patients(false);
-            if (waiting.len() as u64) < u64::from(self.case.contract.terms.min_cohort) {
+            if (waiting.len() as u64) < u64::from(self.case.grant.terms.min_cohort) {
                 must.retain(|at| {
                     context.patient(&rows[at]).is_none_or(|id| !waiting.contains(&id))
                 });
@@ -660,25 +733,28 @@ impl Audit<'_> {
         Ok((may, must))
     }
 
-    /// Narrows the admitted rows to those that the request selects.
+    /// Narrows the admitted rows to those that the request selects. Returns whether the evidence
+    /// for that has reached its limit.
     fn apply_selection(
         &mut self,
         context: &Context<'_>,
         rows: &BTreeMap<(usize, u64), Row<'_>>,
         (may, must): (&mut Places, &mut Places),
         scratch: &Path,
-    ) -> Result<(), LedgerError> {
+    ) -> Result<bool, LedgerError> {
         let (Some(selection), Some(evidence)) = (&context.selection, &self.attachments.selection)
         else {
-            return Ok(());
+            return Ok(false);
         };
+        let exclusions = self.attachments.exclusions.as_ref();
+        let limit = exclusions.map_or(MAX_ROWS, |_| row_limit(self.case.challenge.rows));
+        let shown = Shown { rows: &evidence.rows, limit, exclusions };
         let models = Models::new(&context.schema, &context.plan, &context.openings.patient);
         let purpose = self.case.purpose(self.ledger, context, &models)?;
         let drawn: Vec<_> = may.iter().map(|at| &rows[at]).collect();
-        let Ok(found) = repeat(selection, context, &drawn, &evidence.rows, &purpose, scratch)
-        else {
+        let Ok(found) = repeat(selection, context, &drawn, &shown, &purpose, scratch) else {
             self.find(Verdict::OtherPlan, Fault::PlanFails, None, None, None);
-            return Ok(());
+            return Ok(true);
         };
         self.draws = self.draws.min(found.draws);
         may.retain(|at| !found.excluded.contains(at));
@@ -697,78 +773,31 @@ impl Audit<'_> {
                 must.retain(|at| inside.contains(&context.patient(&rows[at])));
             }
         }
-        Ok(())
+        Ok(found.is_full)
     }
 
-    /// The rows whose patients are in the cohort at a height.
+    /// The rows whose patients are in the cohort at a moment.
     fn admitted_at(
         &self,
         context: &Context<'_>,
         rows: &BTreeMap<(usize, u64), Row<'_>>,
-        height: u64,
-    ) -> Result<BTreeSet<(usize, u64)>, LedgerError> {
-        let Case { request, contract, source, .. } = self.case;
-        let RequestStatus::Granted(obligations) = &request.status else {
-            return Ok(BTreeSet::new());
-        };
-        let rule = Eligibility {
-            request,
-            terms: &contract.terms,
-            obligations,
-            owner: source.organisation,
-            height,
-            time_ms: self.ledger.time_ms(height)?,
-        };
-        let handles = rows.values().filter_map(|row| row.opened.tie).map(|(handle, _)| handle);
-        let prefetched = prefetch(self.ledger, handles)?;
-        let (register, answer) = (rule.register(self.ledger)?, rule.recorded(self.ledger)?);
-        let cohort_at = self.case.posted.value.figures.cohort_at;
-        let latest = at::<Register>(self.ledger, &source.organisation, cohort_at)?;
-        let recorded = |patient: Option<&str>| {
-            let (Some(register), Some(patient)) = (&register, patient) else {
-                return Some(&[][..]);
-            };
-            let proven = |posted| self.attachments.register.proven(patient, posted);
-            proven(register).or_else(|| proven(latest.as_ref()?))
-        };
-        let mut known = BTreeMap::new();
-        let mut admitted = BTreeSet::new();
-        let everyone = includes_everyone(request, &contract.terms);
+        consents: &ProvenConsents<'_>,
+        moment: &Moment,
+    ) -> Result<Places, LedgerError> {
+        let everyone = includes_everyone(&self.case.grant.request, &self.case.grant.terms);
+        let mut by_patient = BTreeMap::<_, Places>::new();
         for (at, row) in rows {
-            if !everyone && context.patient(row).is_none() {
-                continue;
-            }
-            let (tie, patient) = (row.opened.tie, context.patient(row));
+            let patient = Witness { tie: row.opened.tie, number: context.patient(row) };
             let is_outside = row.opened.fate == Fate::Outside;
-            let in_it = match known.get(&(tie, patient.clone(), is_outside)) {
-                Some(known) => *known,
-                None => {
-                    let asked = match request.ask.subject {
-                        Subject::Cohort => true,
-                        Subject::Patient { patient, .. } => {
-                            tie.is_some_and(|(handle, _)| handle == patient)
-                        }
-                    };
-                    let forms = match recorded(patient.as_deref()) {
-                        // The order within a day cannot be proven, so it is assumed to be right.
-                        Some(decisions) => Some(Forms {
-                            answer: answer(decisions),
-                            decisions: decisions.to_vec(),
-                            arrival: if is_outside { Arrival::After } else { Arrival::Before },
-                        }),
-                        // Without a proof, the register counts against the owner.
-                        None => is_outside.then_some(Forms::only(Answer::Permitted)),
-                    };
-                    let answer = match forms.filter(|_| asked) {
-                        Some(forms) => rule.admits(&prefetched, tie, &forms)?,
-                        None => false,
-                    };
-                    known.insert((tie, patient, is_outside), answer);
-                    answer
-                }
-            };
-            if in_it {
-                admitted.insert(*at);
+            let claim = if is_outside { Claim::Excluded } else { Claim::Included };
+            if everyone || patient.number.is_some() {
+                by_patient.entry((patient, claim)).or_default().insert(*at);
+            }
+        }
+        let mut admitted = Places::new();
+        for ((patient, claim), places) in by_patient {
+            if consents.admits(moment, &patient, claim)? {
+                admitted.extend(places);
             }
         }
         Ok(admitted)

@@ -1,7 +1,7 @@
 //! The auditor's side: checks whether the opened rows lead to the released ones.
 //!
 //! [`judge`] applies the contract's plan again to the rows that the challenge drew, and compares
-//! the results. It reads the ledger, and accepts no statement of the owner without a proof.
+//! the results. It reads the ledger, and takes the owner's word only for what is listed below.
 //!
 //! # Limits of a verdict
 //! - *Samples.* Rows are drawn from both sides, and only these are checked. [`Soundness`] gives the
@@ -11,6 +11,13 @@
 //! - *Patients.* Only the hospital knows which handle belongs to a patient. The auditor checks that
 //!   opened rows of one patient have one handle, and released rows of two patients two. It cannot
 //!   check that a patient has no handle, or which record numbers are one person's.
+//! - *Withheld rows.* The rows of excluded patients, and those outside the grant, are not opened.
+//!   The auditor checks that each patient who is named as excluded is so, and that each row's
+//!   ground is possible. It cannot check that a withheld row is such a patient's. So a modified
+//!   custodian can hide a dropped row, unless consent is waived and the row's whole file is granted.
+//! - *Later withdrawals.* The rows of a patient who withdrew between the release and the challenge
+//!   are withheld too, with their released records. After one such withdrawal, a modified custodian
+//!   can hide any record of that version. [`Judgement::unproven`] says when a record was withheld.
 //! - *Rules.* A correction of the software may change the result of a plan for the same data. So a
 //!   release made under other rules passes if this version reproduces it. If the result differs,
 //!   there is no verdict: [`AuditError::OtherRules`].
@@ -34,11 +41,12 @@
 //!   pseudonym of an identity since corrected is not proven, and [`Judgement::unproven`] says so.
 //!
 //! `context.rs` checks the proofs, `links.rs` those of linkage, `parents.rs` those of visits,
-//! `rerun.rs` applies the plan, `compare.rs` compares the values, and `judge.rs` reaches the
-//! verdict.
+//! `exclusions.rs` the grounds of withheld rows, `rerun.rs` applies the plan, `compare.rs` compares
+//! the values, and `judge.rs` reaches the verdict.
 
 mod compare;
 mod context;
+mod exclusions;
 mod judge;
 mod links;
 mod parents;
@@ -174,7 +182,8 @@ pub struct Checked {
     pub rows: u64,
     /// Rows to which the plan was applied again.
     pub run_again: u64,
-    /// Rows that are not in the release because consents or the request exclude them.
+    /// Rows that are not in the release because consents or the request exclude them, and those of
+    /// patients who have withdrawn since.
     pub outside: u64,
     /// Rows that the plan itself drops.
     pub dropped: u64,

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::context::{Context, Row};
+use crate::exclusions::{Exclusions, Ground};
 use crate::openings::OpenedRecord;
 use crate::run::Purpose;
 use crate::selection::evaluate::{Evaluation, Input};
-use crate::selection::evidence::MAX_ROWS;
 use crate::selection::refusal::Stop;
 use crate::selection::{Selection, guard};
 use crate::settings::Settings;
@@ -25,6 +25,16 @@ pub(super) struct Repeated {
     pub(super) undecided: BTreeSet<Place>,
     /// The number of draws before that limit.
     pub(super) draws: u32,
+    /// Whether the limit was reached.
+    pub(super) is_full: bool,
+}
+
+/// The rows that the owner has opened for a selection.
+pub(super) struct Shown<'a> {
+    pub(super) rows: &'a [(u64, OpenedRecord)],
+    /// The number of rows after which no further patient had to be opened.
+    pub(super) limit: usize,
+    pub(super) exclusions: Option<&'a Exclusions>,
 }
 
 /// `drawn` are the rows that consents and classes admit. Unproven `evidence` is ignored.
@@ -32,13 +42,13 @@ pub(super) fn repeat(
     selection: &Selection,
     context: &Context<'_>,
     drawn: &[&Row<'_>],
-    evidence: &[(u64, OpenedRecord)],
+    evidence: &Shown<'_>,
     purpose: &Purpose<'_>,
     scratch: &Path,
 ) -> Result<Repeated, Stop> {
     guard::check(selection, purpose.plan, purpose.scope)?;
     let mut histories = Histories::new();
-    for (row, raw) in evidence {
+    for (row, raw) in evidence.rows {
         if let Some(place) = context.place_of(*row, raw)
             && selection.decides_by(&context.schema[place.0])
             && let Some(patient) = context.patient_in(place.0, &raw.record)
@@ -46,7 +56,9 @@ pub(super) fn repeat(
             histories.entry(patient).or_default().insert(place, &raw.record);
         }
     }
-    let (sample, draws) = sample(context, &histories);
+    let (sample, draws) = sample(context, &histories, evidence);
+    let opened = sample.iter().filter_map(|patient| histories.get(patient));
+    let is_full = opened.map(BTreeMap::len).sum::<usize>() >= evidence.limit;
     // A drawn row counts even if the owner left it out of the evidence.
     for row in drawn {
         if let Some(patient) = context.patient(row) {
@@ -67,7 +79,8 @@ pub(super) fn repeat(
     let settings = Settings { folder: scratch.into(), ..Settings::default() };
     let evaluation = Evaluation::new(selection, inputs, purpose, &settings)?;
     let selected = evaluation.patients(sample.clone())?;
-    let mut found = Repeated { excluded: BTreeSet::new(), undecided: BTreeSet::new(), draws };
+    let mut found =
+        Repeated { excluded: BTreeSet::new(), undecided: BTreeSet::new(), draws, is_full };
     for row in drawn {
         let (file, place) = (&context.schema[row.file], (row.file, row.record));
         let is_selected = match context.patient(row) {
@@ -86,15 +99,25 @@ pub(super) fn repeat(
 }
 
 /// The patients whose rows had to be opened, and the number of draws that they cover.
-fn sample(context: &Context<'_>, histories: &Histories<'_>) -> (BTreeSet<String>, u32) {
+fn sample(
+    context: &Context<'_>,
+    histories: &Histories<'_>,
+    evidence: &Shown<'_>,
+) -> (BTreeSet<String>, u32) {
     let (mut sample, mut rows, mut draws) = (BTreeSet::new(), 0, 0);
     for (source, origin) in context.openings.rows.iter().zip(&context.openings.made_of) {
-        let both = [source].into_iter().chain(origin);
-        for patient in both.filter_map(|opened| context.patient(&context.proven(opened)?)) {
+        for opened in [source].into_iter().chain(origin) {
+            let ground = evidence.exclusions.and_then(|it| it.grounds.get(&opened.row));
+            if ground == Some(&Ground::NotSampled) {
+                return (sample, draws);
+            }
+            let Some(patient) = context.proven(opened).and_then(|row| context.patient(&row)) else {
+                continue;
+            };
             if sample.contains(&patient) {
                 continue;
             }
-            if rows >= MAX_ROWS {
+            if rows >= evidence.limit {
                 return (sample, draws);
             }
             rows += histories.get(&patient).map_or(0, BTreeMap::len);

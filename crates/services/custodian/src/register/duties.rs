@@ -13,9 +13,8 @@ use super::{Recorder, RegisterError, View};
 use crate::custodian::Custodian;
 use crate::eligibility::{Arrival, Eligibility, Forms};
 use crate::error::{CustodianError, JobError};
-use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::ledger::{Ledger, LedgerError, Tip, latest};
+use crate::ledger::{Ledger, LedgerError, latest};
 use crate::reason::Reason;
 use crate::store::StoreError;
 use crate::vault::Vault;
@@ -95,23 +94,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         })
         .map_err(hold)?;
         Ok(forms)
-    }
-
-    /// The patients with a handle whose forms alone keep them out of a release.
-    pub(crate) fn excluded_by_forms(
-        &self,
-        grant: &Grant,
-        height: u64,
-    ) -> Result<HashSet<String>, JobError> {
-        let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
-        let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
-        let (tied, mut excluded) = (self.tied_patients()?, HashSet::new());
-        for (patient, forms) in self.recorded_forms(&rule, |patient| tied.contains(patient))? {
-            if !forms.decisions.is_empty() && !rule.admits(&self.ledger, None, &forms)? {
-                excluded.insert(patient);
-            }
-        }
-        Ok(excluded)
     }
 
     /// The ids, in normal form, of the patients who have a handle.

@@ -18,13 +18,19 @@ use crate::ledger::{Ledger, at, version};
 use crate::vault::Vault;
 
 /// Entries by patient and batch, each with its index key. The release's own batch has all opened
-/// patients. The batch of an earlier version has only those whose decisions differed.
+/// patients. The batch of an earlier version, and that of the challenge, have only those whose
+/// decisions differ.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct OpenedRegister(BTreeMap<(String, u64), (Digest, RegisterEntry)>);
 
 impl OpenedRegister {
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Keeps the entries for which `keep` holds, given the patient and the batch.
+    pub(crate) fn retain(&mut self, keep: impl Fn(&str, u64) -> bool) {
+        self.0.retain(|(patient, batch), _| keep(patient, *batch));
     }
 
     /// All decisions of a patient after a batch; `None` without a valid proof.
@@ -42,11 +48,13 @@ impl OpenedRegister {
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// Opens the entries of these patients for a version of a release.
+    /// Opens the entries of these patients for a version of a release, and for the height of its
+    /// challenge.
     pub(crate) fn open_register(
         &self,
         id: ReleaseId,
         posted: &Versioned<Release>,
+        challenged_at: u64,
         patients: &BTreeSet<&str>,
     ) -> Result<OpenedRegister, JobError> {
         let mut opened = OpenedRegister::default();
@@ -54,29 +62,36 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if matches!(mode, Some(ConsentMode::Waiver { .. })) {
             return Ok(opened);
         }
-        let mut present = BTreeMap::new();
-        for number in (1..=posted.version).rev() {
-            let Some(release) = version::<Release>(&self.ledger, &id, number)? else { continue };
-            let Release { organisation, figures, .. } = release.value;
-            let Some(register) = at::<Register>(&self.ledger, &organisation, figures.cohort_at)?
-            else {
-                break;
-            };
+
+        // The release's own batch comes first, since the others are compared with it.
+        let (owner, cohort_at) = (posted.value.organisation, posted.value.figures.cohort_at);
+        let mut heights = vec![cohort_at, challenged_at];
+        for number in (1..posted.version).rev() {
+            let earlier = version::<Release>(&self.ledger, &id, number)?;
+            heights.extend(earlier.map(|earlier| earlier.value.figures.cohort_at));
+        }
+
+        let (mut present, mut batches) = (BTreeMap::new(), BTreeSet::new());
+        for height in heights {
+            let register = at::<Register>(&self.ledger, &owner, height)?;
+            let Some(register) = register.filter(|it| batches.insert(it.version)) else { continue };
             let view = match View::open(&self.settings.folder, &register) {
                 Ok(view) => view,
-                // An earlier batch can only excuse an omission, so its loss stops no answer.
-                Err(_) if number < posted.version => continue,
+                // An earlier batch can only excuse an omission, so its loss stops no answer. A
+                // later one may hold a withdrawal.
+                Err(_) if height < cohort_at => continue,
                 Err(error) => return Err(hold(error).into()),
             };
             for patient in patients {
                 let (entry, _) = view.entry(patient).map_err(hold)?;
-                if present.get(patient) != Some(&entry.decisions) {
-                    present.entry(patient).or_insert_with(|| entry.decisions.clone());
-                    opened.0.insert(
-                        ((*patient).to_owned(), register.version),
-                        (view.database.index_key(), entry),
-                    );
+                if present.get(patient) == Some(&entry.decisions) {
+                    continue;
                 }
+                if height == cohort_at {
+                    present.insert(patient, entry.decisions.clone());
+                }
+                let index_key = view.database.index_key();
+                opened.0.insert(((*patient).to_owned(), register.version), (index_key, entry));
             }
         }
         Ok(opened)

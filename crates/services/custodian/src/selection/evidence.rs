@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_ledger::state::opening_quota::ROWS_PER_DRAW;
 use zeroize::Zeroize as _;
 
 use super::Selection;
@@ -11,7 +12,7 @@ use crate::layout::SchemaFile;
 use crate::openings::OpenedRecord;
 use crate::record_patients::RecordPatients;
 
-/// The number of rows after which no further patient is opened.
+/// The highest [`row_limit`]. It is the limit of all answers of earlier versions.
 pub(crate) const MAX_ROWS: usize = 50_000;
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -27,13 +28,21 @@ impl Drop for Evidence {
     }
 }
 
-/// The rows that the criteria read for `sample`, which is in the order of the draws.
-pub(crate) fn deciding_rows(
+/// The number of rows after which no further patient is opened. It is that of the drawn rows, so
+/// that a few draws cannot open most of a dataset as histories.
+pub(crate) fn row_limit(draws: u32) -> usize {
+    usize::try_from(u64::from(draws) * ROWS_PER_DRAW).map_or(MAX_ROWS, |rows| rows.min(MAX_ROWS))
+}
+
+/// The rows that the criteria read, for the patients of `sample` up to `limit` rows. The sample is
+/// in the order of the draws.
+pub(crate) fn deciding_rows<'a>(
     selection: &Selection,
     schema: &[SchemaFile],
     patients: &RecordPatients,
-    sample: &[&str],
-) -> Vec<u64> {
+    sample: &[&'a str],
+    limit: usize,
+) -> BTreeMap<&'a str, Vec<u64>> {
     let mut by_patient: BTreeMap<&str, Vec<u64>> =
         sample.iter().map(|patient| (*patient, Vec::new())).collect();
     let mut first = 0;
@@ -48,11 +57,12 @@ pub(crate) fn deciding_rows(
         }
         first = end;
     }
-    let mut rows = Vec::new();
+    let (mut histories, mut count) = (BTreeMap::new(), 0);
     for patient in sample {
-        if rows.len() < MAX_ROWS {
-            rows.extend(by_patient.remove(patient).unwrap_or_default());
+        if let Some(rows) = by_patient.remove(patient).filter(|_| count < limit) {
+            count += rows.len();
+            histories.insert(*patient, rows);
         }
     }
-    rows
+    histories
 }

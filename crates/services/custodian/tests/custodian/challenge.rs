@@ -4,7 +4,10 @@ use chacha20::ChaCha20Rng;
 use medveil_custodian::audit::{Fault, Judgement, judge};
 use medveil_custodian::*;
 use medveil_ledger::action::*;
+use medveil_ledger::state::Record as _;
 use medveil_ledger::state::challenge::Verdict;
+use medveil_ledger::state::opening_quota::QUOTA_RULES;
+use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::*;
 use medveil_vault::committee::{OneTimeKeys, OneTimeSecret};
 use rand_core::SeedableRng as _;
@@ -18,8 +21,21 @@ pub fn secret() -> OneTimeSecret {
         .secret(&medveil_vault::Digest([0; 32]), &medveil_vault::Member([0; 32]))
 }
 
-/// The regulator challenges this many rows.
+/// The regulator challenges this many rows. The quota would leave only a few draws of a dataset
+/// this small, so the challenge's block runs under rules without it.
 pub fn challenge(world: &World, request: RequestId, rows: u32) -> ChallengeId {
+    let head = Parameters::head_key(&());
+    let in_force = world.chain().latest::<Parameters>(&()).unwrap();
+    let mut earlier = in_force.clone();
+    earlier.value.rules = earlier.value.rules.min(QUOTA_RULES - 1);
+    world.chain().state.insert(head, earlier.encode());
+    let id = challenge_within_quota(world, request, rows);
+    world.chain().state.insert(head, in_force.encode());
+    id
+}
+
+/// The regulator asks for this many rows, under the rules in force.
+pub fn challenge_within_quota(world: &World, request: RequestId, rows: u32) -> ChallengeId {
     let version = world.posted(request).unwrap().version;
     let reader = Digest(secret().key().0);
     let action = AuditChallenge { release: world.release_id(request), version, rows, reader };

@@ -20,6 +20,7 @@ mod common_model;
 mod consent_profiles;
 mod crashes;
 mod databases;
+mod disclosure;
 mod exports;
 mod fhir_server;
 mod figures;

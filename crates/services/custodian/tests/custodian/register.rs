@@ -77,13 +77,13 @@ pub fn decide(text: &str) -> Answer {
     answer(&decisions, &used, Some(StudyId::derive(CHAIN, recipient, "a".parse().unwrap())))
 }
 
-fn rows(decision: &str, patients: impl IntoIterator<Item = u8>) -> String {
+pub fn rows(decision: &str, patients: impl IntoIterator<Item = u8>) -> String {
     let row = |number| format!("{},{decision},2025-03-01,health-research,\n", patient(number));
     patients.into_iter().map(row).collect()
 }
 
 /// Stores a batch without posting it, like a command that is killed.
-fn store(world: &World, rows: &str, accept_loss: bool) -> Result<Summary, RegisterError> {
+pub fn store(world: &World, rows: &str, accept_loss: bool) -> Result<Summary, RegisterError> {
     let recorder = Recorder::open(&world.settings(), &world.book, world.book.organisation())?;
     let mut batch = recorder.begin()?;
     for row in parse(&format!("{HEADER}{rows}"))? {
@@ -93,20 +93,20 @@ fn store(world: &World, rows: &str, accept_loss: bool) -> Result<Summary, Regist
     batch.store(accept_loss)
 }
 
-fn record(world: &World, rows: &str) -> Summary {
+pub fn record(world: &World, rows: &str) -> Summary {
     let summary = store(world, rows, false).unwrap();
     world.keeper().turn().unwrap();
     summary
 }
 
-fn hospital(rows: &str) -> World {
+pub fn hospital(rows: &str) -> World {
     let world = World::new(20);
     world.chain().adopt_newest_rules();
     record(&world, rows);
     world
 }
 
-fn release(world: &World, mode: ConsentMode) -> RequestId {
+pub fn release(world: &World, mode: ConsentMode) -> RequestId {
     let request = world.request("research", |terms| terms.consent = mode);
     world.keeper().turn().unwrap();
     request

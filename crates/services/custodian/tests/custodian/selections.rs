@@ -44,7 +44,7 @@ const DIABETES: &str = "
 
 /// Of 60 patients, the first 30 were born in 1950, and every third has diabetes. `score` is the
 /// patient's number.
-fn hospital(privacy: &str) -> World {
+pub fn hospital(privacy: &str) -> World {
     hospital_under(&format!("{RULES}{privacy}"))
 }
 
@@ -67,7 +67,7 @@ fn hospital_under(plan: &str) -> World {
     world
 }
 
-fn criteria(expressions: &[&str]) -> String {
+pub fn criteria(expressions: &[&str]) -> String {
     let include = expressions.iter().enumerate();
     let include = include.map(|(at, sql)| format!("{{ name = 'c{at}', sql = \"{sql}\" }}"));
     format!(

@@ -1,6 +1,10 @@
-//! Responds to an audit challenge by disclosing the sampled rows to the auditor.
+//! Responds to an audit challenge by disclosing the sampled rows to the auditor, except those that
+//! must not leave the hospital.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+mod draws;
+mod withholding;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::Arc;
 use std::time::Instant;
@@ -12,43 +16,48 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::Prf;
 use medveil_ledger::action::AuditAnswer;
-use medveil_ledger::state::challenge::{Challenge, row};
+use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
-use medveil_ledger::{ChallengeId, Outcome, ReleaseId, Versioned};
+use medveil_ledger::{AccountId, ChallengeId, Digest, Outcome, ReleaseId, Versioned};
 use medveil_schema::{Identifiers, Journal, Lookups};
 use medveil_table::Order;
 use rand_core::SeedableRng as _;
 
+use self::draws::Draws;
+use self::withholding::{Screen, Ties, Withheld};
 use crate::amendments::Amendments;
 use crate::audit::rerun::{Opened, rerun};
 use crate::classes::scope::Scope;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::exclusions::Exclusions;
 use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
 use crate::keys::ReleaseKeys;
 use crate::keys::suite;
 use crate::layout::SchemaFile;
-use crate::ledger::{Ledger, Tip, at, latest, version};
+use crate::ledger::{Ledger, at, latest, version};
 use crate::linkage::identities::{self, Identity};
 use crate::linkage::{pins, study_of};
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{
-    Attachments, Fate, IMAGE_BYTES, OpenedLinks, OpenedParent, OpenedRow, Openings, digest,
+    Attachments, Fate, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow, Openings, digest,
 };
 use crate::plans::by_record;
 use crate::project::continuation::earlier_figures;
+use crate::proven_consents::{ProvenConsents, height_before};
 use crate::proven_file::ProvenFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::recovery::Objectors;
+use crate::register::OpenedRegister;
 use crate::run::{Private, Purpose};
 use crate::selection::Selection;
-use crate::selection::evidence::{Evidence, deciding_rows};
+use crate::selection::evidence::{Evidence, deciding_rows, row_limit};
 use crate::source::{Dataset, place};
 use crate::vault::Vault;
 
@@ -102,7 +111,18 @@ struct Sides {
     output: Vec<Output>,
     private: Private,
     objectors: Objectors,
-    excluded_by_forms: HashSet<String>,
+}
+
+/// The part of the source that an answer shows.
+struct Disclosure {
+    draws: Draws,
+    withheld: Withheld,
+    /// The drawn rows that are opened, in the order of the draws.
+    opened: Vec<u64>,
+    /// The request's selection, and the rows that it read of the opened patients.
+    selection: Option<(Selection, Vec<u64>)>,
+    exclusions: Exclusions,
+    register: OpenedRegister,
 }
 
 /// The treatment of a source record in a release.
@@ -191,33 +211,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let plan = receipt.plan().map_err(|error| CustodianError::Job(error.to_string()))?;
         let order = |file: &str| keys.order(release, &plan, file);
         let mut sides = self.sides(release, posted, &receipt, &output_key, &order)?;
-        let count: u64 = sides.source.iter().map(|side| side.records.len()).sum();
-        let (mut rows, mut made_of, mut image_bytes) = (Vec::new(), Vec::new(), 0);
-        for number in 0..challenge.rows {
-            let drawn = row(&challenge.seed, number, count);
-            let origin = sides.row_of(row(&challenge.seed, number, figures.records));
-            rows.push(drawn);
-            made_of.push(origin);
-            for row in [drawn].into_iter().chain(origin) {
-                image_bytes += sides.image_bytes(row)?;
-            }
-            if image_bytes >= IMAGE_BYTES {
-                break;
-            }
-        }
-        let drawn = || rows.iter().chain(made_of.iter().flatten());
-        let places = drawn().filter_map(|row| sides.place(*row).ok());
-        let patients = places.filter_map(|(file, record)| sides.patients.get(file, record));
-        let register = self.open_register(release, posted, &patients.collect())?;
-        let amendments = sides.amendments(&plan, &settings.patient, drawn())?;
-        let identities = plan.links().then(|| sides.identities(drawn())).transpose()?;
+        let Disclosure { draws, withheld, opened, selection, exclusions, register } =
+            self.disclosure(id, challenge, posted, &sides)?;
+
+        // Everything else that names a patient follows from the opened rows.
+        let amendments = sides.amendments(&plan, &settings.patient, opened.iter())?;
+        let identities = plan.links().then(|| sides.identities(opened.iter())).transpose()?;
         let mut pins = std::mem::take(&mut sides.private.pins);
         pins.retain(|number, _| identities.as_ref().is_some_and(|all| all.contains_key(number)));
         let identifying = identities.iter().flat_map(BTreeMap::values).flat_map(|it| &it.rows);
-        let in_order = rows.iter().zip(&made_of).flat_map(|(row, origin)| [Some(*row), *origin]);
-        let selection = self.selection_rows(posted, &sides, in_order.flatten())?;
         let deciding = selection.iter().flat_map(|(_, rows)| rows);
-        let wanted: Vec<u64> = drawn().chain(identifying).chain(deciding).copied().collect();
+        let wanted: Vec<u64> = opened.iter().chain(identifying).chain(deciding).copied().collect();
         let parents = sides.parents(&wanted)?;
         sides.open(wanted.iter().chain(parents.iter().map(|(_, row)| row)))?;
         let parents = parents.into_iter().map(|parent| sides.parent(parent));
@@ -225,11 +229,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let selection =
             selection.map(|(selection, rows)| sides.evidence(&selection, &rows)).transpose()?;
         let links = identities.map(|it| self.links(posted, it, &sides)).transpose()?;
-        let rows = rows.iter().map(|row| self.open_row(&sides, *row)).collect::<Result<_, _>>()?;
-        let made_of = made_of
-            .iter()
-            .map(|row| row.map(|row| self.open_row(&sides, row)).transpose())
-            .collect::<Result<_, _>>()?;
+        let (mut rows, mut made_of) = (Vec::new(), Vec::new());
+        for (row, origin) in draws.0 {
+            rows.push(self.open_row(&sides, &withheld, row)?);
+            made_of.push(origin.map(|row| self.open_row(&sides, &withheld, row)).transpose()?);
+        }
         let leaf_key = |name: &str| *study.subkey(&["input-leaves", name]);
         let schema = self.store.versions(settings.label)?.into_iter();
         let mut schema = schema
@@ -264,8 +268,85 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             links,
             known: sides.private.known.take(),
         };
-        let lookups = self.needed_lookups(&openings, posted, &plan, &mut sides)?;
-        Ok((openings, Attachments { pins, lookups, parents, amendments, selection, register }))
+        let lookups = self.needed_lookups(&openings, &withheld, posted, &plan, &mut sides)?;
+        // Earlier versions can still judge an answer that withholds nothing.
+        let exclusions =
+            Some(exclusions).filter(|it| !it.grounds.is_empty() || selection.is_some());
+        let attachments =
+            Attachments { exclusions, pins, lookups, parents, amendments, selection, register };
+        Ok((openings, attachments))
+    }
+
+    /// Draws the rows, and decides which of them are opened.
+    fn disclosure(
+        &self,
+        id: ChallengeId,
+        challenge: &Challenge,
+        posted: &Versioned<Release>,
+        sides: &Sides,
+    ) -> Result<Disclosure, JobError> {
+        let grant = self.grant_of(posted)?.ok_or(Reason::NotGranted { status: "unknown" })?;
+        let selection = self.selection(posted.value.request, &grant.request.ask)?;
+        let mut draws = Draws::new(challenge, sides, posted.value.figures.records);
+
+        // Read the decisions of the drawn patients, up to the challenge.
+        let challenged_at = height_before(&self.ledger, id)?;
+        let drawn = sides.patients_of(draws.rows()).collect();
+        let mut register = self.open_register(challenge.release, posted, challenged_at, &drawn)?;
+        let objectors = self.other_objectors(&grant, challenged_at)?;
+        let mut ties = BTreeMap::new();
+        for patient in drawn {
+            let at_selection = self.tie_in_release(sides, Some(patient))?;
+            let objecting = objectors.get(patient).copied();
+            ties.insert(patient.to_owned(), Ties { at_selection, objecting });
+        }
+        let handles = ties.values().filter_map(|ties| ties.at_selection).map(|(handle, _)| handle);
+        let consents =
+            ProvenConsents::new(&self.ledger, (posted, &grant), challenged_at, &register, handles)?;
+
+        // Withhold what consents or the grant exclude.
+        let mut schema = sides.schema.clone();
+        sides.private.amendments.apply(&mut schema);
+        let scope = Scope {
+            granted: &grant.request.ask.classes,
+            schema: &schema,
+            patient: &self.dataset(posted.value.dataset)?.0.patient,
+            selection: selection.as_ref(),
+        };
+        let screen = Screen { sides, grant: &grant, scope, consents: &consents, ties: &ties };
+        let mut withheld = screen.withhold(&draws.rows().collect())?;
+
+        // An absence that the evidence for the selection does not reach needs no row either.
+        let mut histories = BTreeMap::new();
+        if let Some(selection) = &selection {
+            let candidates = draws.opened(&withheld);
+            let sample: Vec<&str> = sides.patients_of(candidates.iter().copied()).collect();
+            let limit = row_limit(challenge.rows);
+            histories = deciding_rows(selection, &sides.schema, &sides.patients, &sample, limit);
+            for row in candidates {
+                let (file, record) = sides.place(row)?;
+                let patient = sides.patients.get(file, record);
+                if matches!(sides.fate(file, record), RowFate::Outside)
+                    && patient.is_some_and(|patient| !histories.contains_key(patient))
+                {
+                    withheld.add_unsampled(row);
+                }
+            }
+        }
+
+        // Keep only the evidence for the draws that the answer has room for.
+        draws.limit_images(sides, &withheld)?;
+        let (opened, exclusions) = (draws.opened(&withheld), withheld.exclusions(draws.rows()));
+        let shown: BTreeSet<&str> = sides.patients_of(opened.iter().copied()).collect();
+        histories.retain(|patient, _| shown.contains(patient));
+        let selection = selection.map(|it| (it, histories.into_values().flatten().collect()));
+        let witnesses = exclusions.witnesses.iter().filter_map(|witness| witness.number.as_deref());
+        let (witnesses, last_batch): (BTreeSet<&str>, _) =
+            (witnesses.collect(), consents.last_batch());
+        register.retain(|patient, batch| {
+            witnesses.contains(patient) || shown.contains(patient) && batch <= last_batch
+        });
+        Ok(Disclosure { draws, withheld, opened, selection, exclusions, register })
     }
 
     /// The lookups of the release's run that an auditor needs. Repeating the run on the opened rows
@@ -273,6 +354,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     fn needed_lookups(
         &self,
         openings: &Openings,
+        withheld: &Withheld,
         posted: &Versioned<Release>,
         plan: &Plan,
         sides: &mut Sides,
@@ -301,7 +383,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let mut files = BTreeMap::<usize, BTreeMap<u64, &[u8]>>::new();
         let rows = openings.rows.iter().chain(openings.made_of.iter().flatten());
-        for opened in rows.filter(|opened| opened.fate != Fate::Outside) {
+        for opened in rows.filter(|it| it.fate != Fate::Outside && !withheld.contains(it.row)) {
             let (file, record) = sides.place(opened.row)?;
             files.entry(file).or_default().insert(record, &opened.raw.record);
         }
@@ -325,31 +407,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         Ok(identifiers.journal().map(Journal::take).unwrap_or_default())
-    }
-
-    /// The request's selection, and the rows that it read of the drawn patients who consent.
-    fn selection_rows(
-        &self,
-        posted: &Versioned<Release>,
-        sides: &Sides,
-        drawn: impl Iterator<Item = u64>,
-    ) -> Result<Option<(Selection, Vec<u64>)>, JobError> {
-        let Some(grant) = self.grant_of(posted)? else { return Ok(None) };
-        let Some(selection) = self.selection(posted.value.request, &grant.request.ask)? else {
-            return Ok(None);
-        };
-        let places = drawn.filter_map(|row| sides.place(row).ok());
-        let drawn = places.map(|(file, at)| sides.patients.get(file, at).map(str::to_owned));
-        let drawn = [drawn.collect()];
-        let height = posted.value.figures.cohort_at;
-        let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
-        let mut consenting = self.consenting(&drawn, &grant, tip)?;
-        let release = ReleaseId::derive(posted.value.request, posted.value.dataset);
-        consenting.extend(self.store.members(release, posted.version)?);
-        let sample = drawn[0].iter().flatten().filter(|patient| consenting.contains(*patient));
-        let sample: Vec<&str> = sample.map(String::as_str).collect();
-        let rows = deciding_rows(&selection, &sides.schema, &sides.patients, &sample);
-        Ok(Some((selection, rows)))
     }
 
     /// The proofs of these patients' linked pseudonyms. Their rows must be open.
@@ -406,14 +463,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             ProvenFile::new(records, suite(settings.hashes), key)
         };
         let source = files.into_iter().map(proven).collect::<Result<_, _>>()?;
-        let height = posted.value.figures.cohort_at;
-        let (objectors, excluded_by_forms) = match self.grant_of(posted)? {
-            Some(grant) => {
-                (self.excluded_by_handles(posted, &grant)?, self.excluded_by_forms(&grant, height)?)
-            }
-            None => Default::default(),
+        let objectors = match self.grant_of(posted)? {
+            Some(grant) => self.excluded_by_handles(posted, &grant)?,
+            None => Objectors::new(),
         };
-        Ok(Sides { source, schema, patients, output, private, objectors, excluded_by_forms })
+        Ok(Sides { source, schema, patients, output, private, objectors })
     }
 
     /// The patients outside a version whom a further handle has kept out of it, or of an earlier
@@ -436,31 +490,50 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(objectors)
     }
 
-    fn open_row(&self, sides: &Sides, row: u64) -> Result<OpenedRow, JobError> {
-        let (file, record) = sides.place(row)?;
-        let patient = sides.patients.get(file, record);
+    /// The handle that decided on a patient when the release was made.
+    fn tie_in_release(
+        &self,
+        sides: &Sides,
+        patient: Option<&str>,
+    ) -> Result<Option<(AccountId, Digest)>, CustodianError> {
         let objection = patient.and_then(|patient| sides.objectors.get(patient)).copied();
-        let fate = sides.fate(file, record);
-        // Where the forms explain an absence, the auditor need not learn the patient's handle.
-        // Older auditors would let an earlier consent of that handle beat the forms.
-        let shows_handle = !matches!(fate, RowFate::Outside)
-            || patient.is_none_or(|patient| !sides.excluded_by_forms.contains(patient));
-        Ok(OpenedRow {
-            row,
-            raw: sides.source[file].record(record)?,
-            tie: objection.or(self.tie_of(patient)?.filter(|_| shows_handle)),
-            fate: match fate {
-                RowFate::Outside => Fate::Outside,
-                RowFate::Dropped => Fate::Dropped,
-                RowFate::Released { file, record, place } => {
-                    Fate::Released { place, released: sides.output[file].side.record(record)? }
-                }
-            },
-        })
+        Ok(objection.or(self.tie_of(patient)?))
+    }
+
+    /// A drawn row. Of one that is withheld, only its number and its fate are given.
+    fn open_row(
+        &self,
+        sides: &Sides,
+        withheld: &Withheld,
+        row: u64,
+    ) -> Result<OpenedRow, JobError> {
+        let (file, record) = sides.place(row)?;
+        let is_open = !withheld.contains(row);
+        let fate = match sides.fate(file, record) {
+            RowFate::Outside => Fate::Outside,
+            RowFate::Dropped => Fate::Dropped,
+            RowFate::Released { file, record, place } if is_open => {
+                Fate::Released { place, released: sides.output[file].side.record(record)? }
+            }
+            RowFate::Released { place, .. } => {
+                Fate::Released { place, released: OpenedRecord::WITHHELD }
+            }
+        };
+        if !is_open {
+            return Ok(OpenedRow { row, raw: OpenedRecord::WITHHELD, tie: None, fate });
+        }
+        let tie = self.tie_in_release(sides, sides.patients.get(file, record))?;
+        Ok(OpenedRow { row, raw: sides.source[file].record(record)?, tie, fate })
     }
 }
 
 impl Sides {
+    /// The patient of each of these rows that has one.
+    fn patients_of(&self, rows: impl Iterator<Item = u64>) -> impl Iterator<Item = &str> {
+        let places = rows.filter_map(|row| self.place(row).ok());
+        places.filter_map(|(file, record)| self.patients.get(file, record))
+    }
+
     /// The release's amendments, with only the patients of these rows.
     fn amendments<'a>(
         &self,
