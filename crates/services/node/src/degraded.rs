@@ -40,6 +40,18 @@ reasons! {
             "releases wait for refusals that could not be applied ({count}): \
              list them with `medveil consent holds`",
             "{count} 条拒绝或撤回记录未能生效，相关发布已暂停：请用 `medveil consent holds` 查看";
+        /// The custodian lacks holds or steward's decisions that the ledger has anchors for.
+        #[doc(hidden)]
+        ChangesLost {
+            /// Their number.
+            count: usize,
+            /// The time of the first.
+            since: String
+        } = "custodian.changes_lost",
+            "holds or decisions about them are lost ({count}, since {since}), so releases, \
+             statistics and referrals are stopped: see `medveil consent holds`",
+            "自 {since} 起的 {count} 次暂停记录或处理决定已丢失，发布、统计和转诊调阅已暂停：\
+             请用 `medveil consent holds` 查看";
         /// Posted releases cannot be rebuilt.
         ReleaseLost {
             /// Their number.
@@ -58,7 +70,12 @@ impl Node {
             self.monitor().with_unrecovered(|lost| (lost.denials.len(), lost.releases.len()));
         let lacks_decisions = self.monitor().with_unrecovered(|lost| lost.lacks_decisions);
         let refusals = self.monitor().with_unrecovered(|lost| lost.unresolved_refusals);
+        let changes = self.monitor().with_unrecovered(|lost| lost.lost_changes.clone());
         let found = [
+            changes.first().map(|first| Degraded::ChangesLost {
+                count: changes.len(),
+                since: first.to_string(),
+            }),
             lacks_decisions.then_some(Degraded::RegisterIncomplete {}),
             (since > 1).then_some(Degraded::HistoryMissing { since }),
             (denials > 0).then_some(Degraded::UnlinkedDenials { count: denials }),

@@ -67,6 +67,9 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
         vec![hold.id.clone(), patient, cause(hold, console), source(hold)]
     });
     output::table(&columns, console, rows)?;
+    for advice in holds.iter().filter_map(|hold| advice_on_loss(hold, console)) {
+        console.print(format_args!("\n{advice}"))?;
+    }
     if holds.iter().any(|hold| hold.refuser.is_some()) {
         console.print(console.text(
             "\nIf two numbers are one person's, resolve their hold with `--record` and its\n\
@@ -82,6 +85,27 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
         "\n文件有误的，请更正后重新导入。患者编号有误的，请运行\n\
          `medveil consent resolve HOLD --record ID`。确认无需再排除任何患者的，请运行\n\
          `medveil consent resolve HOLD --dismiss`。",
+    ))
+}
+
+/// When the changes that a restore has lost were made, and how to settle their hold.
+pub(super) fn advice_on_loss(hold: &Hold, console: &Console) -> Option<String> {
+    let (first, last) = hold.lost_changes.first().zip(hold.lost_changes.last())?;
+    let (id, count) = (&hold.id, hold.lost_changes.len());
+    Some(console.say(
+        format!(
+            "This folder is older than the ledger. It lacks changes of holds ({count}), made\n\
+             from {first} to {last}. Releases, statistics and referrals wait.\n\
+             Repeat the imports and records of that time, also those that failed, and repeat\n\
+             `consent resolve` and `patient link`. Then confirm with\n\
+             `medveil consent resolve {id} --dismiss`."
+        ),
+        format!(
+            "此文件夹落后于账本，缺少 {first} 至 {last} 之间对暂停记录的 {count} 次变更。\n\
+             发布、统计和转诊调阅已暂停。请重做这段时间的导入和登记（包括当时失败的），\n\
+             以及 `consent resolve` 和 `patient link`，然后运行\n\
+             `medveil consent resolve {id} --dismiss` 确认。"
+        ),
     ))
 }
 
@@ -176,6 +200,7 @@ fn cause(hold: &Hold, console: &Console) -> String {
         HoldCause::SkippedRow => console.text("skipped for its", "因该字段被跳过："),
         HoldCause::MissingPages => console.text("pages are missing", "缺少其余各页"),
         HoldCause::SkippedPart => console.text("skipped part", "有内容被跳过"),
+        HoldCause::LostChanges => console.text("lost in a restore", "恢复备份时有记录丢失"),
         _ => console.text("unreadable file", "文件无法读取"),
     };
     hold.field

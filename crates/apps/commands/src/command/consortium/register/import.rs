@@ -21,6 +21,7 @@ use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, paths};
 use serde::Serialize;
 
+use super::holds::advice_on_loss;
 use super::{Hospital, failed, note_unchecked_ids, some_rows};
 use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, digest_of};
@@ -172,6 +173,11 @@ fn run(
     defaults.form.clone_from(&args.form);
     defaults.digest = args.form_of.as_deref().map(digest_of).transpose()?;
     let (names, store) = (names(&signer, console)?, hospital.store()?);
+    for hold in &store.holds().map_err(Failure::unusable)? {
+        if let Some(advice) = advice_on_loss(hold, console) {
+            console.note(advice);
+        }
+    }
     defaults.is_collection_confirmed = confirmations.confirm_collection;
     defaults.eu_recipients.clone_from(&confirmations.eu_recipients);
     if let Some(unknown) = defaults.eu_recipients.iter().find(|id| !names.members.contains(*id)) {
@@ -225,11 +231,13 @@ fn run(
             findings(import.reject().map_err(failed)?, files)
                 .iter()
                 .for_each(|finding| finding.print(console));
+            anchor(&hospital, &store, &signer, console);
             note_holds(faulty_rows(&store)?, console);
             return Err(failure);
         }
     };
     let mut found = import.finish(&summary).map_err(failed)?;
+    anchor(&hospital, &store, &signer, console);
     drop(recorder);
     check_patients(&mut found, &hospital, &store, console)?;
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
@@ -269,6 +277,21 @@ fn post(
     Ok(answer.height())
 }
 
+/// Anchors new holds on the ledger, so that a restore cannot lose them unnoticed.
+fn anchor(hospital: &Hospital, store: &Store, signer: &Signer, console: &Console) {
+    let is_anchored = match store.due_anchor(&hospital.ledger, hospital.id) {
+        Ok(None) => true,
+        Ok(Some(anchor)) => signer.act(anchor, console).is_ok(),
+        Err(_) => false,
+    };
+    if !is_anchored {
+        console.note(console.text(
+            "the holds are stored; the node will note them on the ledger as soon as it can",
+            "暂停记录已保存，节点将尽快在账本上存证",
+        ));
+    }
+}
+
 /// Finds ids that are not those of the datasets, and patients who have also decided online.
 fn check_patients(
     found: &mut Findings,
@@ -305,7 +328,7 @@ fn findings(issues: Issues, files: &[PathBuf]) -> Vec<Finding<'_>> {
 /// The number of holds on rows and files. The custodian itself counts those on unknown patients.
 fn faulty_rows(store: &Store) -> Result<usize, Failure> {
     let holds = store.holds().map_err(Failure::unusable)?;
-    Ok(holds.iter().filter(|hold| !hold.is_from_review()).count())
+    Ok(holds.iter().filter(|hold| !hold.is_from_review() && hold.lost_changes.is_empty()).count())
 }
 
 fn note_holds(count: usize, console: &Console) {

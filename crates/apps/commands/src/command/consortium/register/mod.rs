@@ -10,7 +10,7 @@ use std::path::Path;
 use medveil_client::{Client, HttpLedger};
 use medveil_custodian::register::{RegisterError, Spellings};
 use medveil_custodian::store::Store;
-use medveil_custodian::{Reader as _, Settings, preview};
+use medveil_custodian::{CustodianError, Reader as _, Settings, preview};
 use medveil_errors::message;
 use medveil_ledger::OrganisationId;
 use medveil_node::Folder;
@@ -58,13 +58,18 @@ impl Hospital {
     }
 
     pub(super) fn store(&self) -> Result<Store, Failure> {
-        // The custodian makes its folder when it gets its first dataset.
-        if self.settings.datasets.is_empty() && !self.settings.folder.is_dir() {
+        // The custodian makes its database when it gets its first dataset.
+        let file = self.settings.folder.join("custodian.sqlite");
+        if self.settings.datasets.is_empty() && !file.exists() {
             let error = message!("consent.no_dataset", "add a dataset first", "请先添加数据集");
             return Err(Failure::invalid(error));
         }
-        let file = self.settings.folder.join("custodian.sqlite");
-        Store::open(&file, self.ledger.chain(), self.id).map_err(Failure::unusable)
+        let store = Store::open(&file, self.ledger.chain(), self.id).map_err(Failure::unusable)?;
+        match store.compare_anchors(&self.ledger, self.id) {
+            // The user may not be allowed to read the state. The custodian compares them too.
+            Ok(()) | Err(CustodianError::Ledger(_)) => Ok(store),
+            Err(error) => Err(Failure::unusable(error)),
+        }
     }
 
     /// Visits the patients of all datasets. Returns `false`, with a note, if some are unavailable.
