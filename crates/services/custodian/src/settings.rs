@@ -40,7 +40,7 @@ pub struct Settings {
 impl Default for Settings {
     fn default() -> Self {
         Settings {
-            folder: "data/custodian".into(),
+            folder: FOLDER.into(),
             plans: "plans".into(),
             known: None,
             threads: NonZeroUsize::MIN,
@@ -208,11 +208,29 @@ fn yes() -> bool {
     true
 }
 
+/// The default of `folder`.
+const FOLDER: &str = "data/custodian";
+
+/// The custodian's folder. A node moves the default one out of `data`, and leaves a link there
+/// that a repair of `data` may remove.
+fn locate(home: &Path, folder: &Path) -> PathBuf {
+    let (named, default) = (home.join(folder), home.join(FOLDER));
+    let apart = home.join(Settings::RECORDS).join("custodian");
+    let is_default = std::path::absolute(&named).ok() == std::path::absolute(&default).ok();
+    let has_stayed = default.symlink_metadata().is_ok_and(|found| found.is_dir());
+    if is_default && !has_stayed && apart.is_dir() { apart } else { named }
+}
+
 impl Settings {
-    /// The settings with paths relative to `home`.
+    /// The folder in which a node keeps what the ledger cannot rebuild.
+    #[doc(hidden)]
+    pub const RECORDS: &str = "node-records";
+
+    /// The settings with paths relative to `home`. The default `folder` is found also after a node
+    /// has moved it to `node-records`.
     #[must_use]
     pub fn within(mut self, home: &Path) -> Self {
-        self.folder = home.join(&self.folder);
+        self.folder = locate(home, &self.folder);
         self.plans = home.join(&self.plans);
         self.known = self.known.map(|path| home.join(path));
         for genotypes in &mut self.genotypes {

@@ -3,6 +3,7 @@
 //! ```text
 //! backup.json      the format, and the SHA-256 of every other file
 //! node/            the folder, without the engine's data: old votes must never return
+//! node/data/       also the content of `node-records`, where every version expects it
 //! external/N       what node.toml names outside the folder, except sources
 //! chain.snapshot   state and blocks, if the node was running
 //! index.sqlite     the read model, which outlasts pruned blocks
@@ -28,6 +29,7 @@ use crate::{
     Folder, Refusal, Settings, backup_history,
     control::{self, Request, Response},
     files::{create_private, replace, sync_folder},
+    records::{Record, has_files},
 };
 
 const FORMAT: u64 = 1;
@@ -93,11 +95,16 @@ impl Folder {
         let work = temporary.path().join("backup");
         create_private(&work)?;
 
-        let custodian = settings.releases.map(|releases| self.root().join(releases.folder));
+        let custodian = settings.releases.map(|releases| releases.within(self.root()).folder);
         let paused = custodian.filter(|path| path.is_dir()).map(|path| pause(&path)).transpose()?;
-        let transient = TRANSIENT.map(|name| self.data().join(name));
+        let moved = Vec::from_iter(self.records().into_iter().filter(Record::is_apart));
+        let mut except = Vec::from(TRANSIENT.map(|name| self.data().join(name)));
+        except.extend(moved.iter().flat_map(|it| [it.former.clone(), it.apart.clone()]));
         for (path, name) in parts.iter().filter(|(path, _)| path.exists()) {
-            copy_tree(path, &work.join(name), &transient, copy_live)?;
+            copy_tree(path, &work.join(name), &except, copy_live)?;
+        }
+        for record in &moved {
+            copy_tree(&record.apart, &work.join("node/data").join(record.name), &[], copy_live)?;
         }
         drop(paused);
         // The count tells a restored node that it lost votes. A read-only `keys` has none.
@@ -130,14 +137,20 @@ impl Folder {
         let manifest = verify(backup)?;
         let files = manifest.files.keys().filter_map(|path| path.strip_prefix("node").ok());
         files.map(|path| self.root().join(path)).try_for_each(|path| require_absent(&path))?;
-        require_absent(&self.data().join("engine"))?;
+        require_absent(&self.engine())?;
+        if has_files(&self.records_folder()) {
+            return Err(Refusal::Exists { path: self.records_folder().display().to_string() });
+        }
         let saved = Folder::new(backup.join("node"));
         if let Some(snapshot) = snapshot {
             crate::folder::open_snapshot(snapshot, &saved.genesis()?)?;
         }
+        // After a rollback, an earlier version follows the links, and saves each record twice.
+        let records = saved.records().into_iter().filter(|record| record.former.exists());
+        let twice = Vec::from_iter(records.map(|record| record.apart));
         for (path, name) in parts(self.root(), &saved.settings()?) {
             if backup.join(&name).exists() && (path == self.root() || !has_files(&path)) {
-                copy_tree(&backup.join(name), &path, &[], copy_file)?;
+                copy_tree(&backup.join(name), &path, &twice, copy_file)?;
             }
         }
         if let Some(snapshot) = snapshot {
@@ -333,10 +346,6 @@ fn checksums(backup: &Path) -> Result<BTreeMap<PathBuf, String>, Refusal> {
         }
     }
     Ok(sums)
-}
-
-fn has_files(path: &Path) -> bool {
-    WalkDir::new(path).into_iter().flatten().any(|entry| entry.path().is_file())
 }
 
 fn is_deleted(path: &Path) -> bool {

@@ -1,5 +1,5 @@
-//! Statements about incidents, as `data/cases/ORGANISATION/ID.json`. Revisions are only added,
-//! since the ledger may hold the digest of any of them. All calls block.
+//! Statements about incidents, as `node-records/cases/ORGANISATION/ID.json`. Revisions are only
+//! added, since the ledger may hold the digest of any of them. All calls block.
 
 use std::{
     collections::BTreeMap,

@@ -531,7 +531,7 @@ open = false
 # `medveil dataset add` registers a dataset for releases. You can also list datasets here.
 # 用 `medveil dataset add` 登记要发布的数据集，也可在此处列出。
 # [releases]
-#   folder = "data/custodian"      # private: copies of registered versions, releases, whose handle is whose
+#   folder = "data/custodian"      # private; this default is kept in node-records/custodian
 #   plans = "plans"                # plans, by whose digests contracts name them
 #   known = "staff.txt"            # optional: names for clean-text to look for, one a line
 #   threads = 1

@@ -12,7 +12,8 @@
 //!   keys/custodian.next.key  the account's next key, used once it is on the ledger
 //!   keys/custody/            the node's custody key and share, written by the node: keep a copy
 //!   keys/administrator.key   signs for the organisation; the node does not read it
-//!   data/                    written only by the node
+//!   node-records/            consents, holds and all else that the ledger cannot rebuild
+//!   data/                    the chain and shards; written only by the node
 //! ```
 
 use std::{
@@ -35,6 +36,7 @@ use crate::{
     marker::Marker,
     node::{Config, Node, StartError},
     oidc::OidcSettings,
+    records,
     refusal::Refusal,
     rules::OwnPacing,
     start_count,
@@ -109,6 +111,11 @@ impl Folder {
     /// `data`.
     pub fn data(&self) -> PathBuf {
         self.root.join("data")
+    }
+
+    /// `data/engine`: blocks, state and votes.
+    pub(crate) fn engine(&self) -> PathBuf {
+        self.data().join("engine")
     }
 
     /// The socket for requests that only the node's own machine may make.
@@ -188,7 +195,9 @@ impl Folder {
         let lock = self.lock()?;
         crate::backup::remove_staged_snapshots(&self.data());
         self.check_disk()?;
-        Marker::new(chain, key.public()).claim(&self.data(), Self::BEFORE_MARKER)?;
+        self.claim(&Marker::new(chain, key.public()))?;
+        self.separate_records()?;
+        self.forget_removed_chain()?;
         let (behind_ms, drift_ms) =
             (genesis.time_ms.saturating_sub(now_ms), settings.clock.drift_ms.get());
         if behind_ms > drift_ms {
@@ -205,6 +214,43 @@ impl Folder {
             forgot_ms,
             _lock: lock,
         })
+    }
+
+    /// Ensures that `data` belongs to this node. Only the votes in the engine bind it to a key.
+    fn claim(&self, marker: &Marker) -> Result<(), Refusal> {
+        let data = self.data();
+        let has_other_key = Marker::read(&data)?
+            .is_some_and(|found| found.chain == marker.chain && found.key != marker.key);
+        if has_other_key && !self.engine().exists() {
+            marker.write(&data)?;
+        }
+        marker.claim(&data, &[Self::BEFORE_MARKER, &records::NAMES].concat())
+    }
+
+    /// Removes what belongs to an engine that the operator has moved away.
+    fn forget_removed_chain(&self) -> Result<(), Refusal> {
+        // Only a node that has run has an index.
+        if self.has_chain() || !self.data().join("index.sqlite").exists() {
+            return Ok(());
+        }
+
+        // Without its count of starts, the node knows that it has lost its votes. The index goes
+        // last, so that the next start finishes an interrupted removal.
+        let names =
+            [start_count::FILE, "agent", "index.sqlite-wal", "index.sqlite-shm", "index.sqlite"];
+        for path in names.map(|name| self.data().join(name)).iter().filter(|path| path.exists()) {
+            let removed = match path.is_dir() {
+                true => std::fs::remove_dir_all(path),
+                false => std::fs::remove_file(path),
+            };
+            removed.map_err(|error| Refusal::file(path, error))?;
+        }
+        Ok(())
+    }
+
+    /// Whether `data` has blocks, or a snapshot for the next start.
+    fn has_chain(&self) -> bool {
+        self.engine().exists() || self.restored_snapshot().exists()
     }
 
     /// Checks whether the data folder can be written.
@@ -249,26 +295,12 @@ impl Folder {
     /// the genesis now. Its state is checked when the node takes it over.
     ///
     /// # Errors
-    /// [`Refusal`] if the folder contains data, or if the snapshot is damaged, not final or of
+    /// [`Refusal`] if the folder contains a chain, or if the snapshot is damaged, not final or of
     /// another chain.
     pub fn restore(&self, from: &Path, now_ms: u64) -> Result<u64, Refusal> {
         let data = self.data();
-        if let Ok(entries) = std::fs::read_dir(&data) {
-            let empty = |name: &std::ffi::OsStr| {
-                // Shards and the member's private records do not belong to the state of the chain.
-                name == Marker::FILE
-                    || name == start_count::FILE
-                    || name == "custody"
-                    || name == "custodian"
-                    || name == "alerts"
-                    || name == "cases"
-                    || name.to_string_lossy().starts_with("notified-")
-                    || name == crate::staff::Directory::FILE
-                    || Self::BEFORE_MARKER.iter().any(|known| name == *known)
-            };
-            if entries.flatten().any(|entry| !empty(&entry.file_name())) {
-                return Err(Refusal::NotEmpty { path: data.display().to_string() });
-            }
+        if self.has_chain() {
+            return Err(Refusal::NotEmpty { path: data.display().to_string() });
         }
         self.stage_snapshot(from, now_ms)
     }
@@ -444,8 +476,7 @@ impl Opened {
         config.votes_from = self
             .forgot_ms
             .map(|forgot_ms| forgot_ms.saturating_add(2 * settings.clock.drift_ms.get()));
-        let releases =
-            settings.releases.as_ref().map(|releases| self.folder.root().join(&releases.folder));
+        let releases = settings.releases.is_some().then(|| self.releases().folder);
         config.monitored = Monitored {
             folders: releases.into_iter().chain([self.folder.data().join("custody")]).collect(),
             certificate: settings.tls.as_ref().map(|tls| self.folder.root().join(&tls.certificate)),
@@ -603,6 +634,7 @@ mod tests {
         replace(&folder.genesis_file(), "chain = \"trial\"", "chain = \"other\"");
         assert_eq!(folder.open(NOW).unwrap_err().name(), "node.wrong_genesis");
         std::fs::write(folder.genesis_file(), genesis).unwrap();
+        std::fs::create_dir(folder.engine()).unwrap();
         let other = Folder::new(parent.path().join("network/regulator-1"));
         std::fs::copy(other.node_key_file(), folder.node_key_file()).unwrap();
         let (own, new) = (folder.settings().unwrap().key, other.settings().unwrap().key);
@@ -660,7 +692,7 @@ mod tests {
         std::fs::write(&file, "no snapshot").unwrap();
         assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.snapshot");
         assert!(!folder.restored_snapshot().exists());
-        std::fs::create_dir(folder.data().join("cases")).unwrap();
+        std::fs::create_dir(folder.data().join("custody")).unwrap();
         for name in [backup_history::FILE, "notified-mail.json"] {
             std::fs::write(folder.data().join(name), "").unwrap();
         }

@@ -80,6 +80,7 @@ mod notifications;
 pub mod oidc;
 pub mod read;
 pub mod readiness;
+mod records;
 pub mod refusal;
 pub mod rules;
 pub mod services;

@@ -110,7 +110,7 @@ impl Marker {
         Ok(())
     }
 
-    fn write(&self, data: &Path) -> Result<(), Refusal> {
+    pub(crate) fn write(&self, data: &Path) -> Result<(), Refusal> {
         let content = toml::to_string(self).expect("numbers and texts have a form in TOML");
         let text = format!("# Whose data these are. Written once; never change it.\n{content}");
         let (path, partial) = (data.join(Self::FILE), data.join("format.partial"));

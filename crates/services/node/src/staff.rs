@@ -31,7 +31,14 @@ impl Directory {
     pub(crate) const FILE: &str = "staff.json";
 
     pub(crate) fn new(data: &Path) -> Self {
-        Self { path: data.join(Self::FILE), writing: Mutex::default() }
+        // Writing replaces the file, which must not happen to its link.
+        let path = data.join(Self::FILE);
+        Self { path: path.canonicalize().unwrap_or(path), writing: Mutex::default() }
+    }
+
+    /// Writes a directory without entries.
+    pub(crate) fn create(path: &Path) -> Result<(), Refusal> {
+        write(path, BTreeMap::new())
     }
 
     /// All entries.
@@ -61,11 +68,15 @@ impl Directory {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut people = self.people()?;
         people.insert(account, person);
-        serde_json::to_vec_pretty(&Content { format: FORMAT, people })
-            .map_err(io::Error::from)
-            .and_then(|bytes| replace(&self.path, &bytes))
-            .map_err(|error| Refusal::file(&self.path, error))
+        write(&self.path, people)
     }
+}
+
+fn write(path: &Path, people: BTreeMap<AccountId, Person>) -> Result<(), Refusal> {
+    serde_json::to_vec_pretty(&Content { format: FORMAT, people })
+        .map_err(io::Error::from)
+        .and_then(|bytes| replace(path, &bytes))
+        .map_err(|error| Refusal::file(path, error))
 }
 
 const FORMAT: u64 = 1;

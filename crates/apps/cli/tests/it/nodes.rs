@@ -358,6 +358,8 @@ fn a_node_that_must_not_start_says_why() {
     };
     network.edit(0, "node.toml", &name(0), &name(1));
     std::fs::copy(network.folder(1).join("keys/node.key"), &key).unwrap();
+    // Its votes would be here.
+    std::fs::create_dir_all(data.join("engine")).unwrap();
     network.refused(0, "node.data_of_other_key", 1);
     std::fs::remove_file(network.folder(0).join("genesis.toml")).unwrap();
     network.refused(0, "node.not_a_folder", 2);

@@ -12,7 +12,7 @@ use std::{
 use medveil_ledger::{
     CustodyId, OrganisationId, Slug,
     role::Capacity,
-    state::validators::{Address, Roster},
+    state::validators::{Address, Roster, ValidatorSet},
 };
 use medveil_transport::{Failure, FailureLog, MemberKey, http_agent};
 use medveil_vault::{
@@ -160,10 +160,16 @@ impl Peers {
         Ok(None)
     }
 
-    /// Whether a key is that of a member's latest seat, or is configured for a member without one.
+    /// Whether a key is that of a member's latest seat or of a validator in force, or is configured
+    /// for a member without a seat.
     async fn is_member_key(&self, key: &MemberKey) -> Result<bool, ReadError> {
         let has_key = |address: &Address| address.sm2_key() == Some(key);
         if self.find_seat(|_, address| has_key(address)).await?.is_some() {
+            return Ok(true);
+        }
+        // A validator that has replaced its key goes on with the old one until the next epoch.
+        let in_force = self.acting.node().latest::<ValidatorSet>(&()).await?;
+        if in_force.is_some_and(|set| set.value.validators.iter().any(|it| has_key(&it.address))) {
             return Ok(true);
         }
         let configured = self.addresses.iter().find(|(_, address)| has_key(address));

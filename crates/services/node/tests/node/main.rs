@@ -6,3 +6,4 @@ mod agent;
 mod chain;
 mod custodian;
 mod custody;
+mod records;
