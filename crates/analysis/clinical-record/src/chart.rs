@@ -3,10 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::value::LOINC;
-use crate::{ClinicalTime, Concept, Entry, Section, Standing, State, Warning};
+use crate::{
+    ClinicalTime, Concept, Entry, Quantity, ResultValue, Section, Standing, State, Warning,
+};
 
 /// Some vendors add this LOINC code to every vital sign.
 const VITAL_SIGNS: &str = "8716-3";
+
+/// HL7's interpretations of a susceptibility test (table 0078).
+const SUSCEPTIBILITIES: [&str; 7] = ["S", "I", "R", "SDD", "NS", "MS", "VS"];
 
 /// An entry in its place among the others.
 #[non_exhaustive]
@@ -16,7 +21,7 @@ pub struct ChartEntry {
     pub resource: usize,
     /// The Unix time by which it was sorted.
     pub seconds: Option<i64>,
-    /// The results of one test have the same number.
+    /// The results of one test, sample and unit have the same number.
     pub series: Option<usize>,
     /// Whether it is a valid result, and no other of its series is later for certain.
     pub is_latest: bool,
@@ -37,9 +42,19 @@ pub fn chart(entries: Vec<(usize, Entry)>, now: ClinicalTime) -> Vec<ChartEntry>
         let revision = (finality(&placed.entry), seconds(placed.entry.recorded));
         std::cmp::Reverse((placed.seconds, revision, placed.resource))
     });
-    for (number, members) in series(&chart).into_iter().enumerate() {
-        members.iter().for_each(|at| chart[*at].series = Some(number));
-        mark_latest(&mut chart, members);
+    let mut number = 0;
+    for results in tests(&chart) {
+        let (series, mut leads) = (by_unit(&chart, results), Vec::new());
+        for members in series {
+            members.iter().for_each(|at| chart[*at].series = Some(number));
+            leads.extend(mark_latest(&mut chart, members));
+            number += 1;
+        }
+        // A reader of one series must learn that another may have a later result.
+        leads.retain(|at| chart[*at].entry.quantity().is_some());
+        if leads.len() > 1 {
+            leads.iter().for_each(|at| chart[*at].entry.warn(Warning::SeveralUnits));
+        }
     }
     chart
 }
@@ -81,11 +96,11 @@ fn finality(entry: &Entry) -> i8 {
     has(State::Corrected) - has(State::Preliminary)
 }
 
-/// The positions of the results of each test.
+/// The positions of the results of each test on one kind of sample.
 ///
-/// LOINC codes identify a test. Otherwise name, code and sample must agree, since glucose in
-/// blood and in urine may have one name. A result without a code joins the only test of its name.
-fn series(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
+/// LOINC codes identify a test. Otherwise name and code must agree. The sample must agree in either
+/// case, since one code serves all cultures. A result without a code joins the only test of its name.
+fn tests(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
     let results = chart.iter().map(|placed| &placed.entry).enumerate();
     let results: Vec<_> = results.filter(|(_, entry)| entry.section == Section::Results).collect();
     let name = |entry: &Entry| {
@@ -99,37 +114,66 @@ fn series(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
         codes.remove(VITAL_SIGNS);
         match codes.is_empty() {
             true => Some(format!("{}|{}", name(entry), entry.concept.coding()?.code)),
-            false => Some(Vec::from_iter(codes).join(" ")),
+            false => {
+                Some(format!("{}|{}", Vec::from_iter(codes).join(" "), entry.sample.to_lowercase()))
+            }
         }
     };
     let mut keys_by_name = BTreeMap::<String, BTreeSet<String>>::new();
     for (_, entry) in &results {
         keys_by_name.entry(name(entry)).or_default().extend(coded_key(entry));
     }
-    let mut series = BTreeMap::<String, Vec<usize>>::new();
+    let mut tests = BTreeMap::<(String, Option<usize>), Vec<usize>>::new();
     for (at, entry) in results {
         let namesakes = &keys_by_name[&name(entry)];
         let namesake = namesakes.first().filter(|_| namesakes.len() == 1);
         let key = coded_key(entry).or_else(|| namesake.cloned()).unwrap_or_else(|| name(entry));
-        series.entry(key).or_default().push(at);
+        // A susceptibility is about one isolate, which the source need not name.
+        let isolate = is_susceptibility(entry).then_some(at);
+        tests.entry((key, isolate)).or_default().push(at);
     }
-    series.into_values().collect()
+    tests.into_values().collect()
 }
 
-fn mark_latest(chart: &mut [ChartEntry], mut valid: Vec<usize>) {
+fn is_susceptibility(result: &Entry) -> bool {
+    let value = result.value.iter().filter_map(|value| match value {
+        ResultValue::Concept(concept) => Some(concept),
+        _ => None,
+    });
+    let mut judgements = result.interpretations.iter().chain(value);
+    judgements.any(|it| it.has_code(&SUSCEPTIBILITIES) || SUSCEPTIBILITIES.contains(&it.name()))
+}
+
+/// Splits the results of a test into a series for each unit. Those that are no quantity, such as a
+/// pending one, stand with the newest quantity.
+fn by_unit(chart: &[ChartEntry], results: Vec<usize>) -> Vec<Vec<usize>> {
+    let (mut units, mut series) = (Vec::<&Quantity>::new(), vec![Vec::new()]);
+    for at in results {
+        let mut position = 0;
+        if let Some(quantity) = chart[at].entry.quantity() {
+            position =
+                units.iter().position(|it| it.has_same_unit(quantity)).unwrap_or(units.len());
+            if position == units.len() {
+                units.push(quantity);
+                series.resize_with(units.len(), Vec::new);
+            }
+        }
+        series[position].push(at);
+    }
+    series
+}
+
+/// Returns the position of the valid result that was sorted first.
+fn mark_latest(chart: &mut [ChartEntry], mut valid: Vec<usize>) -> Option<usize> {
     valid.retain(|at| chart[*at].entry.standing() <= Standing::Past);
-    let Some(&first) = valid.first() else { return };
+    let first = *valid.first()?;
     let newest = &chart[first].entry;
-    let mut quantities = valid.iter().filter_map(|at| chart[*at].entry.quantity());
-    let has_several_units =
-        quantities.next().is_some_and(|one| quantities.any(|other| !one.has_same_unit(other)));
     valid.retain(|at| *at == first || may_be_later(&chart[*at].entry, newest));
     // The components of one observation have no order.
     let is_undecided = valid.iter().any(|at| chart[*at].resource != chart[first].resource);
     valid.iter().for_each(|at| chart[*at].is_latest = true);
-    let warnings = &mut chart[first].entry.warnings;
-    warnings.extend(is_undecided.then_some(Warning::UnknownOrder));
-    warnings.extend(has_several_units.then_some(Warning::SeveralUnits));
+    chart[first].entry.warnings.extend(is_undecided.then_some(Warning::UnknownOrder));
+    Some(first)
 }
 
 /// Whether a different result may be later than the one that was sorted first.

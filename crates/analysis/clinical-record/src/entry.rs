@@ -43,7 +43,7 @@ pub struct Entry {
     pub interpretations: Vec<Concept>,
     /// How the observation of which this is a component is abnormal as a whole.
     pub parent_abnormality: Option<Abnormality>,
-    /// The specimen and body site, which tell tests of one name apart.
+    /// The specimen, body site and organism, which tell tests of one name apart.
     pub sample: String,
     /// The severe ones first.
     pub reactions: Vec<Reaction>,
@@ -225,8 +225,8 @@ impl Warning {
                 "有附件或附件的部分内容无法显示，请向来源医院索取。",
             ),
             Self::SeveralUnits => words(
-                "This test has results in different units. They are not converted.",
-                "该项目各次结果的单位不同，未作换算。",
+                "This test also has results in another unit, which are listed apart and may be later.",
+                "该项目另有使用其他单位的结果，已单独列出，其时间可能更晚。",
             ),
             Self::UnknownOrder => words(
                 "This test has several results that the times do not put in order. Read all.",

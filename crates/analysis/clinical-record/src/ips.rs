@@ -59,16 +59,40 @@ pub fn conform(source: &Value, states: &[State], url: &dyn Fn(Target) -> Option<
 
 /// A narrative with a paragraph for each text.
 pub fn narrative<'a>(status: &str, paragraphs: impl IntoIterator<Item = &'a str>) -> Value {
-    let escape = |text: &str| {
-        let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-        text.replace('\n', "<br/>").replace(char::is_control, " ")
-    };
-    let paragraphs = Vec::from_iter(paragraphs.into_iter().map(escape)).join("</p><p>");
-    let div = format!("<div xmlns=\"http://www.w3.org/1999/xhtml\"><p>{paragraphs}</p></div>");
+    wrap(status, &elements("p", paragraphs))
+}
+
+/// A narrative with a paragraph for each note, and then a table.
+pub fn table_narrative<'a>(
+    notes: impl IntoIterator<Item = &'a str>,
+    headers: &[String],
+    rows: &[Vec<String>],
+) -> Value {
+    let mut content = elements("p", notes);
+    content.extend(["<table><tr>", &elements("th", headers.iter().map(String::as_str)), "</tr>"]);
+    for cells in rows {
+        content.extend(["<tr>", &elements("td", cells.iter().map(String::as_str)), "</tr>"]);
+    }
+    wrap("additional", &(content + "</table>"))
+}
+
+fn wrap(status: &str, content: &str) -> Value {
+    let div = format!("<div xmlns=\"http://www.w3.org/1999/xhtml\">{content}</div>");
     json!({ "status": status, "div": div })
 }
 
-/// The states that a table or a message gave.
+/// An XHTML element for each text.
+fn elements<'a>(tag: &str, texts: impl IntoIterator<Item = &'a str>) -> String {
+    let mut xhtml = String::new();
+    for text in texts {
+        let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+        let text = text.replace('\n', "<br/>").replace(char::is_control, " ");
+        xhtml.extend(["<", tag, ">", &text, "</", tag, ">"]);
+    }
+    xhtml
+}
+
+/// The states that a message gave.
 fn own_states(resource: &Value) -> Vec<State> {
     let own = items(&resource["modifierExtension"]).iter().filter(|it| it["url"] == STATE);
     let mut states =
@@ -129,7 +153,7 @@ fn move_columns_to_text(resource: &mut Value) {
     }
 }
 
-/// A table may give a unit to a value that is not a number, such as `1-2` or `6,8`.
+/// A message may give a unit to a value that is not a number, such as `1-2` or `6,8`.
 fn move_words_out_of_quantities(resource: &mut Value) {
     let take_words = |quantity: Option<&mut Value>| {
         let quantity =

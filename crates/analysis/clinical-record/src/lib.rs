@@ -3,9 +3,8 @@
 //! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! ```text
-//! FHIR ---------------.                    .--fhir::read--> Entry --> Chart
-//! HL7 v2 --hl7--------+--> FHIR resources -+
-//! rows ----builder----'                    '--ips--> a patient summary
+//! FHIR ---------.                    .--fhir::read--> Entry --> Chart
+//! HL7 v2 --hl7--+--> FHIR resources -+--ips--> a patient summary
 //! ```
 //!
 //! Every source becomes FHIR R4 first, so there is one reader, and one form for a caller to filter.

@@ -169,7 +169,8 @@ fn a_doubtful_result_is_never_the_latest_alone() {
     }
     let other_unit = json!({ "valueQuantity": { "value": 16, "unit": "mg/dL" } });
     let chart = chart_from([known(), with(potassium("2026-01-01", "", "final"), other_unit)]);
-    assert!(chart[0].entry.warnings == [Warning::SeveralUnits]);
+    assert!(chart.iter().all(|placed| placed.entry.warnings == [Warning::SeveralUnits]));
+    assert!(chart[0].series != chart[1].series && latest(&chart).len() == 2);
 }
 
 #[test]

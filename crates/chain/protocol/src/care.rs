@@ -220,8 +220,18 @@ messages! {
         /// Whether the source may have newer data, which are not shown.
         pub outdated: bool,
         pub patient: CarePatient,
-        /// The newest first.
+        /// The newest first, and then the rows of `tables`.
         pub entries: Vec<CareEntry>,
+        /// The source's tables that have rows of the patient. Nobody has confirmed what their rows
+        /// mean, so if there are any, no section is complete.
+        #[doc(hidden)]
+        #[serde(default)]
+        pub tables: Vec<CareTable>,
+        /// The number of tables that are withheld, whether or not they have rows of the patient.
+        /// A notice names them.
+        #[doc(hidden)]
+        #[serde(default)]
+        pub withheld_tables: u64,
         /// The classes that consent or contract leave out, whether or not such data exist.
         pub withheld: Vec<DataClass>,
         /// Columns that are withheld because the source has given them no class.
@@ -294,6 +304,23 @@ messages! {
         /// Entries from one record of the source have the same number.
         #[serde(default)]
         pub resource: Option<usize>,
+        /// For a row: the position of its table in `tables`. Its `details` are then its cells, one
+        /// for each column.
+        #[doc(hidden)]
+        #[serde(default)]
+        pub table: Option<usize>,
+    }
+
+    /// A table as the source has it. Its rows are among the entries.
+    #[doc(hidden)]
+    pub struct CareTable {
+        pub name: String,
+        /// The headers of the columns that are shown.
+        pub columns: Vec<String>,
+        /// The headers of the other columns.
+        pub withheld: Vec<String>,
+        /// What a reader must know about its gaps and its order.
+        pub notes: Vec<CareDetail>,
     }
 
     /// A further element of an entry, or another cell of its row.
@@ -325,6 +352,33 @@ messages! {
 }
 
 impl CareView {
+    /// The entries that belong to a section, and are not rows of a table.
+    #[doc(hidden)]
+    pub fn facts(&self) -> impl Iterator<Item = &CareEntry> {
+        self.entries.iter().filter(|it| it.table.is_none_or(|table| table >= self.tables.len()))
+    }
+
+    /// The rows of the table at this position.
+    #[doc(hidden)]
+    pub fn rows(&self, table: usize) -> impl Iterator<Item = &CareEntry> {
+        self.entries.iter().filter(move |entry| entry.table == Some(table))
+    }
+
+    /// What each section must say, if tables may hold more of its entries.
+    #[doc(hidden)]
+    pub fn caveat(&self) -> Option<Text> {
+        if !self.tables.is_empty() {
+            return Some(Text::new(
+                "Incomplete: records in the source's tables are not listed here. Read the tables.",
+                "本栏不完整：原始表格中的记录未列入，请查看原始表格。",
+            ));
+        }
+        (self.withheld_tables > 0).then_some(Text::new(
+            "May be incomplete: some of the source's tables are withheld. Ask the patient.",
+            "本栏可能不完整：部分原始表格未共享，请询问患者。",
+        ))
+    }
+
     /// The [notices](Self::notices), or a warning that the source cannot give them.
     pub fn notices_in(&self, language: Language) -> Vec<String> {
         let outdated = language.say(
@@ -338,6 +392,18 @@ impl CareView {
             return vec![outdated.to_owned(), format!("{label}{}", self.unshown)];
         };
         notices.iter().map(|notice| notice.value_in(language).to_owned()).collect()
+    }
+}
+
+#[doc(hidden)]
+impl CareTable {
+    /// The heading above all tables.
+    pub const HEADING: Text = Text::new("The source's tables", "原始表格");
+
+    /// Its name, with the number of rows that are shown.
+    pub fn title(&self, rows: usize) -> Text<String> {
+        let (name, noun) = (&self.name, if rows == 1 { "row" } else { "rows" });
+        Text::new(format!("{name} ({rows} {noun})"), format!("{name}（{rows} 行）"))
     }
 }
 

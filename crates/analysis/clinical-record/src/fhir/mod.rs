@@ -145,7 +145,7 @@ impl Describer<'_> {
             self.entry.concept = concept;
             self.entry.details.extend(details);
         }
-        // A table's dose is a bare amount, and its frequency stands in another column.
+        // The dose that a message reports as given is a bare amount.
         let amount = &resource.peek()["dosage"][0]["doseAndRate"][0]["doseQuantity"];
         let bare = serde_json::json!([{ "doseAndRate": [{ "doseQuantity": amount }] }]);
         if resource.peek()["dosage"] == bare {
@@ -217,13 +217,8 @@ impl Describer<'_> {
         if self.entry.section == Section::Diagnoses && key == "rank" {
             (label, value) = (Words::default(), diagnosis_rank(text));
         }
-        if ["specimen", "specimen_type", "sample_type", "fluid", "标本", "标本类型", "样本类型"]
-            .contains(&key.as_str())
-        {
-            self.entry.sample.push_str(text);
-        }
-        if key == "parent_result" || key == "group" && text.contains(' ') {
-            // The organism of a susceptibility test.
+        // The last two name the organism of a susceptibility test.
+        if key == "specimen" || key == "parent_result" || key == "group" && text.contains(' ') {
             self.entry.sample.push_str(text);
         }
         let is_narrative = !column["extension"][1]["valueMarkdown"].is_null();

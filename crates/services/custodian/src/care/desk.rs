@@ -232,8 +232,16 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
         if !classes.is_subset(&permission()?.classes) {
             return Err(CareError::NoConsent);
         }
-        let Content { patient, entries, unclassified, unshown, notices, resources } =
-            history.finish(scope.purpose == Purpose::Referral, opened_ms);
+        let Content {
+            patient,
+            entries,
+            tables,
+            withheld_tables,
+            unclassified,
+            unshown,
+            notices,
+            resources,
+        } = history.finish(scope.purpose == Purpose::Referral, opened_ms);
         let resources = resources.into_iter().enumerate();
         Ok(build!(CareView {
             referral: build!(Referral { source: ledger.organisation(), id }),
@@ -246,6 +254,8 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             outdated,
             patient,
             entries,
+            tables,
+            withheld_tables,
             withheld: DataClass::ALL.iter().copied().filter(|one| !classes.contains(one)).collect(),
             unclassified,
             unshown,

@@ -61,7 +61,39 @@ fn care_entry(placed: &ChartEntry, kind: &str) -> CareEntry {
         alert: warns && !entry.states.iter().any(has_ended),
         series: placed.series,
         latest: placed.is_latest,
-        resource: Some(placed.resource)
+        resource: Some(placed.resource),
+        table: None
+    })
+}
+
+/// A row of the view's table with this number. A program that does not know `table` finds it among
+/// the other records, as an unclear one with all its cells.
+pub(super) fn row(table: usize, name: &str, headers: &[String], cells: &[String]) -> CareEntry {
+    let details = headers.iter().zip(cells).map(|(header, cell)| {
+        CareDetail::new(DetailRole::Plain, verbatim(header), translate_mask(verbatim(cell)))
+    });
+    build!(CareEntry {
+        section: CareSection::Other,
+        date: None,
+        time: None,
+        title: name.to_owned(),
+        title_zh: None,
+        code: None,
+        system: None,
+        value: None,
+        unit: None,
+        range: None,
+        flag: None,
+        details: details.collect(),
+        when: None,
+        sort_seconds: None,
+        states: Vec::new(),
+        standing: CareStanding::Uncertain,
+        alert: false,
+        series: None,
+        latest: false,
+        resource: None,
+        table: Some(table)
     })
 }
 
@@ -179,7 +211,7 @@ fn translate_mask(text: Words) -> Words {
     Words { zh: text.zh.replace(WITHHELD, "[已隐去]"), ..text }
 }
 
-/// A visit often repeats a row of the table of diagnoses, without its details.
+/// Each message about a stay may repeat its diagnoses, without their details.
 fn without_repeated_diagnoses(mut entries: Vec<CareEntry>) -> Vec<CareEntry> {
     let key = |entry: &CareEntry| (entry.when.clone(), entry.title.clone(), entry.code.clone());
     let is_diagnosis = |entry: &CareEntry| entry.section == CareSection::Diagnoses;

@@ -1,7 +1,8 @@
 //! One patient's history from all files of their datasets, within the permitted classes.
 //!
 //! ```text
-//! records --> FHIR resources --> withheld or masked --> typed entries --> entries of a view
+//! FHIR, HL7 v2 --> FHIR resources --> withheld or masked --> typed entries --> sections
+//! tables ---------------------------> withheld or masked --------------------> plain tables
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +12,7 @@ use medveil_clinical_record::json::{self, items, resource_type};
 use medveil_clinical_record::resources::{LinkedResource, ResourceSet, drug_targets, target};
 use medveil_clinical_record::{ClinicalTime, fhir, hl7};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
-use medveil_protocol::care::{CareDetail, CareEntry, CarePatient, DetailRole};
+use medveil_protocol::care::{CareDetail, CareEntry, CarePatient, CareTable, DetailRole};
 use medveil_run::formats::Structure;
 use medveil_words::{Words, words};
 use serde_json::Value;
@@ -20,10 +21,11 @@ use super::classes::{needed, needed_by_name, permits};
 use super::index::{Extract, ExtractedFile};
 use super::masking::{Masker, PARTIES, is_listed};
 use super::person::Person;
-use super::roles::Column;
-use super::rows::Table;
+use super::table::{Row, Table};
+use super::tables::Tables;
 use super::{CareError, entries, restricted};
 use crate::layout::{Layout, SchemaFile};
+use crate::variables::PublicNames;
 
 /// Resources that are shown as a part of others.
 const PARTS: &str = "Medication Substance Binary";
@@ -36,12 +38,14 @@ pub(super) struct History {
     person: Person,
     /// Each with whether it may be shown.
     resources: ResourceSet<bool>,
+    tables: Tables,
     /// The number of the dataset that is being read.
     dataset: usize,
     has_records: bool,
-    unclassified: BTreeSet<String>,
     /// The records that cannot be shown, by their type. It is empty for unreadable ones.
     unshown: BTreeMap<String, u64>,
+    /// The names of the tables that lead to no patient.
+    unlinked: Vec<String>,
     is_mapped: bool,
     has_unattributed: bool,
     /// Whether the patient has further record numbers, which this consent does not cover.
@@ -52,6 +56,8 @@ pub(super) struct History {
 pub(super) struct Content {
     pub(super) patient: CarePatient,
     pub(super) entries: Vec<CareEntry>,
+    pub(super) tables: Vec<CareTable>,
+    pub(super) withheld_tables: u64,
     pub(super) unclassified: Vec<String>,
     pub(super) unshown: u64,
     pub(super) notices: Vec<CareDetail>,
@@ -65,10 +71,11 @@ impl History {
             classes,
             person: Person::default(),
             resources: ResourceSet::default(),
+            tables: Tables::default(),
             dataset: 0,
             has_records: false,
-            unclassified: BTreeSet::new(),
             unshown: BTreeMap::new(),
+            unlinked: Vec::new(),
             is_mapped: false,
             has_unattributed: false,
             has_other_numbers: false,
@@ -80,13 +87,17 @@ impl History {
         self.dataset += 1;
         self.is_mapped |= schema.iter().any(|file| file.mapping.is_some());
         self.has_unattributed |= extract.has_unattributed;
-        let mut messages = Vec::new();
-        for (file, found) in schema.iter().zip(&extract.files) {
+        let (mut messages, mut tables) = (Vec::new(), Vec::new());
+        for (at, (file, found)) in schema.iter().zip(&extract.files).enumerate() {
             self.has_records |= !found.records.is_empty();
             let records = found.records.iter().map(Vec::as_slice);
             match file.layout() {
-                Some(_) if file.is_reference(patient) => {}
-                Some(layout) if layout.is_table() => self.add_rows(file, layout, found, patient),
+                Some(layout) if layout.is_table() && !reaches_patients(file, patient) => {
+                    self.unlinked.push(PublicNames::new(&[]).table(file, &[]));
+                }
+                Some(layout) if layout.is_table() => {
+                    tables.push((at, self.read_table(file, layout, found, patient)));
+                }
                 Some(layout) if layout.format().facts().structure == Structure::Resources => {
                     records.for_each(|record| self.add_fhir(file, record));
                 }
@@ -97,37 +108,33 @@ impl History {
             }
         }
         self.add_messages(&messages);
+        self.tables.add_dataset(schema, tables, patient);
     }
 
-    fn add_rows(
+    fn read_table(
         &mut self,
         file: &SchemaFile,
         layout: Layout,
         found: &ExtractedFile,
         patient: &str,
-    ) {
+    ) -> Table {
         let names =
             found.header.as_deref().and_then(|header| layout.access().names(layout, header));
         let names = names.unwrap_or_else(|| file.column_names().map(str::to_owned).collect());
-        let columns =
-            Vec::from_iter(names.into_iter().map(|name| Column::new(file, name, patient)));
-        let table = Table::new(file, &columns, &self.classes);
-        let unclassified = table.unclassified.iter().map(|at| &columns[*at].name);
-        self.unclassified.extend(unclassified.map(|name| format!("{}.{name}", table.name)));
+        let mut table = Table::new(file, names, patient, &self.classes);
+        table.is_shared = found.is_shared;
         for record in &found.records {
             let Some(cells) = layout.access().cells(layout, record) else {
                 self.count_unshown(file, "");
                 continue;
             };
-            let filled = |cell: Option<String>| {
-                cell.map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty())
-            };
-            let row: Vec<_> = cells.into_iter().map(filled).collect();
-            self.person.add_row(table.name, &columns, &row, table.dates);
-            for resource in table.resources(&row) {
-                self.resources.add(resource, self.dataset, |_, _| true);
-            }
+            let trimmed = cells.into_iter().map(|cell| Some(cell?.trim().to_owned()));
+            let mut row: Row = trimmed.map(|cell| cell.filter(|cell| !cell.is_empty())).collect();
+            row.resize(table.columns.len(), None);
+            self.person.add_row(&table.name, &table.columns, &row, table.dates);
+            table.rows.push(row);
         }
+        table
     }
 
     fn add_fhir(&mut self, file: &SchemaFile, record: &[u8]) {
@@ -191,7 +198,7 @@ impl History {
     pub(super) fn finish(self, is_identified: bool, now_ms: u64) -> Content {
         let has_demographics = self.classes.contains(&DataClass::Demographics);
         let is_identified = is_identified && has_demographics;
-        let notices = self.notices();
+        let mut notices = self.notices();
         let mut linked = self.resources.link();
         withhold(&mut linked, self.classes.contains(&DataClass::Restricted));
         let masker = Masker::new(&linked, &self.classes, &self.person, is_identified);
@@ -203,17 +210,24 @@ impl History {
         let now = ClinicalTime::from_unix((now_ms / 1000) as i64)
             .expect("the ledger's time lies before the year 10000");
         let patient = has_demographics.then(|| self.person.describe(is_identified, now.day()));
+        let tables = self.tables.show(&masker);
+        notices.extend(tables.notices);
+        let notices = notices
+            .into_iter()
+            .map(|text| CareDetail::new(DetailRole::Warning, Words::default(), text));
         Content {
             patient: patient.unwrap_or_default(),
-            entries: entries::read(&resources, now),
-            unclassified: self.unclassified.into_iter().collect(),
+            entries: entries::read(&resources, now).into_iter().chain(tables.rows).collect(),
+            tables: tables.tables,
+            withheld_tables: tables.withheld,
+            unclassified: tables.unclassified.into_iter().collect(),
             unshown: self.unshown.values().sum(),
-            notices,
+            notices: notices.collect(),
             resources,
         }
     }
 
-    fn notices(&self) -> Vec<CareDetail> {
+    fn notices(&self) -> Vec<Words> {
         let mut notices = Vec::new();
         if self.person.is_deceased && self.classes.contains(&DataClass::Demographics) {
             notices.push(words(
@@ -233,6 +247,14 @@ impl History {
             notices.push(words!(
                 "The source also has records that cannot be shown here: {en}.",
                 "来源医院另有无法在此显示的记录：{zh}。"
+            ));
+        }
+        if !self.unlinked.is_empty() {
+            let count = self.unlinked.len();
+            let (en, zh) = (self.unlinked.join(", "), self.unlinked.join("、"));
+            notices.push(words!(
+                "Tables not shown, because the source has not linked them to patients ({count}): {en}",
+                "以下 {count} 张表格未与患者关联，无法显示：{zh}"
             ));
         }
         if self.has_other_numbers {
@@ -256,9 +278,14 @@ impl History {
                 "来源医院有部分记录无法对应到具体患者，其中可能有该患者的记录。",
             ));
         }
-        let notice = |text| CareDetail::new(DetailRole::Warning, Words::default(), text);
-        notices.into_iter().map(notice).collect()
+        notices
     }
+}
+
+/// Whether a table has a column for the patient, or a key that leads to one.
+fn reaches_patients(file: &SchemaFile, patient: &str) -> bool {
+    !file.is_reference(patient)
+        && (file.has_column(file.patient_column(patient)) || file.through(patient).is_some())
 }
 
 /// Withholds restricted resources, and whatever would give a withheld one away.

@@ -40,6 +40,9 @@ const SHARED: char = ' ';
 /// The key of an empty run, which says that a file has clinical records without a patient.
 const UNATTRIBUTED: &str = " ";
 
+/// The key of an empty run, which says that a file has several patients.
+const SEVERAL: &str = "  ";
+
 /// The index can be made again, so it needs no journal. It is synced before it gets its name.
 const TABLES: &str = "
     PRAGMA journal_mode = OFF;
@@ -62,7 +65,7 @@ pub(super) struct Extract {
     pub(super) copied_ms: u64,
     /// In the order of the schema.
     pub(super) files: Vec<ExtractedFile>,
-    /// Whether the dataset has FHIR records about someone whom it does not name by an id.
+    /// Whether the dataset has rows, or FHIR records about someone, that name no patient by an id.
     pub(super) has_unattributed: bool,
 }
 
@@ -70,6 +73,8 @@ pub(super) struct Extract {
 pub(super) struct ExtractedFile {
     pub(super) header: Option<Vec<u8>>,
     pub(super) records: Vec<Vec<u8>>,
+    /// Whether the file has the records of several patients.
+    pub(super) is_shared: bool,
 }
 
 /// Indexes the latest version of a dataset in `folder`, unless that is done, and removes the
@@ -89,7 +94,7 @@ pub fn update_index(
     let (dataset, (version, fingerprint, schema)) =
         dataset.zip(custodian.store.versions(label)?.pop()).ok_or(CareError::Preparing)?;
     let parts = [&fingerprint, &schema, &dataset.patient].map(|part| part.as_bytes());
-    let digest = Digest::of("medveil/care-index/2", &parts);
+    let digest = Digest::of("medveil/care-index/3", &parts);
     let home = folder.join(label.as_str());
     let (partial, index) = (home.join("next.partial"), home.join(format!("{version}-{digest}")));
     if !index.exists() {
@@ -142,6 +147,10 @@ fn add_runs(
         let (offset, kept) = (integer(start.unwrap_or(0)), start.is_none().then_some(bytes));
         insert.execute(params![patient, file as i64, offset, lengths, kept]).map(drop)
     };
+    let mut named = patients.runs(file).filter_map(|(_, patient)| patient);
+    if named.next().is_some_and(|first| named.any(|other| other != first)) {
+        store(SEVERAL, None, &[], &[])?;
+    }
     let mut runs = patients.runs(file).peekable();
     if records.layout.format().is_folder() {
         // Images are only counted.
@@ -152,7 +161,10 @@ fn add_runs(
     }
     let (mut lengths, mut bytes, mut stored) = (Vec::new(), Vec::new(), Ok(()));
     let is_fhir = records.layout.format().facts().structure == Structure::Resources;
-    let mut has_unattributed = false;
+    // A table without any patient is announced by its name.
+    let mut has_unattributed = records.layout.is_table()
+        && patients.runs(file).any(|(_, patient)| patient.is_some())
+        && patients.runs(file).any(|(_, patient)| patient.is_none());
     let read = records.each(|record_number, record| {
         if is_fhir && runs.peek().is_some_and(|(_, patient)| patient.is_none()) {
             let record = json::parse(record).unwrap_or_default();
@@ -252,8 +264,9 @@ fn newest(home: &Path) -> Option<PathBuf> {
 fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
     let db = Connection::open_with_flags(index.join(FILE), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     let mut headers = db.prepare("SELECT bytes FROM header ORDER BY file")?;
-    let files = headers
-        .query_map([], |row| Ok(ExtractedFile { header: row.get(0)?, records: Vec::new() }))?;
+    let files = headers.query_map([], |row| {
+        Ok(ExtractedFile { header: row.get(0)?, ..ExtractedFile::default() })
+    })?;
     let mut files = files.collect::<Result<Vec<_>, _>>()?;
     let sql = "SELECT file, start, lengths, bytes FROM run WHERE patient = ?1 ORDER BY rowid";
     let mut query = db.prepare(sql)?;
@@ -266,6 +279,11 @@ fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
             pending.extend(shared.filter(|key| seen.insert(key.clone())));
             let damaged = || CareError::failed("an index of patients is damaged");
             files.get_mut(file).ok_or_else(damaged)?.records.extend(records);
+        }
+    }
+    for file in query.query_map([SEVERAL], |run| number(run, 0))? {
+        if let Some(file) = files.get_mut(file? as usize) {
+            file.is_shared = true;
         }
     }
     let has_unattributed = query.exists([UNATTRIBUTED])?;

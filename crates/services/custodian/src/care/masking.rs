@@ -60,7 +60,7 @@ pub(super) fn is_listed(list: &str, name: &str) -> bool {
 
 /// How likely a text is to hold an identifier.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum TextKind {
+pub(super) enum TextKind {
     /// Its digits may look like a telephone number, and are not one.
     Code,
     Term,
@@ -203,7 +203,8 @@ impl<'a> Masker<'a> {
         self.text(text, text_kind);
     }
 
-    fn text(&self, text: &mut String, kind: TextKind) {
+    /// Masks the identifiers in a text, and its sentences about restricted diseases.
+    pub(super) fn text(&self, text: &mut String, kind: TextKind) {
         if !self.shows_restricted()
             && let Some(masked) = restricted::mask_sentences(text)
         {
@@ -224,7 +225,7 @@ impl<'a> Masker<'a> {
         }
     }
 
-    /// A table of items and values may hold a telephone number as one more item.
+    /// The answers to a form may hold a telephone number as one more result.
     fn mask_identifying_result(&self, result: &mut Value) {
         let Some(kind) = announced(fhir::concept(result).name()) else { return };
         let paths = ["/valueString", "/valueDateTime", "/valueInteger", "/valueQuantity/value"];
@@ -318,7 +319,12 @@ impl<'a> Masker<'a> {
         !self.shows_restricted() && text.as_str().is_some_and(restricted::is_named)
     }
 
-    fn shows_restricted(&self) -> bool {
+    /// Whether identifiers of this kind may be shown.
+    pub(super) fn keeps(&self, kind: Kind) -> bool {
+        self.kept.contains(&kind)
+    }
+
+    pub(super) fn shows_restricted(&self) -> bool {
         self.classes.contains(&DataClass::Restricted)
     }
 

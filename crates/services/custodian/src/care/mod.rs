@@ -14,16 +14,18 @@
 //! | `code`, `referrals` | referral codes; the private list of referrals |
 //! | `permission` | what a patient's consent permits now |
 //! | `index` | finds one patient's records without reading the others |
-//! | `history`, `person` | a whole history as FHIR resources; who the patient is |
-//! | `roles`, `rows`, `row_state` | what columns mean; resources from rows, and their states |
+//! | `history`, `person` | a whole history; who the patient is |
+//! | `tables`, `table`, `column`, `cells` | tables as the source has them, and what of them may leave |
 //! | `classes`, `restricted` | the classes that a resource needs; what needs `restricted` |
 //! | `masking`, `attachments` | removes what must not leave; the text of documents |
 //! | `entries`, `summary` | the entries of a view; a view as a FHIR document |
 //! | `viewed` | a view-only release on the screen, for grants that have no referral |
 
 mod attachments;
+mod cells;
 mod classes;
 mod code;
+pub(crate) mod column;
 mod desk;
 mod entries;
 mod history;
@@ -33,10 +35,9 @@ mod permission;
 mod person;
 mod referrals;
 pub(crate) mod restricted;
-pub(crate) mod roles;
-mod row_state;
-mod rows;
 mod summary;
+mod table;
+mod tables;
 mod viewed;
 
 pub use code::Code;

@@ -11,8 +11,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_protocol::care::CarePatient;
 use serde_json::Value;
 
-use super::roles::Column;
-use super::rows::read_time;
+use super::column::{Column, read_time};
 
 /// Headers about somebody else than the patient.
 const OTHERS: &str = "contact kin guardian spouse mother father parent baby newborn child infant \

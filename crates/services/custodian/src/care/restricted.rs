@@ -104,7 +104,12 @@ pub(crate) fn is_restricted(cell: &str) -> bool {
 }
 
 pub(super) fn is_code(code: &str) -> bool {
-    is_restricted(code) || SNOMED_CODES.contains(&code)
+    is_named(code) || has_code(code)
+}
+
+/// Whether a cell has the code of such a disease, or of a drug against it.
+pub(super) fn has_code(cell: &str) -> bool {
+    is_diagnosis_code(cell) || is_drug_code(cell) || SNOMED_CODES.contains(&cell)
 }
 
 pub(super) fn is_named(text: &str) -> bool {

@@ -1,6 +1,6 @@
 //! A care view as an International Patient Summary (HL7 IPS 2.0).
 //!
-//! The narrative has every entry of the view. The coded entries are the source's own resources,
+//! The narrative has every entry and table of the view. The coded entries are the source's own resources,
 //! except those that an importing system could take for something else.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,9 @@ use medveil_clinical_record::ips::{self, Target};
 use medveil_clinical_record::json::{self, items, resource_type};
 use medveil_clinical_record::resources::drug_targets;
 use medveil_ledger::Digest;
-use medveil_protocol::care::{CareEntry, CarePatient, CareSection, CareStanding, CareView};
+use medveil_protocol::care::{
+    CareEntry, CarePatient, CareSection, CareStanding, CareTable, CareView,
+};
 use medveil_words::Language;
 use serde_json::{Value, json};
 
@@ -47,7 +49,7 @@ pub fn summary(view: &CareView, source: &str) -> String {
     for (heading, usual) in
         [(ALERTS, None), (DIRECTIVES, None)].into_iter().chain(usual).chain(optional)
     {
-        let entries = Vec::from_iter(view.entries.iter().filter(|it| place(view, it) == heading));
+        let entries = Vec::from_iter(view.facts().filter(|it| place(view, it) == heading));
         if usual.is_some() || !entries.is_empty() {
             let class = usual.and_then(CareSection::class);
             let is_withheld = class.is_some_and(|class| view.withheld.contains(&class));
@@ -55,9 +57,10 @@ pub fn summary(view: &CareView, source: &str) -> String {
             let numbers = entries.iter().filter_map(|entry| entry.resource);
             let numbers = numbers.filter(|it| coded.contains_key(it) && seen.insert(*it));
             let urls = numbers.map(|number| url(FIRST_RESOURCE + number)).collect();
-            sections.push(section(heading, &entries, urls, is_withheld));
+            sections.push(section(view, heading, &entries, urls, is_withheld));
         }
     }
+    sections.extend(view.tables.iter().enumerate().map(|(number, it)| table(view, number, it)));
     let composition = json!({
         "resourceType": "Composition",
         "meta": { "profile": [format!("{PROFILES}/Composition-uv-ips")] },
@@ -157,6 +160,7 @@ const fn heading(section: CareSection) -> Heading {
 }
 
 fn section(
+    view: &CareView,
     (title, code): Heading,
     entries: &[&CareEntry],
     urls: Vec<String>,
@@ -167,14 +171,27 @@ fn section(
         false => ("unavailable", "No entries were shared here. This does not mean none."),
     };
     let lines = Vec::from_iter(entries.iter().map(|entry| entry.describe(Language::En)));
-    let lines = lines.iter().map(String::as_str).chain(entries.is_empty().then_some(explanation));
+    let caveat = view.caveat().map(|caveat| caveat.en);
+    let is_explained = entries.is_empty() && (is_withheld || caveat.is_none());
+    let remarks = is_explained.then_some(explanation).into_iter().chain(caveat);
+    let lines = Vec::from_iter(remarks.map(str::to_owned).chain(lines));
     json!({
         "title": title,
         "code": concept(if code.is_empty() { title } else { "" }, LOINC, code),
-        "text": ips::narrative("additional", lines),
+        "text": ips::narrative("additional", lines.iter().map(String::as_str)),
         "entry": Vec::from_iter(urls.iter().map(|url| json!({ "reference": url }))),
         "emptyReason": urls.is_empty().then(|| concept("", EMPTY_REASONS, reason)),
     })
+}
+
+/// A table is text alone, since an importing system would act on a coded entry.
+fn table(view: &CareView, number: usize, table: &CareTable) -> Value {
+    let rows = view.rows(number).map(|row| row.details.iter().map(|it| it.value.clone()).collect());
+    let rows: Vec<Vec<String>> = rows.collect();
+    let title = format!("{}: {}", CareTable::HEADING.en, table.title(rows.len()).en);
+    let notes = table.notes.iter().map(|note| note.value.as_str());
+    let text = ips::table_narrative(notes, &table.columns, &rows);
+    json!({ "title": title, "code": { "text": CareTable::HEADING.en }, "text": text })
 }
 
 /// What a reader must know about the summary's age and gaps.

@@ -9,11 +9,13 @@
 //! | module | subject |
 //! |---|---|
 //! | `tally` | the patients behind each figure |
+//! | `roles` | the columns whose values are worth listing |
 //! | `figures` | their protected numbers |
 //! | `ranges` | the fixed grids on which numbers are counted |
 
 mod figures;
 mod ranges;
+mod roles;
 mod tally;
 
 use std::collections::BTreeSet;

@@ -13,8 +13,9 @@ use medveil_schema::ValueType;
 use medveil_schema::dates::day_of;
 
 use super::ranges::Grid;
+use super::roles::{self, Roles};
+use crate::care::column::Column;
 use crate::care::restricted::is_restricted;
-use crate::care::roles::{self, Column, Roles};
 use crate::layout::SchemaFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;

@@ -18,6 +18,9 @@ use crate::world::*;
 
 const CUSTODIAN: u8 = 77;
 
+/// The name of a further file that is the source dictionary, and no table.
+const DICTIONARY: &str = "dictionary.toml";
+
 /// The ledger of a node, which signs with a custodian's account.
 #[derive(Clone)]
 struct Node(Book);
@@ -99,8 +102,11 @@ fn hospital_with(more: &[(&'static str, String)]) -> Hospital {
     let world = World::new(3);
     let data = world.home.path().join("data");
     std::fs::remove_file(data.join("visits.csv")).unwrap();
+    let dictionary = world.settings().plans.join(format!("schemas/{LABEL}.toml"));
+    std::fs::create_dir_all(dictionary.parent().unwrap()).unwrap();
     for (name, text) in tables.iter().chain(more) {
-        std::fs::write(data.join(name), text).unwrap();
+        let path = if *name == DICTIONARY { &dictionary } else { &data.join(name) };
+        std::fs::write(path, text).unwrap();
     }
     world.chain().adopt_newest_rules();
     let capacity = role::Capacity::Custodian;
@@ -164,6 +170,23 @@ fn text(view: &CareView) -> String {
     json!([view.patient, view.entries]).to_string()
 }
 
+/// The header and the rows of a table, each with `|` between its cells.
+fn table(view: &CareView, name: &str) -> Vec<String> {
+    let number = view.tables.iter().position(|table| table.name == name);
+    let number = number.unwrap_or_else(|| panic!("no {name} in {}", json!(view)));
+    let rows = view
+        .rows(number)
+        .map(|row| Vec::from_iter(row.details.iter().map(|cell| cell.value.as_str())).join("|"));
+    [view.tables[number].columns.join("|")].into_iter().chain(rows).collect()
+}
+
+/// What the doctor sees of patient 1, in a hospital with these further files.
+fn view_with(more: &[(&'static str, String)]) -> CareView {
+    let hospital = hospital_with(more);
+    hospital.form(1, "consent", Purpose::Referral);
+    hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap()
+}
+
 #[test]
 fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
     let hospital = hospital();
@@ -172,12 +195,10 @@ fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
     let code = hospital.refer(1, Purpose::Referral).unwrap();
     let view = hospital.open(code).unwrap();
     assert_eq!(hospital.world.applied("care.open"), 1);
-    let sections: Vec<_> = view.entries.iter().map(|entry| entry.section).collect();
-    let expected = [CareSection::Results, CareSection::Diagnoses, CareSection::Allergies];
-    assert_eq!(sections, expected, "{}", text(&view));
-    let result = &view.entries[0];
-    let shown = [&result.date, &result.value, &result.range].map(|part| part.as_deref().unwrap());
-    assert_eq!(shown, ["2025-08-07", "8.40", "4 – 6"]);
+    let labs =
+        ["test_date|item|value|unit|reference_low|reference_high", "2025-08-07|HbA1c|8.40|%|4|6"];
+    assert_eq!(table(&view, "labs"), labs);
+    assert_eq!(table(&view, "patients"), ["过敏药物", "青霉素"]);
     assert_eq!(view.patient.name.as_deref(), Some("周明华"));
     assert!(text(&view).contains("口渴多饮") && !text(&view).contains("13812345678"));
     assert!(view.withheld.contains(&DataClass::Restricted) && !view.outdated);
@@ -212,45 +233,143 @@ fn a_new_result_is_shown_and_a_missing_export_is_flagged() {
     let row = format!("{},2025-12-30,HbA1c,9.9,%,4,6\r\n", patient(1));
     std::fs::write(data.join("labs.csv"), labs + &row).unwrap();
     hospital.export();
-    assert_eq!(hospital.open(code).unwrap().entries[0].value.as_deref(), Some("9.9"));
+    assert_eq!(table(&hospital.open(code).unwrap(), "labs")[1], "2025-12-30|HbA1c|9.9|%|4|6");
     std::fs::remove_dir_all(data).unwrap();
     assert!(hospital.open(code).unwrap().outdated);
 }
 
 #[test]
-fn a_result_has_its_name_and_a_cancelled_order_is_no_medication() {
+fn no_row_enters_a_section_and_every_section_says_so() {
     let first = patient(1);
-    let results = format!("patient_id,labname,labresult\n{first},potassium,6.9\n");
     let orders = format!(
-        "patient_id,drug_name,ordercancelled\n{first},warfarin,Yes\n{first},metformin,No\n"
+        "patient_id,drug_name,ordercancelled\n{first},warfarin,Yes\n{first},metformin <1 g,No\n"
     );
-    let hospital = hospital_with(&[("lab.csv", results), ("medication.csv", orders)]);
-    hospital.form(1, "consent", Purpose::Referral);
-    let view = hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap();
-    let entry = |title: &str| {
-        let found = view.entries.iter().find(|entry| entry.title == title);
-        found.unwrap_or_else(|| panic!("{}", text(&view)))
-    };
-    assert_eq!(entry("potassium").value.as_deref(), Some("6.9"));
-    assert_eq!(entry("metformin").section, CareSection::Medications);
-    assert_eq!(entry("warfarin").section, CareSection::Other);
+    let view = view_with(&[("medication.csv", orders)]);
+    let orders = ["drug_name|ordercancelled", "warfarin|Yes", "metformin <1 g|No"];
+    assert_eq!(table(&view, "medication"), orders);
+    assert_eq!(view.facts().count(), 0);
+    for row in &view.entries {
+        assert_eq!((row.section, row.standing), (CareSection::Other, CareStanding::Uncertain));
+    }
+
+    let document: Value = serde_json::from_str(&summary(&view, "North")).unwrap();
+    assert_eq!(document["entry"].as_array().unwrap().len(), 3, "a row has become a resource");
+    let sections = document["entry"][0]["resource"]["section"].as_array().unwrap();
+    let (coded, others): (Vec<_>, Vec<_>) =
+        sections.iter().partition(|section| section["code"]["coding"].is_array());
+    assert_eq!(coded.len(), 6);
+    for section in coded {
+        assert!(section["text"]["div"].as_str().unwrap().contains(view.caveat().unwrap().en));
+    }
+    assert!(json!(others).to_string().contains("<tr><td>metformin &lt;1 g</td><td>No</td></tr>"));
 }
 
 #[test]
-fn the_latest_result_is_found_across_rows_and_messages() {
+fn rows_are_sorted_by_their_date_and_then_by_their_time() {
     let first = patient(1);
     let rows = format!(
-        "patient_id,sample_date,sample_time,item,value,status\n\
-         {first},2025/12/29,14:30,INR,5.4,final\n{first},2025/12/29,9:05,INR,2.1,final\n\
-         {first},2025/12/30,8:00,INR,1.0,Deleted\n{first},2025/12/30,9:00,INR,1.1,Q7\n"
+        "patient_id,loinc_code,item,sample_date,sample_time,value\n\
+         {first},6301-6,INR,2025/12/29,9:05,2.1\n{first},6301-6,INR,2025/12/29,14:30,5.4\n\
+         {first},6301-6,INR,2025/12/30,8:00,1.0\n"
     );
+    let expected = [
+        "sample_date|item|sample_time|value|loinc_code",
+        "2025-12-30|INR|8:00|1.0|6301-6",
+        "2025-12-29|INR|14:30|5.4|6301-6",
+        "2025-12-29|INR|9:05|2.1|6301-6",
+    ];
+    assert_eq!(table(&view_with(&[("lab.csv", rows)]), "lab"), expected);
+}
+
+#[test]
+fn a_result_stands_beside_its_report_and_is_withheld_with_it() {
+    let mut reports = "test_no,patient_id,test_name,result_status\n".to_owned();
+    let mut results = "test_no,item_name,result\n".to_owned();
+    for number in [1, 2] {
+        let id = patient(number);
+        reports += &format!(
+            "T7700{number}1,{id},电解质,已审核\nT7700{number}2,{id},电解质,已作废\n\
+             T7700{number}3,{id},梅毒筛查,已审核\n"
+        );
+        results +=
+            &format!("T7700{number}1,钾,6.6\nT7700{number}2,钾,4.1\nT7700{number}3,滴度,32\n");
+    }
+    let mut files = vec![("lab_report.csv", reports), ("lab_result.csv", results)];
+    let notices = json!(view_with(&files).notices).to_string();
+    assert!(notices.contains("not linked them to patients (1): lab_result"), "{notices}");
+
+    let link = "version = 1\n[[table]]\nfile = 'lab_result.csv'\nthrough = 'test_no'\n";
+    files.push((DICTIONARY, link.to_owned()));
+    let view = view_with(&files);
+    let expected = [
+        "item_name|result|lab_report.test_name|lab_report.result_status|test_no",
+        "钾|6.6|电解质|已审核|#1",
+        "钾|4.1|电解质|已作废|#2",
+    ];
+    assert_eq!(table(&view, "lab_result"), expected);
+    assert_eq!(table(&view, "lab_report")[1..], ["电解质|已审核|#1", "电解质|已作废|#2"]);
+}
+
+#[test]
+fn a_restricted_row_leaves_no_trace_and_takes_no_other_fact_with_it() {
+    let first = patient(1);
+    let results = format!(
+        "patient_id,item,value,diagnosis,TPPA\n{first},potassium,6.9,HIV infection,1:640\n\
+         {first},HIV-1 RNA,52000,,\n{first},联系电话,6655443,,\n"
+    );
+    let problems = format!(
+        "patient_id,diagnosis_code,diagnosis\n{first},Z21.x00,无症状感染\n{first},J18.9,肺炎；梅毒\n"
+    );
+    let orders = format!(
+        "patient_id,drug_name,dose,allergy\n{first},efavirenz,600,sulfa\n{first},abacavir,300,\n"
+    );
+    let view =
+        view_with(&[("lab.csv", results), ("problems.csv", problems), ("medication.csv", orders)]);
+    assert_eq!(table(&view, "lab")[1..], ["potassium|6.9|[withheld]", "联系电话|[withheld]|"]);
+    assert_eq!(table(&view, "problems")[1..], ["肺炎；[withheld]|J18.9"]);
+    assert_eq!(table(&view, "medication")[1..], ["[withheld]|[withheld]|sulfa"]);
+    assert_eq!(view.tables.iter().find(|table| table.name == "lab").unwrap().withheld, ["TPPA"]);
+}
+
+#[test]
+fn withheld_tables_are_named_alike_whether_or_not_the_patient_is_in_them() {
+    let notices = |numbers: [u8; 2]| {
+        let [one, other] = numbers.map(patient);
+        let header = "patient_id,visit_date,value\n";
+        let shared = format!("{header}{one},2025-01-02,310\n{other},2025-01-03,280\n");
+        let own = format!("{header}{},2025-01-03,280\n", patient(2));
+        let view = view_with(&[("hiv_followup.csv", shared), ("hiv_吴秀兰.csv", own)]);
+        assert_eq!(view.withheld_tables, 2);
+        assert!(!json!(view).to_string().contains("吴秀兰") && !text(&view).contains("310"));
+        json!(view.notices).to_string()
+    };
+    let with_rows = notices([1, 2]);
+    assert!(with_rows.contains("(2): hiv_followup, …"), "{with_rows}");
+    assert_eq!(with_rows, notices([2, 3]));
+}
+
+#[test]
+fn the_latest_result_is_found_across_resources_and_messages() {
+    let first = patient(1);
+    let results = [
+        ("2025-12-29T14:30:00Z", "5.4", "final"),
+        ("2025-12-29T09:05:00Z", "2.1", "final"),
+        ("2025-12-30T08:00:00Z", "1.0", "entered-in-error"),
+        ("2025-12-30T09:00:00Z", "1.1", "Q7"),
+    ];
+    let results = results.map(|(time, value, status)| {
+        let result = json!({
+            "resourceType": "Observation", "status": status, "code": { "text": "INR" },
+            "subject": { "reference": format!("Patient/{first}") },
+            "effectiveDateTime": time, "valueString": value,
+        });
+        format!("{result}\n")
+    });
     let message = format!(
-        "MSH|^~\\&|LAB||||20251229||ORU^R01|1|P|2.5\rPID|||{first}\r\
+        "MSH|^~\\&|LAB||||202512291200+0000||ORU^R01|1|P|2.5\rPID|||{first}\r\
          OBR|1||7|^Clotting|||202512291100\rOBX|1|NM|^INR||3.3||||||F\r"
     );
-    let hospital = hospital_with(&[("lab.csv", rows), ("results.hl7", message)]);
-    hospital.form(1, "consent", Purpose::Referral);
-    let view = hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap();
+    let view = view_with(&[("results.ndjson", results.concat()), ("results.hl7", message)]);
     let results = view.entries.iter().filter(|entry| entry.title == "INR");
     let shown =
         results.map(|entry| (entry.value.as_deref().unwrap(), entry.standing, entry.latest));
@@ -262,6 +381,30 @@ fn the_latest_result_is_found_across_rows_and_messages() {
         ("2.1", CareStanding::Current, false),
     ];
     assert_eq!(Vec::from_iter(shown), expected, "{}", text(&view));
+}
+
+#[test]
+fn a_series_has_one_specimen_and_one_unit_and_no_susceptibility_replaces_another() {
+    let glucose = "2345-7^Glucose^LN";
+    let results = [
+        (1, "SER", glucose, "24.1|mmol/L||"),
+        (2, "SER", glucose, "19.0|mmol/L||"),
+        (3, "CSF", glucose, "4.1|mmol/L||"),
+        (4, "SER", glucose, "90|mg/dL||"),
+        (5, "BLD", "6652-2^Meropenem^LN", "16|ug/mL||R"),
+        (6, "BLD", "6652-2^Meropenem^LN", "0.25|ug/mL||S"),
+    ];
+    let messages = results.map(|(day, specimen, test, result)| {
+        format!(
+            "MSH|^~\\&|LAB||||2025120{day}||ORU^R01|{day}|P|2.5\rPID|||{}\r\
+             OBR|1||F{day}|^Panel|||2025120{day}0800||||||||{specimen}\r\
+             OBX|1|NM|{test}||{result}|||F\r",
+            patient(1)
+        )
+    });
+    let view = view_with(&[("results.hl7", messages.concat())]);
+    let latest = view.facts().filter(|entry| entry.latest).filter_map(|it| it.value.as_deref());
+    assert_eq!(Vec::from_iter(latest), ["0.25", "16", "90", "4.1", "19.0"], "{}", text(&view));
 }
 
 #[test]
@@ -396,6 +539,7 @@ fn a_view_keeps_to_its_consent_and_a_later_one_does_not_revive_it() {
     let view = hospital.open(code).unwrap();
     assert!(view.patient.name.is_none() && view.withheld.contains(&DataClass::Conditions));
     assert!(text(&view).contains("HbA1c") && !text(&view).contains("糖尿病"));
+    assert!(view.notices.unwrap().iter().any(|it| it.value.ends_with("(2): diagnoses, patients")));
     hospital.world.chain().apply_as(handle, &wallet(1), ConsentWithdraw { consent });
     hospital.world.chain().consent(handle, 1, provision);
     assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);

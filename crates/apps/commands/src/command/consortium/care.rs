@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_ledger::{AccountId, OrganisationId};
 use medveil_protocol::care::{
-    CareEntry, CareSection, CareStanding, CareView, Referral, ReferralCode, ReferralRequest,
-    ReferralSlip,
+    CareEntry, CareSection, CareStanding, CareTable, CareView, Referral, ReferralCode,
+    ReferralRequest, ReferralSlip,
 };
 use medveil_protocol::{build, paths};
 use medveil_words::Language;
@@ -22,6 +22,9 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
+
+/// A cell of more characters stands below its row.
+const LONGEST_CELL: usize = 60;
 
 /// `medveil care`.
 #[derive(Args, Debug)]
@@ -182,10 +185,14 @@ fn show(view: &CareView, console: &Console) -> Result<(), Failure> {
     let alerts = Vec::from_iter(alerts);
     if !alerts.is_empty() {
         lines.push(format!("\n{}", say("Alerts", "警示")));
+        lines.extend(caveat(view, language));
         lines.extend(alerts);
     }
     for section in CareSection::ALL {
         lines.extend(section_lines(view, section, language));
+    }
+    for (number, table) in view.tables.iter().enumerate() {
+        lines.extend(table_lines(table, &Vec::from_iter(view.rows(number)), language));
     }
     console.print(printable(&lines.join("\n")))
 }
@@ -194,7 +201,7 @@ fn show(view: &CareView, console: &Console) -> Result<(), Failure> {
 fn section_lines(view: &CareView, section: CareSection, language: Language) -> Vec<String> {
     let is_list = section < CareSection::Results;
     let mut groups = BTreeMap::<CareStanding, Vec<String>>::new();
-    for entry in view.entries.iter().filter(|entry| entry.section == section && !entry.alert) {
+    for entry in view.facts().filter(|entry| entry.section == section && !entry.alert) {
         // An event is a fact, whether or not it is over.
         let is_event =
             !is_list && matches!(entry.standing, CareStanding::Unstated | CareStanding::Past);
@@ -205,10 +212,12 @@ fn section_lines(view: &CareView, section: CareSection, language: Language) -> V
     let first = groups.keys().next();
     if first.is_some_and(|first| *first <= CareStanding::Unconfirmed) {
         lines.push(format!("\n{title}"));
+        lines.extend(caveat(view, language));
     } else if section <= CareSection::Results {
         let note = language
             .say("no current entry was shared; ask the patient", "没有共享的现行记录，请询问患者");
-        lines.push(format!("\n{title}\n  {note}"));
+        lines.push(format!("\n{title}"));
+        lines.push(caveat(view, language).unwrap_or_else(|| format!("  {note}")));
     }
     for (standing, entries) in groups {
         let heading = standing.title(section).in_language(language);
@@ -220,6 +229,48 @@ fn section_lines(view: &CareView, section: CareSection, language: Language) -> V
         lines.extend(entries);
     }
     lines
+}
+
+fn caveat(view: &CareView, language: Language) -> Option<String> {
+    view.caveat().map(|caveat| format!("  {}", caveat.in_language(language)))
+}
+
+/// A table in aligned columns, with one line for each row. Long cells follow their row.
+fn table_lines(table: &CareTable, rows: &[&CareEntry], language: Language) -> Vec<String> {
+    let title = one_line(&table.title(rows.len()).into_language(language));
+    let mut lines = vec![format!("\n{} · {title}", CareTable::HEADING.in_language(language))];
+    let notes = table.notes.iter().map(|note| one_line(note.value_in(language)));
+    lines.extend(notes.map(|note| format!(" [{note}]")));
+
+    let mut grid = comfy_table::Table::new();
+    grid.load_style(comfy_table::presets::NOTHING);
+    grid.add_row(Vec::from_iter(table.columns.iter().map(|header| one_line(header))));
+    let mut texts = vec![Vec::new()];
+    for row in rows {
+        let (mut cells, mut long) = (Vec::new(), Vec::new());
+        for cell in &row.details {
+            let (header, text) = (one_line(&cell.label), cell.value_in(language));
+            if text.chars().count() > LONGEST_CELL || text.contains('\n') {
+                let text = text.replace('\n', "\n        ");
+                long.push(format!("      ↳ {header}{}{text}", language.say(": ", "：")));
+                cells.push("↓".to_owned());
+            } else {
+                cells.push(one_line(text));
+            }
+        }
+        grid.add_row(cells);
+        texts.push(long);
+    }
+
+    for (line, long) in grid.to_string().lines().zip(texts) {
+        lines.push(format!(" {}", line.trim_end()));
+        lines.extend(long);
+    }
+    lines
+}
+
+fn one_line(text: &str) -> String {
+    text.replace(char::is_control, " ")
 }
 
 /// The further lines of a note are indented, so that none can pass for a heading or an entry.

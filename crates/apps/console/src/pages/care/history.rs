@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_protocol::care::{CareEntry, CareSection, CareStanding, CareView, DetailRole};
 
-use super::{entry, results};
+use super::{entry, results, tables};
 use crate::{
     pages::wallet::phrases::{self, Names},
     parts,
@@ -39,17 +39,19 @@ pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
             (heading(look, names, view))
             (alerts(look, view, today))
             (gaps(look, view))
+            (tables::contents(look, view))
             div .care-first {
                 @for section in &CareSection::ALL[..3] { (overview(look, view, *section, today)) }
             }
             section {
                 h2 { (look.text(&CareSection::Results.title())) }
-                (results::list(look, view, today))
                 (absence(look, view, CareSection::Results))
+                (results::list(look, view, today))
             }
             (reports(look, view, today))
             section { h2 { (look.say("Timeline", "就诊时间线")) } (timeline(look, view)) }
             (withdrawn(look, view, today))
+            (tables::all(look, view))
             (parts::technical(look, parts::link("transaction", &view.transaction)))
         }
     })
@@ -113,11 +115,12 @@ fn gaps(look: &Look, view: &CareView) -> Markup {
     }
 }
 
-/// Why a section is empty.
+/// Why a section is empty, or may lack entries.
 fn absence(look: &Look, view: &CareView, section: CareSection) -> Markup {
     let is_withheld = section.class().is_some_and(|class| view.withheld.contains(&class));
     html! {
-        @if view.entries.iter().all(|entry| entry.section != section) {
+        @let is_empty = view.facts().all(|entry| entry.section != section);
+        @if is_empty && (is_withheld || view.caveat().is_none()) {
             p .note {
                 @if is_withheld {
                     (look.say("Withheld. Ask the patient.", "未共享，请询问患者。"))
@@ -129,7 +132,12 @@ fn absence(look: &Look, view: &CareView, section: CareSection) -> Markup {
                 }
             }
         }
+        (caveat(look, view))
     }
+}
+
+fn caveat(look: &Look, view: &CareView) -> Markup {
+    html! { @if let Some(caveat) = view.caveat() { p .care-warning { (look.text(&caveat)) } } }
 }
 
 fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
@@ -138,6 +146,7 @@ fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
         @if !alerts.is_empty() {
             section .panel.care-alerts {
                 h2 { "⚠ " (look.say("Alerts", "警示")) }
+                (caveat(look, view))
                 (list(look, &alerts, today))
             }
         }
@@ -215,7 +224,8 @@ fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
     html! {
         section {
             h2 { (look.say("Notes and reports", "病历文书与检查报告")) }
-            @if view.entries.iter().all(|entry| !has_findings(entry)) {
+            (caveat(look, view))
+            @if view.caveat().is_none() && view.facts().all(|entry| !has_findings(entry)) {
                 p .note { (look.say("No text was shared.", "没有共享的文书正文。")) }
             }
             @for (position, report) in reports.enumerate() {
@@ -233,7 +243,7 @@ fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
 
 /// Visits, procedures and other records by day, with the names of what else was recorded then.
 fn timeline(look: &Look, view: &CareView) -> Markup {
-    let valid = view.entries.iter().filter(|entry| entry.standing != CareStanding::Void);
+    let valid = view.facts().filter(|entry| entry.standing != CareStanding::Void);
     let mut days = entry::grouped(valid, |entry| entry.date.as_ref().or(entry.when.as_ref()));
     days.retain(|entries| entries.iter().any(|entry| is_event(entry)));
     // An implant or a family history often has no date, and must not end up behind all others.
@@ -241,6 +251,7 @@ fn timeline(look: &Look, view: &CareView) -> Markup {
     let (recent, earlier) = days.split_at(days.len().min(OPEN_DAYS));
     html! {
         @if days.is_empty() { (absence(look, view, CareSection::Visits)) }
+        @else { (caveat(look, view)) }
         @for entries in recent { (day(look, entries)) }
         @if !earlier.is_empty() {
             details {

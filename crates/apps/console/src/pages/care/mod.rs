@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `history`, `entry` | the doctor's page; one entry on it |
 //! | `results` | the latest result of each test, with its trend |
+//! | `tables` | the source's tables, as it has them |
 //! | `slip` | the code that a patient takes along |
 
 mod entry;
 mod history;
 mod results;
 pub(super) mod slip;
+mod tables;
 
 use std::collections::BTreeSet;
 

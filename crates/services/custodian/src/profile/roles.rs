@@ -1,16 +1,14 @@
-//! What the columns of a table mean to a doctor, from their kinds, classes and headers.
+//! Guesses from kinds, classes and headers which columns have a table's dates, names and results.
 //!
-//! A wrong guess here only moves a cell: whatever has no role is shown as a detail of its row.
+//! A wrong guess only changes which figures a profile has. Nothing about a patient may rest on it.
 
-use std::collections::BTreeSet;
-
-use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_protocol::care::CareSection;
-use medveil_schema::{ValueType, has_word, table_name};
+use medveil_schema::{has_word, table_name};
 
-use crate::classes::columns::{VISIT, classify, is_personal, topics};
+use crate::care::column::{Column, NAME};
+use crate::classes::columns::{VISIT, topics};
 use crate::layout::SchemaFile;
 
 const ALLERGY: &str = "allerg intoleran 过敏";
@@ -19,8 +17,6 @@ const HARM: &str = "adverse contraindic 不良反应 禁忌";
 /// Headers of diseases or drugs that the patient may not have.
 const DOUBT: &str = "family exclu ruled differential suspect 家族 排除 鉴别 疑似";
 const CODE: &str = "code loinc atc icd snomed concept sourcevalue 代码 编码";
-const NAME: &str = "item test name description display title analyte drug medication allergen \
-                    substance 项目 名称 药品 过敏原";
 const UNIT: &str = "unit units uom valueuom 单位";
 const RANGE: &str = "reference ref range normal 参考 范围 正常值";
 const FLAG: &str = "flag abnormal interpretation 标志 异常 提示";
@@ -29,83 +25,27 @@ const VALUE: &str = "value result 结果 数值";
 const ASIDE: &str = "reason indication type status category method specimen 原因 类型 状态 方法";
 const LATER_DATE: &str = "end stop discharge expir updat creat onset death 出院 结束 停 死亡 发病";
 
-/// A column of a table.
-pub(crate) struct Column {
-    pub(crate) name: String,
-    pub(crate) kind: Option<Kind>,
-    pub(crate) value_type: ValueType,
-    /// The classes that it needs; `None` if it is unclassified.
-    pub(crate) classes: Option<BTreeSet<DataClass>>,
-    /// Whether it is about the patient's health, and no key or personal detail.
-    pub(crate) is_clinical: bool,
-    /// For results: the column that names the test, according to the schema.
-    pub(super) named_by: Option<String>,
-}
-
 impl Column {
-    pub(crate) fn new(file: &SchemaFile, name: String, patient: &str) -> Self {
-        let model = file.latest_model().and_then(|table| table.columns.get(table.position(&name)?));
-        let kind = model.map_or_else(|| file.content_kind(&name), |model| model.kind);
-        let is_clinical =
-            !kind.is_some_and(is_personal) && !same_header(&name, file.patient_column(patient));
-        let value_type = model.map_or(ValueType::Mixed, |model| model.value_type);
-        let (classes, named_by) =
-            (classify(file, &name, patient), model.and_then(|model| model.of.clone()));
-        Self { name, kind, value_type, classes, is_clinical, named_by }
-    }
-
-    pub(crate) fn has(&self, words: &str) -> bool {
-        has_word(&self.name, words)
-    }
-
     /// Whether the header has one of these parts. Many run their words together, as in `labresult`.
-    pub(super) fn contains(&self, parts: &str) -> bool {
+    fn contains(&self, parts: &str) -> bool {
         let name = self.name.to_lowercase();
         parts.split(' ').any(|part| name.contains(part))
-    }
-
-    fn names_item(&self) -> bool {
-        self.has(NAME) || self.name.to_lowercase().ends_with("name")
     }
 
     /// Its cells are often of the kind `drug`, and must never be listed as medication.
     fn is_allergy(&self) -> bool {
         (self.has(ALLERGY) || self.has(HARM)) && self.kind != Some(Kind::EventDate)
     }
-
-    /// The URI of the code system that its header names.
-    pub(crate) fn system(&self) -> Option<&'static str> {
-        let systems = [
-            ("loinc", "http://loinc.org"),
-            ("atc", "http://www.whocc.no/atc"),
-            ("snomed", "http://snomed.info/sct"),
-        ];
-        systems.into_iter().find(|(word, _)| self.has(word)).map(|(_, system)| system)
-    }
 }
 
 /// The roles of a table's visible columns, by their indexes.
 #[derive(Default)]
-pub(crate) struct Roles {
-    pub(crate) date: Option<usize>,
-    pub(crate) title: Option<usize>,
-    pub(crate) code: Option<usize>,
-    pub(crate) value: Option<usize>,
-    pub(crate) unit: Option<usize>,
-    pub(crate) low: Option<usize>,
-    pub(crate) high: Option<usize>,
-    pub(crate) range: Option<usize>,
-    pub(crate) flag: Option<usize>,
-    /// Columns that are entries of their own, such as the diagnosis or the glucose of a visit.
-    pub(crate) extras: Vec<Extra>,
-    pub(crate) details: Vec<usize>,
-}
-
-/// A further entry of a row. The title of a result is its header.
-pub(crate) struct Extra {
-    pub(crate) section: CareSection,
-    pub(crate) column: usize,
-    pub(crate) code: Option<usize>,
+pub(super) struct Roles {
+    pub(super) date: Option<usize>,
+    pub(super) title: Option<usize>,
+    pub(super) code: Option<usize>,
+    pub(super) value: Option<usize>,
+    pub(super) unit: Option<usize>,
 }
 
 /// The columns that have no role yet.
@@ -131,7 +71,7 @@ fn is_apart(file: &str) -> bool {
 }
 
 /// The section of a table's rows. It does not depend on what is withheld.
-pub(crate) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
+pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
     let name = table_name(&file.path);
     let topics = file.classes.get("*").cloned().unwrap_or_else(|| topics(name));
     let is_about = |classes: &[DataClass]| classes.iter().any(|class| topics.contains(class));
@@ -158,7 +98,7 @@ pub(crate) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
 }
 
 impl Roles {
-    pub(crate) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
+    pub(super) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
         let (mut free, mut roles) = (Unassigned(visible), Self::default());
         let is_apart = is_apart(file);
         let is_date = |column: &Column| column.kind == Some(Kind::EventDate);
@@ -168,9 +108,7 @@ impl Roles {
             .or_else(|| free.take(|column| is_date(column) && column.has("onset 发病")));
         let is_own_allergy =
             |column: &Column| section != CareSection::Allergies && !is_apart && column.is_allergy();
-        while let Some(column) = free.take(is_own_allergy) {
-            roles.extras.push(Extra { section: CareSection::Allergies, column, code: None });
-        }
+        free.0.retain(|(_, column)| !is_own_allergy(column));
         if section == CareSection::Results {
             roles.assign_result(&mut free);
         }
@@ -181,10 +119,6 @@ impl Roles {
         if !is_wide {
             roles.assign_name(section, &mut free);
         }
-        if !is_apart {
-            roles.assign_extras(section, is_wide, &mut free);
-        }
-        roles.details = free.all(|_| true);
         roles
     }
 
@@ -205,10 +139,10 @@ impl Roles {
         self.value = free.take(|column| is_value(column) && !column.has("name 名称"));
         if self.value.is_some() {
             self.unit = free.take(|column| column.has(UNIT) && !column.has("concept"));
-            self.flag = free.take(|column| column.has(FLAG));
-            self.low = free.take(|column| column.has("low lower min 下限"));
-            self.high = free.take(|column| column.has("high upper max 上限"));
-            self.range = free.take(|column| column.has(RANGE));
+            // None of these names the test.
+            for words in [FLAG, "low lower min 下限", "high upper max 上限", RANGE] {
+                free.take(|column| column.has(words));
+            }
         }
     }
 
@@ -254,39 +188,6 @@ impl Roles {
             self.code = free
                 .take(|column| is_own_code(column) && !column.has("concept"))
                 .or_else(|| free.take(is_own_code));
-        }
-    }
-
-    fn assign_extras(&mut self, section: CareSection, is_wide: bool, free: &mut Unassigned<'_>) {
-        let mut add = |section, column, code| self.extras.push(Extra { section, column, code });
-        let is_measure = |column: &Column| {
-            let is_number = is_wide && column.value_type == ValueType::Number;
-            (column.kind == Some(Kind::LaboratoryValue) || is_number)
-                && ![UNIT, RANGE, FLAG, CODE].iter().any(|words| column.has(words))
-        };
-        let is_mixed = matches!(section, CareSection::Visits | CareSection::Other);
-        while let Some(column) = free.take(|column| (is_wide || is_mixed) && is_measure(column)) {
-            add(CareSection::Results, column, None);
-        }
-        if is_mixed || section == CareSection::Diagnoses {
-            // These also stay details, so that the timeline says what a visit was for. OMOP's
-            // concept would be the row's own diagnosis again.
-            let of_kind = |kind| {
-                free.all(|column| {
-                    column.kind == Some(kind) && !column.has(DOUBT) && !column.has("concept")
-                })
-            };
-            let (names, codes) = (of_kind(Kind::Diagnosis), of_kind(Kind::DiagnosisCode));
-            let are_pairs = names.len() == codes.len();
-            for (position, &column) in names.iter().enumerate() {
-                add(CareSection::Diagnoses, column, are_pairs.then(|| codes[position]));
-            }
-            for &column in codes.iter().filter(|_| !are_pairs) {
-                add(CareSection::Diagnoses, column, Some(column));
-            }
-            for column in of_kind(Kind::Drug).into_iter().filter(|_| is_mixed) {
-                add(CareSection::Medications, column, None);
-            }
         }
     }
 }

@@ -1,0 +1,86 @@
+//! What the schema says about a column of a table.
+
+use std::collections::BTreeSet;
+
+use medveil_clinical_record::ClinicalTime;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::input::value::DateFormat;
+use medveil_deid_core::kind::Kind;
+use medveil_ledger::vocabulary::DataClass;
+use medveil_schema::dates::day_of;
+use medveil_schema::{ValueType, has_word};
+
+use crate::classes::columns::{classify, is_personal};
+use crate::layout::SchemaFile;
+
+/// Words in the headers of names.
+pub(crate) const NAME: &str = "item test name description display title analyte drug medication allergen \
+                    substance 项目 名称 药品 过敏原";
+
+/// A column of a table.
+pub(crate) struct Column {
+    pub(crate) name: String,
+    pub(crate) kind: Option<Kind>,
+    pub(crate) value_type: ValueType,
+    /// The classes that it needs; `None` if it is unclassified.
+    pub(crate) classes: Option<BTreeSet<DataClass>>,
+    /// Whether it is about the patient's health, and no key or personal detail.
+    pub(crate) is_clinical: bool,
+    /// The key by which it joins other tables, unless it names the patient.
+    pub(super) key: Option<String>,
+    /// Whether the values of its key may have lost their leading zeros.
+    pub(super) is_padded: bool,
+    /// Whether the schema says that it names the item of a result.
+    pub(super) is_item: bool,
+}
+
+impl Column {
+    pub(crate) fn new(file: &SchemaFile, name: String, patient: &str) -> Self {
+        let table = file.latest_model();
+        let model = table.and_then(|table| table.columns.get(table.position(&name)?));
+        let kind = model.map_or_else(|| file.content_kind(&name), |model| model.kind);
+        let is_patient = same_header(&name, file.patient_column(patient));
+        let mut items = table.iter().flat_map(|it| &it.columns).filter_map(|it| it.of.as_deref());
+        Self {
+            kind,
+            value_type: model.map_or(ValueType::Mixed, |model| model.value_type),
+            classes: classify(file, &name, patient),
+            is_clinical: !kind.is_some_and(is_personal) && !is_patient,
+            key: model.and_then(|model| model.key.clone()).filter(|_| !is_patient),
+            is_padded: model.is_some_and(|model| model.pad.is_some()),
+            is_item: kind != Some(Kind::EventDate) && items.any(|item| same_header(item, &name)),
+            name,
+        }
+    }
+
+    pub(crate) fn has(&self, words: &str) -> bool {
+        has_word(&self.name, words)
+    }
+
+    /// Whether the header sounds like the name of a test, a drug or the like.
+    pub(crate) fn names_item(&self) -> bool {
+        self.has(NAME) || self.name.to_lowercase().ends_with("name")
+    }
+
+    /// Whether its cells are days, with or without a time.
+    pub(super) fn is_date(&self) -> bool {
+        self.kind == Some(Kind::EventDate)
+            && !matches!(self.value_type, ValueType::Time | ValueType::DayNumber)
+    }
+}
+
+/// The time in a cell, if it has a single reading. A guess could swap day and month.
+pub(super) fn read_time(column: &Column, cell: &str, dates: DateFormat) -> Option<ClinicalTime> {
+    match column.value_type {
+        ValueType::UnixTime => {
+            let ticks: i64 = cell.split('.').next()?.parse().ok()?;
+            let day = day_of(ValueType::UnixTime, cell);
+            let mut readings =
+                [ticks, ticks / 1000].into_iter().filter_map(ClinicalTime::from_unix);
+            readings.find(|time| time.day() == day)
+        }
+        form @ (ValueType::DecimalYear | ValueType::ShortDate) => Some(day_of(form, cell)?.into()),
+        ValueType::DayNumber => None,
+        _ => ClinicalTime::parse_cell(cell, dates),
+    }
+}

@@ -1,0 +1,136 @@
+//! One patient's rows of a table, and the columns that may leave the hospital.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use medveil_clinical_record::ClinicalTime;
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::input::value::DateFormat;
+use medveil_deid_core::kind::Kind;
+use medveil_ledger::vocabulary::{DataClass, DataClasses};
+use medveil_schema::{ValueType, has_word, table_name};
+
+use super::classes::permits;
+use super::column::{Column, read_time};
+use super::restricted;
+use crate::classes::columns::{VISIT, topics};
+use crate::layout::SchemaFile;
+
+/// The trimmed cells of a row. An empty one is `None`.
+pub(super) type Row = Vec<Option<String>>;
+
+/// A table of a dataset, before its cells are masked.
+pub(super) struct Table {
+    pub(super) name: String,
+    /// Whether it has several patients. The name of another file may be a patient's.
+    pub(super) is_shared: bool,
+    /// The classes that all its rows need.
+    pub(super) topics: BTreeSet<DataClass>,
+    pub(super) dates: DateFormat,
+    pub(super) columns: Vec<Column>,
+    /// The columns that may leave, in the order in which they are shown. Empty if the table is
+    /// withheld. It does not depend on the patient.
+    pub(super) shown: Vec<usize>,
+    /// The column that names the patient.
+    pub(super) patient: String,
+    pub(super) rows: Vec<Row>,
+}
+
+impl Table {
+    /// A table with these headers, and no rows yet.
+    pub(super) fn new(
+        file: &SchemaFile,
+        headers: Vec<String>,
+        patient: &str,
+        classes: &DataClasses,
+    ) -> Self {
+        let name = table_name(&file.path);
+        let columns = Vec::from_iter(headers.into_iter().map(|it| Column::new(file, it, patient)));
+        let mut shown = Vec::from_iter(0..columns.len());
+        shown.retain(|at| may_leave(file, &columns[*at], classes));
+
+        // Dates alone would only tell that the patient is in a table whose content is withheld.
+        let has_content = shown.iter().map(|at| &columns[*at]).any(|column| {
+            column.kind != Some(Kind::EventDate) || column.has(VISIT) || has_word(name, VISIT)
+        });
+        if !has_content {
+            shown.clear();
+        }
+
+        // People read the date first and codes last. Each cell keeps its header.
+        let first_date = shown.iter().copied().find(|at| columns[*at].is_date());
+        shown.sort_by_key(|at| (Some(*at) != first_date, columns[*at].has("code 代码 编码")));
+
+        let order = file.latest_model().and_then(|model| model.date_order);
+        Self {
+            name: name.to_owned(),
+            is_shared: false,
+            topics: file.classes.get("*").cloned().unwrap_or_else(|| topics(name)),
+            dates: order.map_or_else(DateFormat::default, DateFormat::declared),
+            columns,
+            shown,
+            patient: file.patient_column(patient).to_owned(),
+            rows: Vec::new(),
+        }
+    }
+
+    /// The clinical columns that are withheld because they have no class, as `table.column`.
+    pub(super) fn unclassified(&self) -> impl Iterator<Item = String> {
+        let hidden = (0..self.columns.len()).filter(|at| !self.shown.contains(at));
+        let hidden = hidden.map(|at| &self.columns[at]);
+        let columns = hidden.filter(|column| column.is_clinical && column.classes.is_none());
+        columns.map(|column| format!("{}.{}", self.name, column.name))
+    }
+
+    /// The column by which the rows are sorted.
+    pub(super) fn sorted_by(&self) -> Option<&Column> {
+        self.shown.first().map(|at| &self.columns[*at]).filter(|column| column.is_date())
+    }
+
+    /// Whether the column that sorts the rows has a cell without a single reading.
+    pub(super) fn has_undated_rows(&self) -> bool {
+        self.rows.iter().any(|row| self.seconds(row).first() == Some(&None))
+    }
+
+    /// Puts the newest rows first. Further dates and times decide between rows of one day.
+    pub(super) fn sort(&mut self) {
+        if self.sorted_by().is_some() {
+            let mut rows = std::mem::take(&mut self.rows);
+            rows.sort_by_cached_key(|row| Reverse(self.seconds(row)));
+            self.rows = rows;
+        }
+    }
+
+    /// The value of a key, in the form in which rows are joined.
+    pub(super) fn key_value(&self, row: &Row, at: usize) -> Option<String> {
+        let value = identity(row[at].as_deref()?);
+        let value = if self.columns[at].is_padded { value.trim_start_matches('0') } else { &value };
+        Some(value.to_owned())
+    }
+
+    fn seconds(&self, row: &Row) -> Vec<Option<i64>> {
+        let (mut times, mut day) = (Vec::new(), None::<ClinicalTime>);
+        for &at in &self.shown {
+            let (column, cell) = (&self.columns[at], row[at].as_deref());
+            if column.is_date() {
+                day = cell.and_then(|cell| read_time(column, cell, self.dates));
+                times.push(day);
+            } else if column.value_type == ValueType::Time || column.has("time 时间") {
+                times.push(day.zip(cell).and_then(|(day, clock)| day.at(clock)));
+            }
+        }
+        times.into_iter().map(|time| Some(time?.span(0).start)).collect()
+    }
+}
+
+fn may_leave(file: &SchemaFile, column: &Column, classes: &DataClasses) -> bool {
+    // A header such as `TPPA` gives no class, and still says what its cells are about.
+    let is_restricted =
+        restricted::is_named(&column.name) || restricted::is_named(table_name(&file.path));
+    // Classes follow an older model, which may not have seen that a column is free text.
+    let is_note = column.kind == Some(Kind::FreeText) && !file.classes.contains_key(&column.name);
+    column.is_clinical
+        && permits(classes, column.classes.as_ref())
+        && (!is_restricted || classes.contains(&DataClass::Restricted))
+        && (!is_note || classes.contains(&DataClass::Notes))
+}

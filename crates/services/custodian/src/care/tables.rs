@@ -1,0 +1,326 @@
+//! The tables of a view, under their own names and headers.
+//!
+//! No schema says whether a row is an order or an allergy, or whether it still counts. So no row
+//! becomes an allergy, a drug or a result, and the doctor reads it as the source has it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_clinical_record::fhir::vocabulary::verbatim;
+use medveil_deid_core::cell::same_header;
+use medveil_protocol::build;
+use medveil_protocol::care::{CareDetail, CareEntry, CareTable, DetailRole};
+use medveil_words::{Words, words};
+
+use super::masking::{Masker, TextKind};
+use super::table::{Row, Table};
+use super::{cells, entries};
+use crate::layout::{self, SchemaFile};
+
+/// The column of a mapped dataset that has the codes of tests. No column has their names.
+const MAPPED_TEST: &str = "measurement_source_value";
+
+/// The tables of one patient's datasets.
+#[derive(Default)]
+pub(super) struct Tables(Vec<JoinedTable>);
+
+/// What a view shows of the tables.
+#[derive(Default)]
+pub(super) struct ShownTables {
+    pub(super) tables: Vec<CareTable>,
+    pub(super) rows: Vec<CareEntry>,
+    pub(super) unclassified: BTreeSet<String>,
+    /// The number of tables that are withheld as a whole.
+    pub(super) withheld: u64,
+    pub(super) notices: Vec<Words>,
+}
+
+/// A table with its place among the others.
+struct JoinedTable {
+    table: Table,
+    /// Keys do not lead from one dataset into another.
+    dataset: usize,
+    is_mapped: bool,
+    /// The tables through which its rows reach the patient, such as the reports of results.
+    parents: Vec<Join>,
+}
+
+/// A row belongs to those of `parent` whose `parent_column` equals its `column`.
+#[derive(Clone, Copy)]
+struct Join {
+    column: usize,
+    parent: usize,
+    parent_column: usize,
+}
+
+/// The numbers that stand for the values of keys, by dataset, key and value.
+type KeyNumbers = BTreeMap<(usize, String, String), usize>;
+
+/// Headers and masked rows.
+struct Grid {
+    headers: Vec<String>,
+    rows: Vec<Vec<String>>,
+    withheld: Vec<String>,
+}
+
+impl Tables {
+    /// Adds the tables of a dataset, each with its position in the schema.
+    pub(super) fn add_dataset(
+        &mut self,
+        schema: &[SchemaFile],
+        tables: Vec<(usize, Table)>,
+        patient: &str,
+    ) {
+        let first = self.0.len();
+        let is_mapped = schema.iter().any(|file| file.mapping.is_some());
+        let joins = tables.iter().map(|(file, table)| {
+            let link = schema[*file].through(patient)?;
+            let column = position(table, &link.name)?;
+            let parents = layout::parents(schema, link, patient).into_iter();
+            let joins = parents.filter_map(|(file, key)| {
+                let parent = tables.iter().position(|(other, _)| *other == file)?;
+                let parent_column = position(&tables[parent].1, &key.name)?;
+                Some(Join { column, parent: first + parent, parent_column })
+            });
+            Some(Vec::from_iter(joins))
+        });
+        let joins = Vec::from_iter(joins.map(Option::unwrap_or_default));
+        for ((_, mut table), parents) in tables.into_iter().zip(joins) {
+            table.sort();
+            self.0.push(JoinedTable { table, dataset: first, is_mapped, parents });
+        }
+    }
+
+    pub(super) fn show(mut self, masker: &Masker<'_>) -> ShownTables {
+        if !masker.shows_restricted() {
+            self.withhold_restricted();
+        }
+
+        let (mut shown, mut numbers) = (ShownTables::default(), KeyNumbers::new());
+        for joined in &self.0 {
+            let table = &joined.table;
+            let mut name = table.name.clone();
+            masker.text(&mut name, TextKind::Term);
+            let is_shown = !table.shown.is_empty() && !table.rows.is_empty();
+            if table.is_shared || is_shown && name == table.name {
+                shown.unclassified.extend(table.unclassified());
+            }
+            if is_shown {
+                let grid = self.grid(joined, masker, &mut numbers);
+                shown.add(name, table, grid, masker);
+            }
+        }
+
+        if !shown.tables.is_empty() {
+            shown.notices.push(words(
+                "Some records are only in the source's tables, below. Nobody has confirmed what \
+                 their rows mean, so they are in no section and raise no alert. Read them for \
+                 allergies, drugs and results. A row may have been cancelled or stopped.",
+                "部分记录仅见于下方的原始表格。各行的临床含义未经确认，因此未归入任何栏目，也不会触发\
+                 警示。请在表格中查看过敏史、用药和检验结果；其中可能有已作废或已停止的记录。",
+            ));
+        }
+        self.name_withheld(&mut shown);
+        shown
+    }
+
+    /// Removes the rows about restricted diseases, and then the rows that belong to those.
+    fn withhold_restricted(&mut self) {
+        let mut removed = Vec::new();
+        for (at, JoinedTable { table, .. }) in self.0.iter_mut().enumerate() {
+            for mut row in std::mem::take(&mut table.rows) {
+                if cells::withhold_restricted(table, &mut row) {
+                    table.rows.push(row);
+                } else {
+                    removed.push((at, row));
+                }
+            }
+        }
+
+        // The results of a report may be called only "Interpretation" or "Viral load".
+        while let Some((parent, row)) = removed.pop() {
+            for child in 0..self.0.len() {
+                let join = self.0[child].parents.iter().find(|join| join.parent == parent);
+                let Some(&Join { column, parent_column, .. }) = join else { continue };
+                let Some(key) = self.0[parent].table.key_value(&row, parent_column) else {
+                    continue;
+                };
+                let table = &mut self.0[child].table;
+                let (members, others): (Vec<Row>, _) = std::mem::take(&mut table.rows)
+                    .into_iter()
+                    .partition(|row| table.key_value(row, column).as_ref() == Some(&key));
+                table.rows = others;
+                removed.extend(members.into_iter().map(|row| (child, row)));
+            }
+        }
+    }
+
+    fn grid(&self, joined: &JoinedTable, masker: &Masker<'_>, numbers: &mut KeyNumbers) -> Grid {
+        let table = &joined.table;
+        let keys = self.joining_columns(joined);
+        let headers = table.shown.iter().map(|at| table.columns[*at].name.clone());
+        let mut grid = Grid {
+            headers: headers.collect(),
+            rows: table.rows.iter().map(|row| cells::mask(table, row, masker)).collect(),
+            withheld: hidden_headers(table, &keys).map(str::to_owned).collect(),
+        };
+        if joined.is_mapped {
+            grid.name_mapped_tests();
+        }
+
+        for join in &joined.parents {
+            grid.add_parent(table, &self.0[join.parent].table, *join, masker);
+        }
+
+        // A key identifies a record, so a number that is valid only in this view stands for it.
+        for at in keys {
+            let key = table.columns[at].key.clone().unwrap_or_default();
+            grid.headers.push(table.columns[at].name.clone());
+            for (cells, row) in grid.rows.iter_mut().zip(&table.rows) {
+                let next = numbers.len() + 1;
+                let number = table.key_value(row, at).map(|value| {
+                    *numbers.entry((joined.dataset, key.clone(), value)).or_insert(next)
+                });
+                cells.push(number.map(|number| format!("#{number}")).unwrap_or_default());
+            }
+        }
+        grid
+    }
+
+    /// The identifying columns that join a table to another one that may be shown.
+    fn joining_columns(&self, own: &JoinedTable) -> Vec<usize> {
+        let others = self.0.iter().filter(|other| {
+            other.dataset == own.dataset
+                && !std::ptr::eq(*other, own)
+                && !other.table.shown.is_empty()
+        });
+        let columns = others.flat_map(|other| &other.table.columns);
+        let keys = BTreeSet::from_iter(columns.filter_map(|column| column.key.as_ref()));
+        let joining = own.table.columns.iter().enumerate().filter(|(_, column)| {
+            !column.is_clinical && column.key.as_ref().is_some_and(|key| keys.contains(key))
+        });
+        joining.map(|(at, _)| at).collect()
+    }
+
+    /// Every patient gets the same list, since having rows in a withheld table would tell something.
+    fn name_withheld(&self, shown: &mut ShownTables) {
+        let tables = self.0.iter().map(|joined| &joined.table);
+        let withheld = Vec::from_iter(tables.filter(|table| table.shown.is_empty()));
+        let count = withheld.len();
+        shown.withheld = count as u64;
+        if count == 0 {
+            return;
+        }
+        let named = withheld.iter().filter(|table| table.is_shared);
+        let mut names = Vec::from_iter(named.map(|table| table.name.as_str()));
+        if names.len() < count {
+            names.push("…");
+        }
+        let (en, zh) = (names.join(", "), names.join("、"));
+        shown.notices.push(words!(
+            "Tables withheld, whether or not they have rows of this patient ({count}): {en}",
+            "以下 {count} 张表格未共享（与其中是否有该患者的记录无关）：{zh}"
+        ));
+    }
+}
+
+impl ShownTables {
+    fn add(&mut self, name: String, table: &Table, mut grid: Grid, masker: &Masker<'_>) {
+        for header in &mut grid.headers {
+            masker.text(header, TextKind::Code);
+        }
+
+        let mut notes = Vec::new();
+        if !grid.withheld.is_empty() {
+            let count = grid.withheld.len();
+            let (en, zh) = (grid.withheld.join(", "), grid.withheld.join("、"));
+            notes.push(words!("Columns withheld ({count}): {en}.", "{count} 列未共享：{zh}。"));
+        }
+        // Their number would tell that the patient has such a row.
+        if !masker.shows_restricted() {
+            notes.push(words(
+                "Restricted rows are withheld, whether or not any exist.",
+                "受限类别的行不予显示（不代表存在此类记录）。",
+            ));
+        }
+        if let Some(column) = table.sorted_by() {
+            let header = &column.name;
+            notes.push(words!("Sorted by {header}, newest first.", "按 {header} 由新到旧排列。"));
+            if table.has_undated_rows() {
+                notes.push(words(
+                    "Rows without a clear date come last, and may be newer.",
+                    "日期缺失或不明确的行排在最后，其时间可能更晚。",
+                ));
+            }
+        }
+        if grid.rows.iter().flatten().any(|cell| cell.starts_with('#')) {
+            notes.push(words(
+                "A #number stands for a key. Equal numbers link rows, also across tables.",
+                "# 编号代表关联键；编号相同即键值相同，跨表同样适用。",
+            ));
+        }
+
+        let number = self.tables.len();
+        let rows = grid.rows.iter().map(|cells| entries::row(number, &name, &grid.headers, cells));
+        self.rows.extend(rows);
+        let notes =
+            notes.into_iter().map(|it| CareDetail::new(DetailRole::Plain, verbatim(""), it));
+        self.tables.push(build!(CareTable {
+            name,
+            columns: grid.headers,
+            withheld: grid.withheld,
+            notes: notes.collect()
+        }));
+    }
+}
+
+impl Grid {
+    /// Repeats the parent's cells in each row. A report's status decides whether its results count.
+    fn add_parent(&mut self, table: &Table, parent: &Table, join: Join, masker: &Masker<'_>) {
+        if !parent.is_shared && parent.shown.is_empty() {
+            return;
+        }
+        let mut name = parent.name.clone();
+        masker.text(&mut name, TextKind::Term);
+        let headers = parent.shown.iter().map(|at| parent.columns[*at].name.as_str());
+        self.headers.extend(headers.map(|header| format!("{name}.{header}")));
+        let key = [join.parent_column];
+        self.withheld.extend(hidden_headers(parent, &key).map(|header| format!("{name}.{header}")));
+
+        let mut by_key = BTreeMap::<String, Vec<Vec<String>>>::new();
+        for row in &parent.rows {
+            if let Some(key) = parent.key_value(row, join.parent_column) {
+                by_key.entry(key).or_default().push(cells::mask(parent, row, masker));
+            }
+        }
+
+        for (cells, row) in self.rows.iter_mut().zip(&table.rows) {
+            let found = table.key_value(row, join.column).and_then(|key| by_key.get(&key));
+            for at in 0..parent.shown.len() {
+                // Of several parents none is chosen, and a missing one must not look like a blank.
+                let values = found.into_iter().flatten().map(|cells| cells[at].as_str());
+                let values = Vec::from_iter(BTreeSet::from_iter(values));
+                cells.push(if found.is_some() { values.join(" | ") } else { "?".to_owned() });
+            }
+        }
+    }
+
+    fn name_mapped_tests(&mut self) {
+        let Some(at) = self.headers.iter().position(|header| header == MAPPED_TEST) else { return };
+        for cells in &mut self.rows {
+            if let Some(name) = medveil_omop::test_name(&cells[at]) {
+                cells[at] = format!("{} ({name})", cells[at]);
+            }
+        }
+    }
+}
+
+/// The headers of the columns that are not shown, except the patient's and these keys.
+fn hidden_headers<'a>(table: &'a Table, keys: &'a [usize]) -> impl Iterator<Item = &'a str> {
+    let hidden = (0..table.columns.len()).filter(|at| !table.shown.contains(at));
+    let headers = hidden.filter(|at| !keys.contains(at)).map(|at| table.columns[at].name.as_str());
+    headers.filter(|header| !same_header(header, &table.patient))
+}
+
+fn position(table: &Table, header: &str) -> Option<usize> {
+    table.columns.iter().position(|column| same_header(&column.name, header))
+}
