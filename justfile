@@ -32,7 +32,7 @@ pre-pr *SECTIONS:
 
 # Packages in target/packages: for this machine, aarch64-unknown-linux-gnu or x86_64-pc-windows-gnu.
 package TARGET="" *PROGRAMS:
-    packaging/package.sh dist target/packages {{ quote(TARGET) }} {{ PROGRAMS }}
+    packaging/package.sh release target/packages {{ quote(TARGET) }} {{ PROGRAMS }}
 
 # The package for Python, built and tested: needs Python 3.9 or newer.
 python:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes packages:  package.sh [PROFILE] [FOLDER] [TARGET] [PROGRAM...]
 #
-#   PROFILE  `dist` by default, which takes longest and is smallest
+#   PROFILE  `release` by default; `dev` builds sooner, for trying the packages
 #   FOLDER   target/packages by default
 #   TARGET   this machine's by default; toolchain.sh lists the others
 #   PROGRAM  `medveil` and `medveil-steward` by default; Windows has only the second
@@ -129,7 +129,7 @@ END
     "$out/${name}_${version}_$architecture.deb" >/dev/null
 }
 
-profile=${1:-dist} out=${2:-target/packages} target=${3:-$host} programs=("${@:4}")
+profile=${1:-release} out=${2:-target/packages} target=${3:-$host} programs=("${@:4}")
 case $target in
   *-windows-*) system=windows available=(medveil-steward) ;;
   *) system=linux available=(medveil medveil-steward) ;;
@@ -143,8 +143,8 @@ processor=${target%%-*}
 version=$(cargo pkgid -p medveil | sed 's/.*[#@]//')
 built=${CARGO_TARGET_DIR:-target}/$target/${profile/#dev/debug}
 word_list_licence=crates/deid/notes/src/words/SCOWL-COPYRIGHT
-# Packages of another profile are for trying, and are packed quickly.
-[[ $profile == dist ]] && gzip=9 xz=6 || gzip=1 xz=0
+# Unoptimised packages are for trying, and are packed quickly.
+[[ $profile == dev ]] && gzip=1 xz=0 || gzip=9 xz=6
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 

@@ -81,7 +81,7 @@ jobs:
     timeout-minutes: 240
     env:
       CARGO_TARGET_DIR: ${{ github.workspace }}/target
-      MEDVEIL: ${{ github.workspace }}/target/${{ matrix.target }}/dist/medveil
+      MEDVEIL: ${{ github.workspace }}/target/${{ matrix.target }}/release/medveil
     steps:
       - uses: actions/checkout@v5
         with:
@@ -92,12 +92,12 @@ jobs:
       - run: rustup default 1.95
       - if: contains(matrix.target, 'windows')
         run: sudo apt-get update && sudo apt-get install -y gcc-mingw-w64-x86-64-win32
-      - run: packaging/package.sh dist target/packages ${{ matrix.target }}
+      - run: packaging/package.sh release target/packages ${{ matrix.target }}
       - name: Test the .deb, and build and test the wheel
         if: contains(matrix.target, 'linux')
         run: |
           sudo packaging/try-deb.sh target/packages/medveil_*.deb --here
-          PROFILE=dist SPARK=false crates/apps/python/test.sh target/python
+          PROFILE=release SPARK=false crates/apps/python/test.sh target/python
           cp target/python/wheels/*.whl target/packages
       - uses: actions/upload-artifact@v4
         with:
