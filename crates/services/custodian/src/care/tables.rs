@@ -239,7 +239,7 @@ impl ShownTables {
         if !masker.shows_restricted() {
             notes.push(words(
                 "Restricted rows are withheld, whether or not any exist.",
-                "受限类别的行不予显示（不代表存在此类记录）。",
+                "涉及特别敏感信息的行不予显示（不代表存在此类记录）。",
             ));
         }
         if let Some(column) = table.sorted_by() {
