@@ -99,7 +99,8 @@ fn finality(entry: &Entry) -> i8 {
 /// The positions of the results of each test on one kind of sample.
 ///
 /// LOINC codes identify a test. Otherwise name and code must agree. The sample must agree in either
-/// case, since one code serves all cultures. A result without a code joins the only test of its name.
+/// case, since one code serves all cultures. A result without a code joins the only test of its
+/// name.
 fn tests(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
     let results = chart.iter().map(|placed| &placed.entry).enumerate();
     let results: Vec<_> = results.filter(|(_, entry)| entry.section == Section::Results).collect();

@@ -225,7 +225,8 @@ impl Warning {
                 "有附件或附件的部分内容无法显示，请向来源医院索取。",
             ),
             Self::SeveralUnits => words(
-                "This test also has results in another unit, which are listed apart and may be later.",
+                "This test also has results in another unit, which are listed apart and may be \
+                 later.",
                 "该项目另有使用其他单位的结果，已单独列出，其时间可能更晚。",
             ),
             Self::UnknownOrder => words(

@@ -253,7 +253,8 @@ impl History {
             let count = self.unlinked.len();
             let (en, zh) = (self.unlinked.join(", "), self.unlinked.join("、"));
             notices.push(words!(
-                "Tables not shown, because the source has not linked them to patients ({count}): {en}",
+                "Tables not shown, because the source has not linked them to patients \
+                 ({count}): {en}",
                 "以下 {count} 张表格未与患者关联，无法显示：{zh}"
             ));
         }

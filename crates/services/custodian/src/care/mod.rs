@@ -15,7 +15,7 @@
 //! | `permission` | what a patient's consent permits now |
 //! | `index` | finds one patient's records without reading the others |
 //! | `history`, `person` | a whole history; who the patient is |
-//! | `tables`, `table`, `column`, `cells` | tables as the source has them, and what of them may leave |
+//! | `tables`, `table`, `column`, `cells` | plain tables, and what of them may leave |
 //! | `classes`, `restricted` | the classes that a resource needs; what needs `restricted` |
 //! | `masking`, `attachments` | removes what must not leave; the text of documents |
 //! | `entries`, `summary` | the entries of a view; a view as a FHIR document |

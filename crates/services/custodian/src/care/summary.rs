@@ -1,7 +1,7 @@
 //! A care view as an International Patient Summary (HL7 IPS 2.0).
 //!
-//! The narrative has every entry and table of the view. The coded entries are the source's own resources,
-//! except those that an importing system could take for something else.
+//! The narrative has every entry and table of the view. The coded entries are the source's own
+//! resources, except those that an importing system could take for something else.
 
 use std::collections::{BTreeMap, BTreeSet};
 

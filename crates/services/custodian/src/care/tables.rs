@@ -201,7 +201,7 @@ impl Tables {
         joining.map(|(at, _)| at).collect()
     }
 
-    /// Every patient gets the same list, since having rows in a withheld table would tell something.
+    /// Every patient gets the same list, since having rows in a withheld table tells something.
     fn name_withheld(&self, shown: &mut ShownTables) {
         let tables = self.0.iter().map(|joined| &joined.table);
         let withheld = Vec::from_iter(tables.filter(|table| table.shown.is_empty()));
