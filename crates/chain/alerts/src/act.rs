@@ -32,7 +32,7 @@ acts! {
     /// A request for data was refused for what it asks for, and not because a contract has ended or
     /// a budget is exhausted.
     Refusal = "refusal";
-    /// Somebody used a release.
+    /// Somebody used a release, or challenged it to see raw rows.
     Access = "access";
     /// A group was released. It counts for the one who asked.
     Release = "release";

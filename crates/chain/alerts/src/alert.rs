@@ -51,6 +51,21 @@ pub struct Alert {
 }
 
 impl Alert {
+    /// The alert that a single event raises.
+    pub(crate) fn of_event(rule: Slug, about: ObjectRef, at: Place, time_ms: u64) -> Self {
+        Alert {
+            id: id(&rule, &about, at),
+            rule,
+            about,
+            raised_ms: time_ms,
+            last_ms: time_ms,
+            found: 1,
+            limit: 1,
+            events: vec![at],
+            total: 1,
+        }
+    }
+
     /// The maximum number of events that an alert names.
     pub const MAX_EVENTS: usize = 64;
 

@@ -6,11 +6,7 @@ use medveil_ledger::action::dataset_update::Changes;
 use medveil_ledger::extension::Extension;
 use medveil_ledger::{Action, DatasetId, ObjectRef};
 
-use crate::{
-    alert::{self, Alert},
-    rules::Rules,
-    watch::Entry,
-};
+use crate::{alert::Alert, rules::Rules, watch::Entry};
 
 /// The name of the rule.
 pub(crate) const RULE: &str = "unusual-export";
@@ -31,15 +27,5 @@ pub(crate) fn alert(rules: &Rules, entry: &Entry<'_>, time_ms: u64) -> Option<Al
     let rule = is_unusual.then(|| rules.get(RULE))??.name;
     // It is about the member that has signed, so none can accuse another one.
     let about = ObjectRef::organisation(entry.event.organisation?);
-    Some(Alert {
-        id: alert::id(&rule, &about, entry.at),
-        rule,
-        about,
-        raised_ms: time_ms,
-        last_ms: time_ms,
-        found: 1,
-        limit: 1,
-        events: vec![entry.at],
-        total: 1,
-    })
+    Some(Alert::of_event(rule, about, entry.at, time_ms))
 }

@@ -40,6 +40,7 @@
 //! | `act` | what an event says that somebody did |
 //! | `memory` | earlier events that later ones refer to |
 //! | `exports` | unusual versions of datasets |
+//! | `openings` | challenges, which disclose raw rows |
 //! | `deletions` | deletions that recipients still have to attest |
 //! | `habit` | what is usual for somebody |
 //! | `group` | the acts that a rule counts together |
@@ -52,6 +53,7 @@ mod exports;
 mod group;
 mod habit;
 mod memory;
+mod openings;
 mod period;
 mod rules;
 mod watch;

@@ -191,6 +191,7 @@ impl Memory {
                 self.ask_for_key(event, at, time_ms, keys.keys().copied().collect());
                 vec![act(ActKind::Access)]
             }
+            ("audit.challenged", _) => vec![act(ActKind::Access)],
             ("custody.key-requested", Some(Action::CustodyRequestKey(request))) => {
                 let CustodyRequestKey { keys, .. } = request;
                 self.ask_for_key(event, at, time_ms, keys.keys().copied().collect());

@@ -275,7 +275,9 @@ impl Rules {
             let rule = found.get_ref();
             let said = if !names.insert(rule.name) {
                 format!("duplicate rule `{}`", rule.name)
-            } else if rule.acts.is_empty() && rule.name.as_str() != crate::exports::RULE {
+            } else if rule.acts.is_empty()
+                && ![crate::exports::RULE, crate::openings::RULE].contains(&rule.name.as_str())
+            {
                 "missing field `acts`".to_owned()
             } else if rule.unusual_hours && rule.by != By::Account {
                 "`unusual-hours` needs `by = \"account\"`".to_owned()

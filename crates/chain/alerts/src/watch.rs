@@ -119,7 +119,8 @@ impl Watch {
                 self.count(&act, &mut found);
             }
             let export = exports::alert(&self.rules, &entry, time_ms);
-            found.extend(export.map(|alert| (alert.id, alert)));
+            let opening = crate::openings::alert(&self.rules, &entry, time_ms);
+            found.extend(export.into_iter().chain(opening).map(|alert| (alert.id, alert)));
         }
         let mut found: Vec<Alert> = found.into_values().collect();
         found.sort_unstable_by_key(|alert| (alert.raised_ms, alert.id));

@@ -93,7 +93,8 @@ impl Site {
             server
                 .submit(&server.sign(&life.researcher, RequestSubmit { ask }).encode(), "?wait=30");
         }
-        server.until("there is an alert", || server.ok("/api/v1/alerts")["items"][0].is_object());
+        let alerts = format!("/api/v1/alerts?about=account/{}", life.researcher.id);
+        server.until("there is an alert", || server.ok(&alerts)["items"][0].is_object());
         let signed_in = [
             ("patient", &life.patients[OWN]),
             ("researcher", &life.researcher),

@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use medveil_ledger::state::opening_quota::QUOTA_RULES;
 use medveil_synth::tumours;
 use serde_json::{Value, json};
 
@@ -44,7 +45,15 @@ impl Trial {
 
     /// The same with more members, which run no node.
     pub(super) fn start_with(others: &[&str], plan: &str, extract: impl FnOnce(&Path)) -> Trial {
-        let mut network = Network::with(MEMBERS, "", others);
+        Trial::start_on(Network::with(MEMBERS, "", others), plan, extract)
+    }
+
+    /// The same under rules without a quota, which would leave five draws of a dataset this small.
+    pub(super) fn start_without_quota(plan: &str, extract: impl FnOnce(&Path)) -> Trial {
+        Trial::start_on(Network::under_rules(QUOTA_RULES - 1, MEMBERS, "", &[]), plan, extract)
+    }
+
+    fn start_on(mut network: Network, plan: &str, extract: impl FnOnce(&Path)) -> Trial {
         let home = network.folder(0);
         std::fs::create_dir_all(home.join("extract")).unwrap();
         std::fs::create_dir_all(home.join("plans")).unwrap();
@@ -133,7 +142,7 @@ pub(super) fn registry() -> String {
 
 #[test]
 fn a_release_made_by_a_running_custodian_is_fetched_challenged_and_caught_when_it_was_edited() {
-    let mut trial = Trial::start(tumours::PLAN, |extract| {
+    let mut trial = Trial::start_without_quota(tumours::PLAN, |extract| {
         std::fs::write(extract.join("visits.csv"), registry()).unwrap();
     });
     let release = trial.released();

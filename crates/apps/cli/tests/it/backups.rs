@@ -84,6 +84,9 @@ fn a_node_restored_from_a_backup_under_load_releases_no_objector() {
     restore(&mut trial, "");
     let audit = trial.checked(&release, "30");
     assert_eq!(audit.code, Some(0), "{}", audit.all());
+    // That was the committee's share of the year's quota.
+    let again = trial.run(3, &["audit", "challenge", &release]);
+    assert!(again.code == Some(1) && again.stderr.contains("challenge.quota"), "{}", again.all());
     decide(&trial, 4, "deny");
     assert_lacks(&trial, &release, 3, &[1, 3, 4]);
 

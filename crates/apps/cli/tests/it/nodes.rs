@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
+use medveil_ledger::state::parameters::NEWEST_RULES;
 use serde_json::Value;
 
 use super::{Home, Said};
@@ -46,6 +47,11 @@ impl Network {
     /// The same with more lines at the top of the list, and with members without a seat. All are
     /// hospitals, but for one whose name says that it is an insurer.
     pub(super) fn with(seats: usize, top: &str, seatless: &[&str]) -> Network {
+        Network::under_rules(NEWEST_RULES, seats, top, seatless)
+    }
+
+    /// The same under an edition of the ledger rules.
+    pub(super) fn under_rules(rules: u64, seats: usize, top: &str, seatless: &[&str]) -> Network {
         let home = Home { folder: tempfile::tempdir().unwrap() };
         let ports = free_ports(2 * (seats + seatless.len()));
         let names = (1..=seats)
@@ -55,8 +61,9 @@ impl Network {
             .zip(ports.chunks(2))
             .map(|(name, ports)| Member { name, port: ports[0], http: ports[1] })
             .collect();
-        let mut list =
-            format!("chain = \"trial\"\n{top}parameters = {{ min-validators = {seats} }}\n");
+        let mut list = format!(
+            "chain = \"trial\"\n{top}parameters = {{ min-validators = {seats}, rules = {rules} }}\n"
+        );
         for (index, member) in members.iter().enumerate() {
             let Member { name, port, http } = member;
             let role = if name.starts_with("insurer") { "insurer" } else { "hospital" };

@@ -96,7 +96,9 @@ fn image_of_a_pacs_without_a_header_is_withheld_and_named() {
 
 #[test]
 fn images_of_a_running_custodian_are_fetched_and_audited() {
-    let trial = Trial::start(PLAN, |extract| synth(&Home::new(), "30", extract.to_str().unwrap()));
+    let trial = Trial::start_without_quota(PLAN, |extract| {
+        synth(&Home::new(), "30", extract.to_str().unwrap())
+    });
     let release = trial.released();
     trial.ok(RESEARCHER, &["release", "fetch", &release, "--out", "own"]);
     let home = &trial.network.home;

@@ -160,7 +160,7 @@ fn leaked_rows_lead_to_their_recipient_with_evidence(trial: &Trial, release: &st
 
 #[test]
 fn parquet_and_bundles_are_released_fetched_challenged_and_caught_when_they_were_edited() {
-    let trial = Trial::start(&format!("{}{FHIR}", tumours::PLAN), extract);
+    let trial = Trial::start_without_quota(&format!("{}{FHIR}", tumours::PLAN), extract);
     let release = trial.released();
     let dataset = trial.network.get(1, "/api/v1/datasets").unwrap();
     assert_eq!(dataset["items"][0]["value"]["fingerprint"]["count"], 3 * PATIENTS);

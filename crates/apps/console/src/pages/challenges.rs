@@ -221,6 +221,11 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
                     }
                 }
             }
+            p { (look.say(
+                "Only a part of a dataset may be opened in a year, so you may get fewer rows. \
+                 The challenge's page shows how many.",
+                "每个数据集每年只能开启一部分记录，实际行数可能较少，以质询页面为准。"
+            )) }
             input type="hidden" name="reader";
             p { (look.say(
                 "Your browser makes a one-time key and saves its secret as a file. Only with this \
@@ -254,7 +259,7 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
         title: look.say("Start the challenge", "发起质询"),
         words: html! {
             p .sentence {
-                bdi { (owner) } (look.say(" must disclose ", " 须提供 ")) (parts::number(rows))
+                bdi { (owner) } (look.say(" must disclose up to ", " 须提供至多 ")) (parts::number(rows))
                 (look.say(" rows to you. Your signature seeds the sample, so nobody can choose it.",
                           " 行记录。记录由您的签名随机抽取，事先无人能够预知或选择。"))
             }

@@ -80,11 +80,12 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
     let release = |event| visit.allowed::<Record<Release>>(path("releases", event));
     let order = |event| visit.allowed::<IgnoredAny>(path("destructions/release", event));
     let released: Vec<String> = releases.0.iter().map(|event| event.object.to_string()).collect();
-    let (decided, posted, destroyed, uses) = futures::try_join!(
+    let (decided, posted, destroyed, uses, openings) = futures::try_join!(
         try_join_all(requests.0.iter().map(request)),
         try_join_all(releases.0.iter().map(release)),
         try_join_all(releases.0.iter().map(order)),
         try_join_all(released.iter().map(|release| newest(visit, "access.granted", release))),
+        newest(visit, "audit.opened", &root),
     )?;
     let thing = |column, event: &Event, from: String, kind: &str, (tone, state): (Tone, &str)| {
         let remark = names.of(&parts::text(event.organisation)).to_owned();
@@ -136,7 +137,19 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
             things.push(used);
         }
     }
-    let more_uses = releases.1 || uses.iter().any(|(_, more)| *more);
+    for event in &openings.0 {
+        let (from, rows) = (format!("release/{}", fact(event, "release")), fact(event, "rows"));
+        let opened = Thing {
+            label: visit
+                .say(&format!("Audit: {rows} rows"), &format!("审计：{rows} 行"))
+                .to_owned(),
+            // The owner signs an opening, but the auditor sees the rows.
+            remark: names.of(&fact(event, "member")).to_owned(),
+            ..thing(4, event, from, "", (Tone::Plain, visit.say("opened", "已开启")))
+        };
+        things.push(opened);
+    }
+    let more_uses = releases.1 || openings.1 || uses.iter().any(|(_, more)| *more);
     Ok(Found { things, more: [false, contracts.1, requests.1, releases.1, more_uses] })
 }
 

@@ -17,7 +17,7 @@ use super::{HOSPITALS, Step, Tour, height, organisation};
 /// The organisation that audits.
 pub(super) const AUDITOR: &str = "regulator-1";
 
-/// The number of rows that are drawn on each side.
+/// The number of rows that are asked for on each side. The dataset's quota may allow fewer.
 const ROWS: u32 = 300;
 
 /// The time limit for an owner's answer.
@@ -57,6 +57,11 @@ impl Tour<'_> {
     }
 }
 
+/// The number of draws that were checked on each side.
+pub(super) fn drawn(checked: &Checked) -> u32 {
+    checked.judgement.as_ref().map_or(0, |found| found.soundness.rows)
+}
+
 pub(super) fn passed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let owner = HOSPITALS[0];
     let release = tour.releases[&organisation(owner)];
@@ -74,13 +79,14 @@ pub(super) fn passed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         "结论作出后一次性私钥仍在",
     )?;
     tour.proofs.push(format!("challenge/{id}"));
+    let rows = drawn(&checked);
     let mut said = vec![tour.say(
         format!(
-            "{AUDITOR} drew {ROWS} rows of {owner}'s release and as many of its source, after it \
+            "{AUDITOR} drew {rows} rows of {owner}'s release and as many of its source, after it \
              was posted; {owner}'s custodian opened them to {AUDITOR} alone"
         ),
         format!(
-            "{AUDITOR} 在发布登记之后抽取 {owner} 发布及来源各 {ROWS} 条；\
+            "{AUDITOR} 在发布登记之后抽取 {owner} 发布及来源各 {rows} 条；\
              {owner} 的托管程序仅向 {AUDITOR} 开启"
         ),
     )];

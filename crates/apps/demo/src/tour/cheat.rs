@@ -26,7 +26,7 @@ use medveil_protocol::Record;
 use medveil_synth::tumours;
 use serde_json::json;
 
-use super::challenge::AUDITOR;
+use super::challenge::{AUDITOR, drawn};
 use super::changed_custodian::{self, ChangedLedger, Editor, Edits, HospitalVault};
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, organisation, request, set};
 use crate::layout::{CUSTODIAN, DATA_KEY};
@@ -49,7 +49,11 @@ const EDIT: (&str, &str) = (",IV,", ",I,");
 /// The maximum number of patients in the registry.
 const PATIENTS: usize = 300;
 
-/// The number of rows that are drawn.
+/// The least number of records in the registry. Its quota then allows 50 draws, which miss the edit
+/// less than once in ten million times.
+const RECORDS: usize = 2_000;
+
+/// The number of rows that are asked for.
 const ROWS: u32 = 200;
 
 /// The plan of the registry's contract.
@@ -100,7 +104,9 @@ impl<'a> CheatingHospital<'a> {
         std::fs::write(home.join("plans/tumour-registry.toml"), PLAN).map_err(Failure::unusable)?;
         let wallets = &tour.wallets[&organisation(CHEAT)];
         let wallets = &wallets[..wallets.len().min(PATIENTS)];
-        let registry = tumours::table((1..).zip(wallets.iter().map(|wallet| &wallet.id)));
+        let patients = (1..).zip(wallets.iter().map(|wallet| &wallet.id));
+        let visits = RECORDS.div_ceil(2 * wallets.len().max(1));
+        let registry = tumours::table(patients.flat_map(|it| std::iter::repeat_n(it, visits)));
         std::fs::write(home.join(LABEL).join(TABLE), registry).map_err(Failure::unusable)?;
         let dataset = DatasetSettings {
             label: Slug::new(LABEL).expect("a slug"),
@@ -239,7 +245,7 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         "事件的责任方有误",
     )?;
     let first = findings.first().and_then(|finding| finding.row).unwrap_or(0);
-    let count = findings.len();
+    let (count, rows) = (findings.len(), drawn(&checked));
     let mut said = vec![
         shared.say(
             format!(
@@ -254,11 +260,11 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         ),
         shared.say(
             format!(
-                "{AUDITOR} drew {ROWS} rows on each side: {count} findings, all in the column \
+                "{AUDITOR} drew {rows} rows on each side: {count} findings, all in the column \
                  `stage`, the first in row {first}"
             ),
             format!(
-                "{AUDITOR} 两侧各抽取 {ROWS} 条：{count} 项发现，均在 `stage` 列，\
+                "{AUDITOR} 两侧各抽取 {rows} 条：{count} 项发现，均在 `stage` 列，\
                  首项在第 {first} 行"
             ),
         ),

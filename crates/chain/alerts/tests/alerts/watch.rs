@@ -180,6 +180,19 @@ fn a_version_with_many_edits_or_a_lost_column_raises_an_alert() {
 }
 
 #[test]
+fn each_challenge_raises_an_alert_about_its_auditor_and_counts_as_an_access() {
+    let challenged = |minute| {
+        let object = ObjectRef::challenge(medveil_ledger::ChallengeId([minute; 32]));
+        (u64::from(minute) * 1_000, event("audit.challenged", 6, object, Vec::new()), None)
+    };
+    let alerts = found(&[challenged(1), challenged(2)]);
+    assert_eq!(rules(&alerts), ["raw-rows"; 2]);
+    assert_eq!(alerts[0].about, ObjectRef::account(account(6)));
+    let many: Vec<Deed> = (0..20).map(challenged).collect();
+    assert!(rules(&found(&many)).contains(&"in-bulk"));
+}
+
+#[test]
 fn the_same_patient_again_is_nobody_new() {
     let deeds: Vec<Deed> = (0..20).map(|minute| look_up(minute * MINUTE, 1, 100)).collect();
     assert!(found(&deeds).is_empty());

@@ -14,7 +14,7 @@
 //! - *Withheld rows.* The rows of excluded patients, and those outside the grant, are not opened.
 //!   The auditor checks that each patient who is named as excluded is so, and that each row's
 //!   ground is possible. It cannot check that a withheld row is such a patient's. So a modified
-//!   custodian can hide a dropped row, unless consent is waived and the row's whole file is granted.
+//!   custodian can hide a dropped row, unless consent is waived and its whole file is granted.
 //! - *Later withdrawals.* The rows of a patient who withdrew between the release and the challenge
 //!   are withheld too, with their released records. After one such withdrawal, a modified custodian
 //!   can hide any record of that version. [`Judgement::unproven`] says when a record was withheld.

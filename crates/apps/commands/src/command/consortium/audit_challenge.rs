@@ -4,7 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use medveil_client::HttpLedger;
+use medveil_custodian::ledger::latest;
 use medveil_ledger::action::AuditChallenge;
+use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{ChallengeId, Digest, ReleaseId};
 use medveil_protocol::{Record, paths};
@@ -25,7 +28,7 @@ pub struct ChallengeArgs {
     /// The release's id
     pub release: ReleaseId,
     /// The number of source rows and released records to sample; 300 detect a 1 % error rate with
-    /// 95 % probability
+    /// 95 % probability. The dataset's yearly quota may reduce it
     #[arg(
         long, value_name = "N", default_value_t = 300,
         value_parser = clap::value_parser!(u32).range(1..=10_000)
@@ -66,22 +69,44 @@ pub fn run(args: &ChallengeArgs, console: &Console) -> Result<(), Failure> {
         console,
     )?;
     let Challenged { id, version, owner, secret, answer } = challenged;
-    let (rows, release, file) = (args.rows, args.release, secret.display());
+    let granted = granted_rows(&signer, id);
+    let (asked, rows) = (args.rows, granted.unwrap_or(args.rows));
+    if rows < asked {
+        console.note(console.say(
+            format!(
+                "the sample is reduced from {asked} to {rows} rows: only a part of a dataset may \
+                 be opened in a year, and one challenge takes at most half of what is left"
+            ),
+            format!(
+                "样本量由 {asked} 条减为 {rows} 条：每个数据集每年只能开启一部分记录，\
+                 单次质询至多使用剩余额度的一半"
+            ),
+        ));
+    }
+
+    let (release, file) = (args.release, secret.display());
+    let up_to = if granted.is_some() { "" } else { console.text("up to ", "至多 ") };
     let said = console.say(
         format!(
-            "challenge/{id}: {rows} rows of version {version} of release/{release}, which {owner} \
-             has to open; keep {file} until the verdict"
+            "challenge/{id}: {up_to}{rows} rows of version {version} of release/{release}, which \
+             {owner} has to open; keep {file} until the verdict"
         ),
         format!(
-            "challenge/{id}：抽取 release/{release} 第 {version} 版的 {rows} 条记录，\
+            "challenge/{id}：抽取 release/{release} 第 {version} 版的 {up_to}{rows} 条记录，\
              由 {owner} 开启；作出结论前请妥善保管 {file}"
         ),
     );
     let extra = json!({
-        "challenge": id, "release": release, "version": version, "rows": rows, "owner": owner,
-        "secret": secret,
+        "challenge": id, "release": release, "version": version, "rows": rows, "asked": asked,
+        "owner": owner, "secret": secret,
     });
     done(&answer, extra, &said, args.common.json, console)
+}
+
+/// The rows that the ledger has granted; `None` if the challenge cannot be read yet.
+fn granted_rows(signer: &Signer, id: ChallengeId) -> Option<u32> {
+    let ledger = HttpLedger::new(signer.client().clone(), signer.chain());
+    Some(latest::<Challenge>(&ledger, &id).ok()??.value.rows)
 }
 
 /// Challenges the latest version of a release. The secret is written before the challenge is

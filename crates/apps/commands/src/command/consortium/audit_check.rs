@@ -286,16 +286,23 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
     let of = found.checked;
     lines.push(console.say(
         format!(
-            "  {} different rows opened: the plan was run again on {}, {} are excluded by \
+            "  {} different rows drawn: the plan was run again on {}, {} are excluded by \
              consents or the request, {} dropped by the plan, {} suppressed",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),
         format!(
-            "  开启 {} 条不同记录：{} 条重新执行方案，{} 条不在授权范围内，{} 条被方案删除，\
+            "  抽取 {} 条不同记录：{} 条重新执行方案，{} 条不在授权范围内，{} 条被方案删除，\
              {} 条被抑制",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),
     ));
+    if of.outside > 0 {
+        let limit = console.text(
+            "rows of patients who refuse stay at the hospital; whose they are is not proven",
+            "未授权患者的记录不出医院，其归属未经证明",
+        );
+        lines.push(format!("  {limit}"));
+    }
     let sample = found.soundness;
     let (least, one) = (100.0 * sample.detectable(0.95), 100.0 * sample.confidence(0.01));
     lines.push(console.say(
@@ -316,8 +323,9 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
         lines.push(format!(
             "  {}: {}",
             console.text(
-                "not checked row by row, because they depend on other rows or deliveries",
-                "抽样无法证明（因取决于其他记录或此前的交付）"
+                "not checked row by row, because they depend on other rows or deliveries, or the \
+                 patient has withdrawn",
+                "抽样无法证明（因取决于其他记录或此前的交付，或患者已撤回授权）"
             ),
             columns.join(", ")
         ));

@@ -34,7 +34,7 @@ pub(super) async fn section(
         .get::<List<Event>>(format!("events?about=account/{}&limit=500", patient.handle))
         .await?;
     let is_use = |event: &&Event| match event.kind.as_str() {
-        "access.granted" => true,
+        "access.granted" | "audit.opened" => true,
         "transaction.refused" => {
             event.facts.text("action").is_some_and(|action| ATTEMPTS.contains(&action))
         }
@@ -71,6 +71,9 @@ async fn row(
     let look = &**visit;
     let facts = &event.facts;
     let by = parts::text(event.organisation);
+    if event.kind == "audit.opened" {
+        return Ok(audit_row(look, names, event));
+    }
     let (ask, what, why) = match event.kind.as_str() {
         "access.granted" => {
             let id = parts::text(facts.get("request"));
@@ -114,6 +117,22 @@ async fn row(
         why,
         super::proof(look, &resource),
     ])
+}
+
+/// An auditor's access to rows behind a release of this patient.
+fn audit_row(look: &Look, names: &Names, event: &Event) -> Vec<Markup> {
+    let basis = look.say(
+        "An auditor checked that your hospital followed the contract.",
+        "审计方核查医院是否遵守了合同。",
+    );
+    vec![
+        parts::time(event.time_ms),
+        html! { (names.say(look, &parts::text(event.facts.get("member")))) },
+        html! { (look.say("Audit", "审计")) },
+        parts::mark(Tone::Plain, look.say("Sample shown", "已出示样本")),
+        html! { (basis) },
+        super::proof(look, &format!("events/{}", event.id.replacen(':', "/", 1))),
+    ]
 }
 
 /// The consent that permitted a use, as it was then.
