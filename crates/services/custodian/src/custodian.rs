@@ -34,6 +34,7 @@ pub struct Custodian<L, V, I = Never> {
     pub(crate) joint: Memory,
     pub(crate) recovery: crate::recovery::Attempts,
     pub(crate) review: crate::register::Review,
+    pub(crate) stops: crate::project::stopped::Stops,
     pub(crate) turn: Turn,
 }
 
@@ -125,6 +126,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             joint,
             recovery: Default::default(),
             review: Default::default(),
+            stops: Default::default(),
             turn,
         })
     }

@@ -3,8 +3,9 @@
 use std::time::Instant;
 
 use medveil_ledger::action::DestructionAttest;
-use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::destruction::{Destruction, HOLDER_RULES};
 use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::Request;
 use medveil_ledger::{ObjectRef, Outcome, ReleaseId};
 
 use crate::custodian::Custodian;
@@ -12,6 +13,7 @@ use crate::error::JobError;
 use crate::files::remove;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, latest};
+use crate::project::withdrawn::History;
 use crate::reason::Reason;
 use crate::vault::Vault;
 
@@ -23,13 +25,23 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let order = latest::<Destruction>(&self.ledger, &object)?
             .ok_or_else(|| Reason::Ledger { name: "destruction.not_ordered".into() })?;
         let since = Instant::now();
-        remove(&self.releases(id))?;
         let release = latest::<Release>(&self.ledger, &id)?;
-        if let Some(custody) = release.and_then(|release| release.value.figures.custody) {
+        if let Some(release) = &release {
+            History::new(&self.store.db, id).forget_patients(release.version)?;
+        }
+        remove(&self.releases(id))?;
+        if let Some(custody) = release.as_ref().and_then(|release| release.value.figures.custody) {
             self.vault.destroy(custody)?;
         }
         self.interrupt.at(Point::Destroyed)?;
-        if order.value.attested.contains_key(&self.ledger.organisation()) {
+
+        // Before DES-4, the attestation would also speak for the organisation's own researchers.
+        let own = self.ledger.organisation();
+        let request =
+            release.map(|release| latest::<Request>(&self.ledger, &release.value.request));
+        let request = request.transpose()?.flatten();
+        let is_recipient = request.is_some_and(|request| request.value.organisation == own);
+        if order.value.attested.contains_key(&own) || is_recipient && self.rules()? < HOLDER_RULES {
             return Ok(());
         }
         let outcome = self.act(DestructionAttest { object })?;

@@ -68,7 +68,7 @@
 //! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `recovery` | links and releases that are newer than a restored backup |
-//! | `renewal` | posted releases whose consents or term end |
+//! | `renewal` | posted releases whose consents change, or whose grant ends |
 //! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |
 //! | `trace` | from leaked rows to their release |

@@ -7,7 +7,6 @@ use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
-use medveil_ledger::state::organisation::{Organisation, Status};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{ChallengeId, CustodyId, DatasetId, ObjectRef, ReleaseId};
 
@@ -63,8 +62,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         {
             return Ok(true);
         }
-        let own = latest::<Organisation>(&self.ledger, &owner)?.map(|own| own.value);
-        if own.is_some_and(|own| own.status != Status::Active || own.frozen.is_some()) {
+        if !self.may_act()? {
             return Ok(false);
         }
         self.order(object, DestructionCause::Owner)?;

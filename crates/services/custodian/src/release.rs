@@ -144,6 +144,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 job.data = progress.to_text();
                 self.store.save(job)?;
             }
+            self.declare_export((id, job.version), figures.root, &grant)?;
             let post = ReleasePost {
                 request: progress.request,
                 dataset: progress.dataset,

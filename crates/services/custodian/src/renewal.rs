@@ -1,15 +1,19 @@
-//! Renews or destroys posted releases when consents change, terms end or keys are retired.
+//! Renews or destroys posted releases when consents change, grants end or keys are retired.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_ledger::action::DestructionOrder;
 use medveil_ledger::encoding::Canonical as _;
+use medveil_ledger::state::contract::Standing;
 use medveil_ledger::state::coverage::{Coverage, Withdrawals, last_change};
 use medveil_ledger::state::custody::Retirement;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
+use medveil_ledger::state::export::{Filing, Review};
 use medveil_ledger::state::key;
+use medveil_ledger::state::organisation::{Organisation, Status};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Subject;
+use medveil_ledger::state::sandbox::Supervision;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
 use medveil_ledger::{ObjectRef, OrganisationId, Outcome, ReleaseId, Versioned};
 
@@ -19,34 +23,34 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, LedgerError, latest};
 use crate::progress::Progress;
-use crate::reason::Reason;
 use crate::store::JobKind;
 use crate::vault::Vault;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Makes the next version of a release if its consents have changed, or orders its destruction,
-    /// depending on the contract. A release whose term has ended is destroyed. One whose data key
+    /// depending on the contract. A release whose grant has ended is destroyed. One whose data key
     /// is retired gets its next version, which has a new key, and so does a project that is renewed
     /// or has ordered a delivery. One that an unresolved refusal may concern is suspended.
     pub(crate) fn renew_releases(&mut self) -> Result<(), CustodianError> {
-        for (id, version) in self.store.posted()? {
-            let Some(release) = latest::<Release>(&self.ledger, &id)? else { continue };
+        for (id, version) in self.own_releases()? {
+            let Some(release) = self.undestroyed(id)? else { continue };
             let object = ObjectRef::release(id);
-            if release.value.failed.is_some()
-                || latest::<Destruction>(&self.ledger, &object)?.is_some()
-            {
-                continue;
-            }
-            let (request, dataset) = (release.value.request, release.value.dataset);
-            let grant = match self.grant(request) {
+            let grant = match self.grant_in_force(&release.value)? {
                 Ok(grant) => grant,
-                Err(JobError::Error(error)) => return Err(error),
-                Err(JobError::Reason(Reason::NotGranted { status: "over" })) => {
-                    self.order(object, DestructionCause::TermEnded)?;
+                Err(cause) => {
+                    self.order(object, cause)?;
                     continue;
                 }
-                Err(JobError::Reason(_)) => continue,
             };
+            match version {
+                0 => continue,
+                1 => {}
+                // An earlier version of Medveil may have made its deliveries.
+                _ if self.is_project(&grant)? => self.record_deliveries(id)?,
+                _ => {}
+            }
+
+            let (request, dataset) = (release.value.request, release.value.dataset);
             let cohort_at = release.value.figures.cohort_at;
             let changed_at = self.last_change(&grant)?;
             let is_stale = changed_at > cohort_at;
@@ -62,9 +66,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.suspend(&grant)?;
             } else if is_held && destroys {
                 // The steward's decision shows whether it must be destroyed.
-            } else if is_stale && self.keeps_leavers(&release, changed_at, &grant)? {
-                tracing::warn!(release = %id, "no delivery can remove the patients who withdrew");
-                self.order(object, DestructionCause::Owner)?;
             } else if is_stale
                 || is_overruled
                 || self.is_retired(&release.value, version)?
@@ -76,6 +77,68 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         Ok(())
+    }
+
+    /// The releases that this custodian has posted, each with the latest version whose patients it
+    /// knows. That is 0 if a restore has lost them all.
+    pub(crate) fn own_releases(&self) -> Result<BTreeMap<ReleaseId, u64>, CustodianError> {
+        let mut releases = BTreeMap::from_iter(self.lost_releases()?.into_iter().map(|id| (id, 0)));
+        releases.extend(self.store.posted()?);
+        Ok(releases)
+    }
+
+    /// A release, unless its destruction is ordered.
+    pub(crate) fn undestroyed(
+        &self,
+        id: ReleaseId,
+    ) -> Result<Option<Versioned<Release>>, LedgerError> {
+        if latest::<Destruction>(&self.ledger, &ObjectRef::release(id))?.is_some() {
+            return Ok(None);
+        }
+        latest(&self.ledger, &id)
+    }
+
+    /// The grant under which a recipient may keep a release, or else the cause of its destruction.
+    fn grant_in_force(
+        &self,
+        release: &Release,
+    ) -> Result<Result<Grant, DestructionCause>, CustodianError> {
+        if release.failed.is_some() {
+            return Ok(Err(DestructionCause::FailedChallenge));
+        }
+        Ok(match self.grant(release.request) {
+            Err(JobError::Error(error)) => return Err(error),
+            Err(JobError::Reason(_)) => Err(DestructionCause::TermEnded),
+            Ok(grant) if grant.standing == Standing::Closed => Err(DestructionCause::TermEnded),
+            // The ledger verifies no cause for these, so the owner orders it in its own name.
+            Ok(grant) if self.has_lost_its_basis(&grant)? => Err(DestructionCause::Owner),
+            Ok(grant) => Ok(grant),
+        })
+    }
+
+    /// Whether the recipient has left the consortium, its sandbox has ended, or the filing of its
+    /// export is revoked.
+    fn has_lost_its_basis(&self, grant: &Grant) -> Result<bool, LedgerError> {
+        let (recipient, ask) = (grant.request.organisation, &grant.request.ask);
+        let member = latest::<Organisation>(&self.ledger, &recipient)?;
+        if member.is_some_and(|member| member.value.status == Status::Removed) {
+            return Ok(true);
+        }
+
+        // A contract may go on after its sandbox, and later grants do not depend on that.
+        let granted_at = grant.obligations.decided_at;
+        let sandbox = latest::<Supervision>(&self.ledger, &ask.contract)?;
+        let end = sandbox.and_then(|sandbox| sandbox.value.end);
+        if end.is_some_and(|end| end.at >= granted_at) {
+            return Ok(true);
+        }
+
+        if ask.abroad.is_none() {
+            return Ok(false);
+        }
+        let id = Filing::id(self.ledger.organisation(), recipient);
+        let filing = latest::<Filing>(&self.ledger, &id)?;
+        Ok(filing.is_some_and(|it| it.value.review == Review::Revoked && it.height >= granted_at))
     }
 
     /// Whether a hold has made a release stale, while all its patients still consent. A mistake in
@@ -95,21 +158,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(false);
         }
         Ok(!self.has_leavers(key, changed_at, grant)?)
-    }
-
-    /// Whether a project's recipient has patients who withdrew, and no delivery can name them.
-    fn keeps_leavers(
-        &mut self,
-        release: &Versioned<Release>,
-        changed_at: u64,
-        grant: &Grant,
-    ) -> Result<bool, CustodianError> {
-        let id = ReleaseId::derive(release.value.request, release.value.dataset);
-        let version = release.version;
-        Ok(self.is_project(grant)?
-            && self.is_stuck(release)?
-            && self.review.intact_at.get(&(id, version)) != Some(&changed_at)
-            && self.has_leavers((id, version), changed_at, grant)?)
     }
 
     /// Whether a patient of a version is known to consent no longer.
@@ -197,15 +245,26 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(changed_at)
     }
 
+    /// Orders a destruction. While the organisation may not act, it leaves that to a later turn:
+    /// each refusal would cost a block, and that block would cause another turn.
     pub(crate) fn order(
         &self,
         object: ObjectRef,
         cause: DestructionCause,
     ) -> Result<(), CustodianError> {
+        if !self.may_act()? {
+            return Ok(());
+        }
         if let Outcome::Refused(refusal) = self.act(DestructionOrder { object, cause })? {
             // Another organisation may have ordered it meanwhile.
             tracing::info!(%object, name = %refusal.name, "the destruction was not ordered");
         }
         Ok(())
+    }
+
+    /// Whether the organisation is active, and not frozen.
+    pub(crate) fn may_act(&self) -> Result<bool, LedgerError> {
+        let own = latest::<Organisation>(&self.ledger, &self.ledger.organisation())?;
+        Ok(own.is_none_or(|own| own.value.status == Status::Active && own.value.frozen.is_none()))
     }
 }

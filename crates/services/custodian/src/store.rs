@@ -214,6 +214,7 @@ impl Store {
         db.execute_batch(crate::persons::TABLES)?;
         db.execute_batch(crate::project::register::TABLE)?;
         db.execute_batch(crate::project::removals::TABLE)?;
+        db.execute_batch(crate::project::withdrawn::TABLES)?;
         db.execute_batch(crate::recovery::TABLES)?;
         db.execute_batch(crate::register::TABLES)?;
         db.execute_batch(crate::register::ANCHOR_TABLES)?;

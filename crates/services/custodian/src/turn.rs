@@ -64,6 +64,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(error) => return Err(error),
             }
         }
+        self.tell_withdrawals()?;
         failed = failed.or(self.index_releases().and_then(|()| self.notarise_indexes()).err());
         self.pay_patients()?;
         self.advance_joint_jobs()?;

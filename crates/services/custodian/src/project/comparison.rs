@@ -84,10 +84,7 @@ impl Contents {
         let (access, layout) = (layout.access(), layout.released());
         let index = access.index(layout, &folder.join(&file.path))?;
         let columns = file.patients.as_ref().filter(|columns| columns.linkable);
-        let pseudonyms = match layout.is_table() {
-            true => finder.in_table(file, |column| index.patients(column))?,
-            false => index.patients("")?,
-        };
+        let pseudonyms = finder.in_file(file, layout, |column| index.patients(column))?;
         let quasi = columns.map_or(&[][..], |columns| &columns.quasi_identifiers);
         let names = index.header().and_then(|header| access.names(layout, header));
         let is_quasi: Vec<bool> = (names.iter().flatten())
@@ -188,6 +185,23 @@ fn distinct(histories: &BTreeSet<BTreeSet<u64>>) -> u64 {
         histories.iter().any(|other| other.len() > one.len() && one.is_subset(other))
     };
     histories.iter().filter(|history| !is_part(history)).count() as u64
+}
+
+/// Passes the name of each released file to `take`, with the pseudonym of each of its records.
+/// Returns `None` if a file is missing or damaged.
+pub(super) fn each_file(
+    folder: &Path,
+    mut finder: Pseudonyms<'_>,
+    mut take: impl FnMut(&str, Vec<Option<String>>),
+) -> Option<()> {
+    let receipt = read_receipt(folder)?;
+    for file in finder.parents_first(&receipt.files) {
+        let Some(layout) = Layout::of_source(&file.format) else { continue };
+        let index = layout.access().index(layout.released(), &folder.join(&file.path)).ok()?;
+        let pseudonyms = finder.in_file(file, layout.released(), |column| index.patients(column));
+        take(&file.path, pseudonyms.ok()?);
+    }
+    Some(())
 }
 
 /// The receipt in a folder, if all its files are inside that folder.

@@ -39,7 +39,7 @@ pub fn update(copy: &Path, delivery: &Path) -> io::Result<Updated> {
         Some((old, new)) => old.without(&new),
         None => &read_withdrawn(delivery) - &read_withdrawn(copy),
     };
-    // After a restore, the owner may no longer know the pseudonyms of this copy.
+    // An owner with an earlier version of Medveil may have lost some of them in a restore.
     if !deleted.is_empty() {
         write_list(&delivery.join(WITHDRAWN), &(&read_withdrawn(delivery) | &deleted))?;
     }

@@ -10,16 +10,21 @@
 //!                            the release is destroyed
 //! ```
 //!
-//! So new data never delay a withdrawal, and a recipient is always told what to delete.
+//! So new data never delay a withdrawal, and a recipient is always told what to delete: `withdrawn`
+//! has the list, and `stopped` orders it while no delivery can be posted.
 
+mod abroad;
 mod comparison;
 pub(crate) mod continuation;
 mod copy;
 mod deletions;
+mod delivered;
 mod note;
 mod pseudonyms;
 pub(crate) mod register;
 pub(crate) mod removals;
+pub(crate) mod stopped;
+pub(crate) mod withdrawn;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -27,21 +32,24 @@ use std::path::Path;
 pub use copy::{Updated, delivery_in, update};
 pub use deletions::{Deletion, DeletionScope, deletions};
 use medveil_ledger::action::DeliveryDescribe;
+use medveil_ledger::state::destruction::DestructionCause;
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::project::{Deliveries, PROJECT_RULES, PatientChanges, Project};
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
-use medveil_ledger::{Outcome, ReleaseId, RequestId, Versioned};
+use medveil_ledger::{ObjectRef, Outcome, ReleaseId, RequestId, Versioned};
 pub use note::{Note, WITHDRAWN};
+#[doc(hidden)]
+pub use withdrawn::deletion_list;
 
 use self::comparison::{Comparison, Contents, FormerLabels};
 use self::pseudonyms::Pseudonyms;
+use self::withdrawn::History;
 use crate::custodian::Custodian;
 use crate::delivery::Obstacle;
-use crate::error::{CustodianError, JobError, file_fault};
+use crate::error::{JobError, file_fault};
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, LedgerError, Tip, at, latest, version};
 use crate::progress::Progress;
 use crate::reason::Reason;
@@ -71,6 +79,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Whether a grant is a project (PRJ-1).
     pub(crate) fn is_project(&self, grant: &Grant) -> Result<bool, LedgerError> {
         Ok(grant.request.ask.subject == Subject::Cohort && self.has_project_rules()?)
+    }
+
+    /// The edition of the ledger's rules in force.
+    pub(crate) fn rules(&self) -> Result<u64, LedgerError> {
+        Ok(latest::<Parameters>(&self.ledger, &())?.map_or(1, |found| found.value.rules))
     }
 
     pub(crate) fn has_project_rules(&self) -> Result<bool, LedgerError> {
@@ -163,6 +176,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let Some(noted) = self.write_note((id, number), progress, grant, figures)? else {
             return Ok(());
         };
+        // A short list would leave patients with the recipient.
+        let staying = self.store.members(id, number)?;
+        if !History::new(&self.store.db, id).names_all_but(&staying, number - 1)? {
+            tracing::warn!(release = %id, "the pseudonyms of patients who withdrew are lost");
+            self.order(ObjectRef::release(id), DestructionCause::Owner)?;
+            return Err(Reason::Destroyed.into());
+        }
+
         let has_new_source = noted.before.dataset_version != figures.dataset_version;
         // A repeated request has a budget of its own.
         if number > 1 {
@@ -207,14 +228,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // A restore may have lost the labels, but not the risk that was measured with them.
         let known_ppm = if former.is_none() && other.1 > 1 { risk_before_ppm } else { 0 };
         let (settings, _) = self.dataset(progress.dataset)?;
-        let mut versions = self.store.versions(settings.label)?.into_iter();
-        let schema = versions.find(|(number, ..)| *number == figures.dataset_version);
-        let schema = schema.and_then(|(.., text)| SchemaFile::parse(&text)).unwrap_or_default();
+        let schema = self.schema_of(progress.dataset, figures.dataset_version)?;
         let read = |folder: &Path| {
             Contents::read(folder, Pseudonyms::new(&schema, &settings.patient), figures.epsilon > 0)
         };
-        let found = match (read(&earlier), read(&folder)) {
-            (Some(old), Some(new)) => Comparison::new(&old, &new, former.unwrap_or_default()),
+        let contents = read(&folder);
+        let found = match (read(&earlier), &contents) {
+            (Some(old), Some(new)) => Comparison::new(&old, new, former.unwrap_or_default()),
             _ => Comparison::unknown(),
         };
         found.former.write(&labels_path((id, number)))?;
@@ -231,7 +251,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let held_back = progress.held_back.clone();
         let deletion_scope = Some(DeletionScope::in_delivery(&folder));
         let note = Note { release: id, number, risk_ppm, held_back, deletion_scope, patients };
-        note.write(&folder, &earlier, &found).map_err(file_fault(&folder))?;
+
+        // The recipient may have skipped deliveries, so the list covers all of them.
+        self.record_deliveries(other.0)?;
+        let history = History::new(&self.store.db, other.0);
+        let present = match contents {
+            Some(contents) => contents.pseudonyms().cloned().collect(),
+            None => history.pseudonyms_of(&new)?,
+        };
+        let withdrawn = &history.pseudonyms()? - &present;
+        note.write(&folder, &found, &withdrawn).map_err(file_fault(&folder))?;
         let has_lost_records = found.has_lost_records;
         Ok(Some(Noted { before, risk_ppm, risk_before_ppm, has_lost_records }))
     }
@@ -254,6 +283,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Posts the note of a posted delivery, unless the ledger has it (PRJ-5).
     pub(crate) fn describe(&self, release: ReleaseId, number: u64) -> Result<(), JobError> {
         let Some(note) = Note::read(&self.release_folder(release, number)) else { return Ok(()) };
+        // The recipient may ask for the list as soon as the deletion is ordered.
+        self.record_deliveries(release)?;
         let described = latest::<Deliveries>(&self.ledger, &release)?;
         if described.is_some_and(|found| found.value.number >= number) {
             return Ok(());
@@ -266,19 +297,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // Any other refusal means that it was posted just before a crash.
             _ => Ok(()),
         }
-    }
-
-    /// Whether the delivery after a posted one cannot be made, even without new data.
-    pub(crate) fn is_stuck(&self, posted: &Versioned<Release>) -> Result<bool, CustodianError> {
-        let id = ReleaseId::derive(posted.value.request, posted.value.dataset);
-        let jobs =
-            self.store.jobs("WHERE kind = 'release' AND coalesce(ended, waits) <> 'done'")?;
-        let next = jobs.iter().find(|job| (job.id, job.version) == (id.0, posted.version + 1));
-        let Some(job) = next else { return Ok(false) };
-        Ok(job.ended.is_some()
-            || job.waits.as_deref() == Some("custodian.cohort_small")
-                && (Progress::of(job)?.held_back.is_some()
-                    || !self.is_ordered(posted, self.ledger.tip()?)?))
     }
 }
 

@@ -43,18 +43,16 @@ impl Note {
         toml::from_str(&fs::read_to_string(folder.join(NOTE)).ok()?).ok()
     }
 
-    /// Writes the note and its lists. `earlier` is the folder of the delivery before.
+    /// Writes the note and its lists.
     pub(super) fn write(
         &self,
         folder: &Path,
-        earlier: &Path,
         found: &Comparison,
+        withdrawn: &BTreeSet<String>,
     ) -> io::Result<()> {
         write_list(&folder.join(ADDED), &found.added)?;
         write_list(&folder.join(CHANGED), &found.changed)?;
-        // The recipient may have skipped a delivery.
-        let withdrawn = &(&read_withdrawn(earlier) - &found.added) | &found.withdrawn;
-        write_list(&folder.join(WITHDRAWN), &withdrawn)?;
+        write_list(&folder.join(WITHDRAWN), withdrawn)?;
         write(&folder.join(NOTE), &toml::to_string(self).map_err(io::Error::other)?)
     }
 }

@@ -7,7 +7,7 @@ use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 
-use crate::layout::{SchemaFile, parents};
+use crate::layout::{Layout, SchemaFile, parents};
 
 /// One value for each row.
 type Values = Vec<Option<String>>;
@@ -52,8 +52,17 @@ impl<'a> Pseudonyms<'a> {
         files
     }
 
-    /// The pseudonyms of a table's rows; empty if it has none. `read` returns a column.
-    pub(super) fn in_table(
+    /// The pseudonyms of a file's records; empty if it has none. `read` returns a column.
+    pub(super) fn in_file(
+        &mut self,
+        file: &FileReceipt,
+        layout: Layout,
+        read: impl Fn(&str) -> Result<Values, String>,
+    ) -> Result<Values, String> {
+        if layout.is_table() { self.in_table(file, read) } else { read("") }
+    }
+
+    fn in_table(
         &mut self,
         file: &FileReceipt,
         read: impl Fn(&str) -> Result<Values, String>,

@@ -19,6 +19,7 @@ use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::progress::{Cohort, Progress};
 use crate::project::continuation::predecessor;
 use crate::project::register::frozen_class_size;
+use crate::project::withdrawn::History;
 use crate::reason::Reason;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
@@ -74,6 +75,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.recovery.lost.remove(&(id, number));
         }
         Ok(())
+    }
+
+    /// The releases in custody with a posted version that is not recovered.
+    pub(crate) fn lost_releases(&self) -> Result<Vec<ReleaseId>, CustodianError> {
+        let mut lost = Vec::new();
+        for (id, _) in self.store.postings()? {
+            let posted = latest::<Release>(&self.ledger, &id)?;
+            lost.extend(posted.and_then(|posted| posted.value.figures.custody).map(|_| id));
+        }
+        Ok(lost)
     }
 
     /// Fails while a version cannot be opened for an auditor.
@@ -155,7 +166,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // Later deliveries can only be rebuilt with the labels of this one.
         let lacks_labels = !is_known
             && self.agreed_plan(grant).is_ok_and(|plan| frozen_class_size(&plan).is_some());
-        if !is_needed && !lacks_labels {
+        // The recipient may have to delete patients who are in no other version.
+        let is_project = !is_destroyed && self.is_project(grant)?;
+        let lacks_pseudonyms = is_project && self.lacks_pseudonyms(id, number)?;
+        if !is_needed && !lacks_labels && !lacks_pseudonyms {
             return Ok(());
         }
         let progress = Progress::new(*request, *dataset);
@@ -170,6 +184,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let error = match self.make(id, number, &again, cohort, grant) {
             Ok(made) if (made.root, made.seed) == (figures.root, figures.seed) => {
                 if !is_needed {
+                    if is_project {
+                        self.record_deliveries(id)?;
+                    }
                     return Ok(remove_files()?);
                 }
                 self.write_note((id, number), &progress, grant, figures)?;
@@ -190,6 +207,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.store.add(JobKind::Release, id.0, number + 1, progress.to_text())?;
         }
         Err(error)
+    }
+
+    /// Whether a version has patients whose pseudonyms no other delivery shows.
+    fn lacks_pseudonyms(&self, id: ReleaseId, number: u64) -> Result<bool, CustodianError> {
+        self.record_deliveries(id)?;
+        let history = History::new(&self.store.db, id);
+        Ok(!history.is_recorded(number)?
+            && !self.store.members(id, number)?.is_subset(&history.named_patients()?))
     }
 
     /// Selects the patients again. Without the release's version of the source, the latest one

@@ -25,6 +25,7 @@ mod exports;
 mod fhir_server;
 mod figures;
 mod formats;
+mod holders;
 mod images;
 mod joint;
 mod latest_refusal;

@@ -64,7 +64,7 @@ fn read(folder: &Path) -> (Results, BTreeMap<u8, (String, String)>) {
     (results, aliases)
 }
 
-fn write_source(world: &World, text: &str) {
+pub fn write_source(world: &World, text: &str) {
     fs::write(world.home.path().join("data/visits.csv"), text).unwrap();
 }
 
@@ -91,7 +91,7 @@ fn deliveries(world: &World, request: RequestId) -> Deliveries {
 }
 
 /// A project with its first delivery, of the patients from 1 to `consenting`.
-fn project(patients: u8, consenting: u8) -> (World, RequestId) {
+pub fn project(patients: u8, consenting: u8) -> (World, RequestId) {
     let world = World::new(patients).consenting(1..=consenting);
     world.chain().adopt_newest_rules();
     let request = world.granted();
