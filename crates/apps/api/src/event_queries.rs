@@ -65,8 +65,8 @@ pub(crate) fn value(row: &EventRow) -> EventBody {
     event_value(&row.event, row.place, row.time_ms)
 }
 
-/// Events of the index in JSON. Those about a consent say whether it permits or denies, which the
-/// chain's event does not.
+/// Events of the index in JSON. Those about a consent say whether it permits or denies, and
+/// attestations whether a node made them. The chain's events say neither.
 pub(crate) async fn described(app: &App, rows: &[EventRow]) -> Result<Vec<EventBody>, Problem> {
     /// The number of consents that are read at once.
     const BATCH: usize = 32;
@@ -82,6 +82,14 @@ pub(crate) async fn described(app: &App, rows: &[EventRow]) -> Result<Vec<EventB
             let first = versions[0].clone().filter(|_| event.kind == "consent.granted");
             let consent = decode::<Consent>(first.or_else(|| versions[1].clone()))?;
             event.consent_effect = consent.map(|found| ConsentEffect::of(&found.value.provisions));
+        }
+    }
+
+    for event in &mut events {
+        let is_attestation = ["destruction.attested", "deletion.attested"].contains(&&*event.kind);
+        if let Some(actor) = event.actor.filter(|_| is_attestation) {
+            let is_node = app.node().is_node(actor).await;
+            event.by_node = Some(is_node.map_err(|_| Problem::of("node.not_ready"))?);
         }
     }
     Ok(events)
@@ -100,6 +108,7 @@ pub(crate) fn event_value(event: &Event, place: Place, time_ms: u64) -> EventBod
         id: place.to_string(),
         index: place.index,
         time_ms,
-        consent_effect: None
+        consent_effect: None,
+        by_node: None
     })
 }

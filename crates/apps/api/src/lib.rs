@@ -68,6 +68,7 @@ mod contracts;
 mod counters;
 mod custody;
 mod decisions;
+mod deletions;
 mod destructions;
 mod documents;
 mod downloads;

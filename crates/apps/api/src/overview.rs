@@ -7,7 +7,8 @@ use chrono::{DateTime, Months, NaiveDate};
 use medveil_ledger::{OrganisationId, ReleaseId};
 use medveil_node::index::{ActivityCount, ActivityFilter};
 use medveil_protocol::{
-    Activity, CountRange, CountedEvent, DataFlow, MonthlyCounts, Overview, build,
+    Activity, CountRange, CountedEvent, DataFlow, Duty, DutyKind, MonthlyCounts, OverdueDeletion,
+    Overview, build,
 };
 
 use crate::{
@@ -32,6 +33,7 @@ pub(crate) async fn get(State(app): State<App>, uri: Uri) -> Result<Response, Pr
             Ok((counts, index.overdue_deletions(time_ms, organisation)?, since_ms))
         })
         .await?;
+    add_attested_by_nodes(&app, &mut overdue, time_ms, organisation).await?;
     let overdue_count = overdue.len() as u64;
     overdue.truncate(MAX_OVERDUE);
     Ok(reply::json(&build!(Overview {
@@ -43,6 +45,35 @@ pub(crate) async fn get(State(app): State<App>, uri: Uri) -> Result<Response, Pr
         overdue_count,
         overdue
     })))
+}
+
+/// Adds the overdue destructions that the index takes for done, because a recipient's node has
+/// attested them under earlier rules.
+async fn add_attested_by_nodes(
+    app: &App,
+    overdue: &mut Vec<OverdueDeletion>,
+    time_ms: u64,
+    member: Option<OrganisationId>,
+) -> Result<(), Problem> {
+    let duties = app.node().duties(None, |open| open.duty.kind == DutyKind::Destruction).await;
+    for open in duties.map_err(|_| Problem::of("node.not_ready"))? {
+        let Duty { object: release, organisation: recipient, requested_by, due_ms, .. } = open.duty;
+        let Some((sender, due_ms)) = requested_by.zip(due_ms) else { continue };
+        if due_ms < time_ms
+            && member.is_none_or(|member| member == sender || member == recipient)
+            && overdue.iter().all(|late| late.release != release)
+        {
+            overdue.push(build!(OverdueDeletion {
+                release,
+                sender,
+                recipient,
+                due_ms,
+                whole: true
+            }));
+        }
+    }
+    overdue.sort_by_key(|late| late.due_ms);
+    Ok(())
 }
 
 /// Lists the events that one figure of the overview counts.

@@ -43,7 +43,7 @@ use crate::{
     alerts, answers,
     app::App,
     audits, backups, beacon, blocks, budgets, care, cases, catalogue, cohort_counts, contracts,
-    custody, decisions, destructions, documents, downloads, duties,
+    custody, decisions, deletions, destructions, documents, downloads, duties,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
     events, exports, fhir, forecasts, front_desk, health, job_reviews, jobs, key_requests,

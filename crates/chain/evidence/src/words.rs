@@ -371,6 +371,10 @@ fn event_words(event: &Event) -> Words {
         said.en += &format!(", {} {}", fact.name, fact.value);
         said.zh += &format!("，{} {}", fact.name, fact.value);
     }
+    if let Some(account) = event.actor.filter(|_| event.kind == "destruction.attested") {
+        said.en += &format!("; by account/{account}: a node's account covers only its own copy");
+        said.zh += &format!("；由 account/{account} 确认：节点账户的确认仅涉及其自身副本");
+    }
     said
 }
 

@@ -15,7 +15,7 @@ use medveil_ledger::state::proposal::{Outcome, Proposal};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{AccountId, ContractId, Measure, ObjectRef, OrganisationId, ReleaseId};
-use medveil_protocol::{Committee, Event, Record};
+use medveil_protocol::{Attestation, Committee, Event, List, Record};
 
 use crate::frontend::{invalid_id, refused};
 use crate::{Frontend, Response};
@@ -169,14 +169,23 @@ impl<F: Frontend> Response<F> {
         let mut silent = self.committee();
         silent.extend([owner, recipient]);
         silent.retain(|member| !order.value.attested.contains_key(member));
+        // Under earlier rules, the recipient's node may have attested in its name.
+        let attested = self.find::<List<Attestation>>(&format!("{path}/attestations"))?;
+        if attested.is_some_and(|all| !all.items.iter().any(|one| one.is_by_person_of(recipient))) {
+            silent.extend([recipient]);
+        }
         let silent: Vec<String> = silent.iter().map(ToString::to_string).collect();
         let due = moment(order.value.due_ms);
         self.steps.push(match silent.is_empty() {
             true => Step::new(Remedy::Attest, object, Progress::Before),
             false => Step::new(Remedy::Attest, object, Progress::Waits)
                 .saying(
-                    format!("for {}, by {}; nodes do it automatically", silent.join(", "), due.en),
-                    format!("等待 {}，截止 {}；节点会自动执行", silent.join("、"), due.zh),
+                    format!(
+                        "for {}, by {}; a person attests for the recipient",
+                        silent.join(", "),
+                        due.en
+                    ),
+                    format!("等待 {}，截止 {}；接收方须由人员确认", silent.join("、"), due.zh),
                 )
                 .then(format!("medveil destruction attest {object}")),
         });

@@ -58,6 +58,9 @@ pub enum DutyKind {
     Export,
     /// Notifications cannot be sent.
     Undelivered,
+    /// The recipient of a release has left the consortium without attesting its destruction.
+    #[doc(hidden)]
+    FormerMember,
 }
 
 impl DutyKind {
@@ -85,6 +88,9 @@ impl DutyKind {
             Self::Filing => Text::new("Review a cross-border filing", "审核数据出境材料"),
             Self::Hold => Text::new("Resolve a hold on releases", "处理导致发布暂停的记录"),
             Self::Export => Text::new("Check an export that waits", "检查未被采用的导出"),
+            Self::FormerMember => {
+                Text::new("Have a former member destroy a release", "督促已退出的机构销毁发布包")
+            }
             Self::Undelivered => Text::new("Restore notifications", "恢复待办通知的发送"),
         }
     }

@@ -113,6 +113,12 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "the changes of a release's latest delivery, and the open deletions"
         "最近一次交付的变更及待确认的删除",
         Op::record::<Deliveries>();
+    release_deletions(id): Member GET "/api/v1/releases/{id}/deletions" => deletions::get,
+        "the patients to delete, also when the release cannot be fetched; its recipient only"
+        "须删除的患者，发布包无法获取时也可读取；仅限接收方", Op::json::<DeletionList>();
+    release_deletions_file(id): Member GET "/api/v1/releases/{id}/deletions/file"
+        => deletions::file,
+        "their pseudonyms, one on each line" "须删除患者的假名，每行一个", Op::text(LIST_FILE);
     forecasts(): Member POST "/api/v1/forecasts" => forecasts::post,
         "a dry run of a data request" "预测账本对数据申请的裁决",
         Op::json::<Forecast>().takes::<ForecastRequest>();
@@ -323,6 +329,10 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         Op::list::<Record<Destruction>>(PLACES);
     destruction(object): Member GET "/api/v1/destructions/{kind}/{id}" => destructions::get,
         "a destruction order" "单项销毁令", Op::record::<Destruction>().id(Id::OfKind);
+    destruction_attestations(object): Member GET "/api/v1/destructions/{kind}/{id}/attestations"
+        => destructions::attestations,
+        "who has attested it: nodes for their own copies, or people" "销毁由哪些节点或人员确认",
+        Op::list::<Attestation>(&[]).id(Id::OfKind);
     custody_objects(): Member GET "/api/v1/custody" => objects::custody_objects,
         "objects in custody" "托管对象列表", Op::list::<Record<Custody>>(LIST);
     custody_object(id): Member GET "/api/v1/custody/{id}" => by_id::<Custody>,
@@ -429,6 +439,10 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         => statements::for_member,
         "this owner's statement, for members' nodes" "成员节点读取本院发布包的结论",
         Op::json::<ReleaseStatement>();
+    peer_release_deletions(id): Signed POST "/internal/v1/releases/{id}/deletions"
+        => deletions::for_member,
+        "an encrypted list of deletions, for the recipient's node" "接收方节点读取加密的删除名单",
+        Op::bytes(SEALED).takes::<DeletionListRequest>();
     peer_care(): Signed POST "/internal/v1/care" => care::for_member,
         "an encrypted care view, for members' nodes" "成员节点读取加密的转诊病历",
         Op::bytes(SEALED).takes_bytes("A query of a referral, in JSON");

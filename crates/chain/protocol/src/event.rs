@@ -25,6 +25,11 @@ messages! {
         /// Live events omit it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub consent_effect: Option<ConsentEffect>,
+        /// For `destruction.attested` and `deletion.attested`, whether a node and not a person
+        /// attested. A node speaks only for its own copy. Live events omit it.
+        #[doc(hidden)]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub by_node: Option<bool>,
     }
 }
 
@@ -35,6 +40,9 @@ impl Event {
         match (self.kind.as_str(), self.consent_effect) {
             ("consent.granted", Some(effect)) => Some(effect.granted()),
             ("consent.withdrawn", Some(effect)) => Some(effect.withdrawn()),
+            _ if self.by_node == Some(true) => {
+                Some(Text::new("a node attested for its own copy only", "节点仅就自身副本作出确认"))
+            }
             (kind, _) => self.audit_entry().or_else(|| event::kind(kind).map(|kind| kind.doc)),
         }
     }

@@ -56,6 +56,7 @@ mod endpoints;
 pub mod enrolment;
 mod event;
 pub mod front_desk;
+mod holder;
 mod job_review;
 pub mod keys;
 mod list;
@@ -95,6 +96,8 @@ pub use custody::{Committee, Partials};
 #[doc(hidden)]
 pub use duty::{Duty, DutyKind};
 pub use event::Event;
+#[doc(hidden)]
+pub use holder::{Attestation, DeletionList, DeletionListRequest};
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
 pub use list::List;
 pub use medveil_ledger::Facts;

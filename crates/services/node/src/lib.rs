@@ -43,6 +43,7 @@
 //! | [`services`], [`custody`], [`custodian`] | the services that use the account |
 //! | [`delivery`] | whether the releases of a grant are made, wait or have failed |
 //! | [`sources`] | whether the custodian can read the sources of its datasets |
+//! | `attestations` | whether a node or a person has attested a destruction |
 //! | `mutex` | locks that outlive a panic |
 //! | [`stores`], `files` | the folders or buckets for shards; private files that survive a crash |
 //! | [`refusal`] | the errors of all this, in both languages |
@@ -50,6 +51,7 @@
 pub mod account_key;
 pub mod agent;
 pub mod alerts;
+mod attestations;
 mod backup;
 mod backup_history;
 pub mod card;

@@ -25,7 +25,7 @@ use super::{
     operation::{Operation as Op, Query},
     parameters::Id,
 };
-use crate::downloads::ZIP;
+use crate::{deletions::LIST_FILE, downloads::ZIP};
 
 /// The parameters of most lists.
 const LIST: Query = &["organisation", "from", "to", "limit", "cursor"];

@@ -3,14 +3,15 @@
 use medveil_ledger::{
     Digest, ObjectRef, OrganisationId, RequestId,
     action::*,
-    measure::{AdmitOrganisation, ChangeParameters},
+    measure::{AdmitOrganisation, Cause, ChangeParameters, Grounds, RemoveOrganisation},
     role::{Capacity, Role},
     state::{
-        destruction::DestructionCause,
+        destruction::{DestructionCause, HOLDER_RULES},
         export::Route,
         organisation::OrganisationName,
         parameters::Parameter,
         project::{PROJECT_RULES, PatientChanges},
+        trail::{Reason, Step},
     },
 };
 
@@ -29,6 +30,29 @@ fn a_duty_is_shown_to_those_who_must_act_until_one_of_them_has() {
     votes_fall_to_the_committee(&life);
     filings_fall_to_regulators(&life);
     deletions_fall_to_the_team(&life);
+    life.server.stop();
+}
+
+#[test]
+fn the_duty_of_a_recipient_that_has_left_falls_to_the_owner() {
+    let life = Life::on(Server::start_closed(folder("former-member")));
+    let Life { server, hospital, .. } = &life;
+    let (object, details) = (ObjectRef::release(life.release), Digest([1; 32]));
+    server.act(hospital, DestructionOrder { object, cause: DestructionCause::Owner });
+    let organisation = OrganisationId::new("research-1").unwrap();
+    let grounds = Grounds { cause: Cause::Breach, details };
+    let measure = RemoveOrganisation { organisation, grounds }.into();
+    server.act(hospital, GovernancePropose { measure });
+
+    let owner = duties(server, hospital);
+    assert_eq!(owner(), "former-member");
+    let path = format!("/destructions/{object}?lang=en");
+    let page = server.elsewhere("GET", &path, Some(&token(server, hospital)), b"");
+    assert!(String::from_utf8(page.bytes).unwrap().contains("--step destroy"));
+    let note = AuditNotarise { object, step: Step::Destroy, reason: Reason::Legal, details };
+    server.act(hospital, note);
+    assert_eq!(owner(), "");
+    drop(owner);
     life.server.stop();
 }
 
@@ -94,6 +118,21 @@ fn deletions_fall_to_the_team(life: &Life) {
     let object = ObjectRef::release(release);
     server.act(hospital, DestructionOrder { object, cause: DestructionCause::Owner });
     assert_eq!(all(), ["destruction", "destruction", ""]);
+
+    // Under these rules the ledger takes a node's attestation for that of its organisation.
+    let create = AccountCreate { key: key(31).public(), capacity: Capacity::Custodian };
+    server.act(researcher, create);
+    server.act(&private_actor(31), DestructionAttest { object });
+    assert_eq!(all(), ["destruction", "destruction", ""]);
+    let changes = [(Parameter::Rules, HOLDER_RULES)].into();
+    server.act(hospital, GovernancePropose { measure: ChangeParameters { changes }.into() });
     server.act(&colleague, DestructionAttest { object });
     assert_eq!(all(), ["", "", ""]);
+
+    let read = |path: String| {
+        let list = server.elsewhere("GET", &path, Some(&token(server, hospital)), b"").json();
+        Vec::from_iter(list["items"].as_array().unwrap().iter().map(|one| one["by_node"].clone()))
+    };
+    assert_eq!(read(format!("/api/v1/destructions/{object}/attestations")), [true, false]);
+    assert_eq!(read("/api/v1/events?kind=destruction.attested".into()), [false, true]);
 }

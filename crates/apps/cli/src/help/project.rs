@@ -77,6 +77,19 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "project deletions",
+        &[
+            ("about", "列出须删除的患者；无法获取交付时也可使用"),
+            (
+                "after",
+                "示例：\n  medveil project deletions hospital-1/research \
+                 --account researcher.key\n\n请连接本机构或该医院的节点。",
+            ),
+            ("release", "发布或申请的标识，或您唯一获批申请所属的合同（机构/标签）"),
+            GENESIS,
+        ],
+    ),
+    (
         "project attest",
         &[
             ("about", "确认已从所有副本中删除撤回的患者；本机构对此声明负责"),

@@ -150,6 +150,14 @@ fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial, req
     refused(attest, "still open");
     refused(&format!("project attest {request}"), "still open");
     refused(&format!("project attest {}", "11".repeat(32)), "object.not_found");
+
+    // The lists come from both hospitals' nodes without a fetch, and only for the recipient.
+    let lists = ok(RESEARCHER, "project deletions hospital-1/pooled")["releases"].take();
+    let sizes = lists.as_array().unwrap().iter().map(|list| list["pseudonyms"].as_array());
+    assert_eq!(Vec::from_iter(sizes.map(|list| list.unwrap().len())), [1, 1]);
+    let outsider = trial.run(3, &words(&format!("project deletions {request}")));
+    assert!(outsider.stderr.contains("access.role"), "{}", outsider.all());
+
     ok(RESEARCHER, "release fetch hospital-1/pooled --out pooled");
     ok(RESEARCHER, &format!("release fetch request/{request} --out by-request"));
     assert_eq!(ok(RESEARCHER, attest)["open"], json!([]));

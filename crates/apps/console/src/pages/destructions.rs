@@ -1,20 +1,26 @@
 //! Orders to destroy a release: who has confirmed, and the recipient's own confirmation.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::html;
+use maud::{Markup, html};
 use medveil_ledger::{
     ObjectKind, ObjectRef, OrganisationId,
     action::DestructionAttest,
-    state::{destruction::Destruction, release::Release, request::Request},
+    state::{
+        destruction::{Destruction, HOLDER_RULES},
+        organisation::{Organisation, Status},
+        parameters::Parameters,
+        release::Release,
+        request::Request,
+    },
 };
-use medveil_protocol::{Committee, Record};
+use medveil_protocol::{Attestation, Committee, List, Record};
 
 use crate::{
     Console,
     actor::Actor,
     parts::{self, Tone},
     signing::{self, Asked, unreadable},
-    visit::{Fault, Visit, part},
+    visit::{Fault, Look, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
@@ -43,40 +49,109 @@ async fn find(visit: &Visit, kind: &str, id: &str) -> Result<(ObjectRef, Destruc
 async fn order(visit: Visit, Path((kind, id)): Path<(String, String)>) -> Result<Response, Fault> {
     let (object, order) = find(&visit, &kind, &id).await?;
     let recipient = recipient(&visit, object).await?;
+    let attested = attestations(&visit, object).await?;
+    let waits_for = recipient.filter(|it| !attested.iter().any(|one| one.is_by_person_of(*it)));
+
     // A node outside custody knows no committee.
     let committee = visit.get::<Committee>("committee").await.ok();
     let mut holders: Vec<_> = committee.into_iter().flat_map(|it| it.members.into_keys()).collect();
-    holders.extend(order.attested.keys().chain(&recipient));
+    holders.extend(attested.iter().map(|one| one.organisation).chain(recipient));
     holders.sort_by_key(|holder| (order.attested.contains_key(holder), *holder));
     holders.dedup();
-    let is_due = Actor::find(&visit, "").await?.is_some_and(|actor| {
-        recipient == Some(actor.organisation) && !order.attested.contains_key(&actor.organisation)
-    });
     let columns = [(visit.say("Holder", "持有方"), false), (visit.say("Status", "状态"), false)];
     let rows = holders.iter().map(|holder| {
-        let state = match order.attested.contains_key(holder) {
-            true => parts::mark(Tone::Good, visit.say("destroyed", "已销毁")),
-            false => parts::mark(Tone::Waiting, visit.say("not confirmed", "尚未确认")),
+        let own = attested.iter().filter(|one| one.organisation == *holder);
+        let states = html! {
+            @for one in own.clone() { (parts::mark(Tone::Good, statement(&visit, one))) " " }
+            @if waits_for == Some(*holder) {
+                (parts::mark(Tone::Waiting, visit.say(
+                    "downloaded copies: not confirmed", "已下载的副本：尚未确认"
+                )))
+            } @else if own.count() == 0 {
+                (parts::mark(Tone::Waiting, visit.say("not confirmed", "尚未确认")))
+            }
         };
-        vec![parts::link("organisation", holder), state]
+        vec![parts::link("organisation", holder), states]
     });
+
+    let next_step = match waits_for {
+        Some(recipient) => next_step(&visit, object, &order, recipient).await?,
+        None => html! {},
+    };
     let title = visit.say("Destruction order", "销毁令");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (parts::object(&object.to_string())) }
         p { (visit.say("Due by ", "截止时间：")) (parts::time(order.due_ms)) }
-        @if is_due {
+        (next_step)
+        (parts::table(&visit, title, &columns, rows))
+        p .note { (visit.say(
+            "A node confirms only its own copy. A person confirms for the recipient, which cannot \
+             do so while it is frozen.",
+            "节点只确认其自身副本。接收方须由人员确认，被冻结期间无法确认。"
+        )) }
+        (super::ledger::evidence(&visit, &format!("/api/v1/destructions/{object}")))
+    }))
+}
+
+/// The attestations of a destruction, as far as the visitor may read them.
+pub(super) async fn attestations(
+    visit: &Visit,
+    object: ObjectRef,
+) -> Result<Vec<Attestation>, Fault> {
+    let path = format!("destructions/{object}/attestations");
+    Ok(visit.allowed::<List<Attestation>>(path).await?.map(|all| all.items).unwrap_or_default())
+}
+
+/// What an attestation covers.
+pub(super) fn statement<'a>(look: &'a Look, attestation: &Attestation) -> &'a str {
+    match attestation.by_node {
+        Some(true) => look.say("its node's copy is destroyed", "其节点的副本已销毁"),
+        Some(false) => look.say("a person confirmed all copies", "人员已确认全部副本销毁"),
+        None => look.say("confirmed, perhaps only by its node", "已确认，可能仅由其节点确认"),
+    }
+}
+
+/// How the recipient's confirmation can be obtained.
+async fn next_step(
+    visit: &Visit,
+    object: ObjectRef,
+    order: &Destruction,
+    recipient: OrganisationId,
+) -> Result<Markup, Fault> {
+    let member = visit.get::<Record<Organisation>>(format!("members/{recipient}")).await?;
+    if member.value.status == Status::Removed {
+        return Ok(html! {
+            p .notice { (visit.say(
+                "The recipient has left the consortium, and cannot confirm here. The data owner \
+                 must get its written confirmation and record it with this command, or report an \
+                 incident after the deadline.",
+                "接收方已退出联盟，无法在此确认。数据提供方须取得其书面确认并用以下命令存证；\
+                 逾期未取得的，应报告事件。"
+            )) }
+            pre { code {
+                "medveil audit notarise " (object) " --step destroy --reason legal --details-of FILE"
+            } }
+        });
+    }
+
+    let rules = visit.get::<Record<Parameters>>("parameters/current").await?.value.rules;
+    if order.attested.contains_key(&recipient) && rules < HOLDER_RULES {
+        return Ok(html! { p .notice { (visit.say(
+            "The recipient must still destroy its downloads. The ledger accepts that confirmation \
+             once the members have voted for edition 5 of its rules.",
+            "接收方仍须销毁已下载的副本。成员表决采用第 5 版账本规则后，账本才能接受该确认。"
+        )) } });
+    }
+
+    let actor = Actor::find(visit, "").await?;
+    Ok(html! {
+        @if actor.is_some_and(|actor| actor.organisation == recipient) {
             p { a .button href={ "/destructions/" (object) "/confirm" } {
                 (visit.say("Confirm destruction", "确认已销毁"))
             } }
         }
-        (parts::table(&visit, title, &columns, rows))
-        p .note { (visit.say(
-            "Nodes confirm automatically. A frozen recipient cannot confirm until it is unfrozen.",
-            "各节点会自动销毁并确认。接收方被冻结期间无法确认。"
-        )) }
-        (super::ledger::evidence(&visit, &format!("/api/v1/destructions/{object}")))
-    }))
+    })
 }
 
 async fn confirm(

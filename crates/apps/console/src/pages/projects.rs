@@ -132,8 +132,11 @@ pub(super) async fn changes(
     ];
     let facts = facts.map(|(label, value)| (label.to_owned(), html! { (value) }));
     Ok(html! {
-        h2 { (visit.say("Delivery ", "第 ")) (number) (visit.say("", " 次交付")) }
-        (parts::facts(facts))
+        // A deletion may be ordered before any delivery is described.
+        @if number > 0 {
+            h2 { (visit.say("Delivery ", "第 ")) (number) (visit.say("", " 次交付")) }
+            (parts::facts(facts))
+        }
         @if let Some(due_ms) = deletions.values().min() {
             p .notice {
                 (visit.say(
@@ -144,9 +147,15 @@ pub(super) async fn changes(
                 (parts::time(*due_ms))
             }
             @if is_user {
-                p { a .button href={ "/releases/" (release) "/deletion" } {
-                    (visit.say("Confirm the deletion", "确认已删除"))
-                } }
+                p {
+                    a .button href={ "/api/v1/releases/" (release) "/deletions/file" } {
+                        (visit.say("Get the list of patients", "获取患者名单"))
+                    }
+                    " "
+                    a .button href={ "/releases/" (release) "/deletion" } {
+                        (visit.say("Confirm the deletion", "确认已删除"))
+                    }
+                }
             }
         }
     })
@@ -190,7 +199,8 @@ async fn approve_renewal(visit: Visit, Path(id): Path<String>) -> Result<Respons
 
 async fn attest(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let path = format!("releases/{}/deliveries", part(&id));
-    let number = visit.get::<Record<Deliveries>>(path).await?.value.number;
+    let found = visit.get::<Record<Deliveries>>(path).await?.value;
+    let number = found.deletions.into_keys().fold(found.number, u64::max);
     let action = DeliveryAttest { release: id.parse().map_err(|_| unreadable(&visit))?, number };
     let en = format!(
         "You declare that your organisation has deleted the patients withdrawn up to delivery \

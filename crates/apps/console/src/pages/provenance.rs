@@ -122,7 +122,7 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
         let failed = release.as_ref().is_some_and(|it| it.value.failed.is_some());
         let state = match (failed, order) {
             (true, _) => (Tone::Bad, visit.say("failed a challenge", "质询未通过")),
-            (false, Some(_)) => (Tone::Waiting, visit.say("destroyed", "已销毁")),
+            (false, Some(_)) => (Tone::Waiting, visit.say("destruction ordered", "已责令销毁")),
             (false, None) => (Tone::Good, visit.say("delivered", "已交付")),
         };
         things.push(thing(3, event, from, visit.say("Release", "发布包"), state));

@@ -166,6 +166,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     };
     let handover =
         context.request.as_ref().map(|request| Handover::for_request(look, &names, request));
+    let attested = super::destructions::attestations(&visit, object).await?;
     let changes = projects::changes(&visit, id, is_applicant, knows).await?;
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     let title = look.say("Release", "发布包");
@@ -196,11 +197,15 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if let Some(challenge) = &value.failed {
             p { (look.say("Audit result: ", "审计结论：")) (parts::link("challenge", challenge)) }
         }
-        @if let Some(order) = &context.destruction {
+        @if context.destruction.is_some() {
             h2 { (look.say("Destruction", "销毁")) }
-            p {
-                (look.say("Confirmed by: ", "已确认销毁的成员："))
-                @if order.attested.is_empty() { "–" } @else { (names.links(order.attested.keys())) }
+            ul {
+                @for one in &attested {
+                    li {
+                        (names.link(one.organisation)) (look.say(": ", "："))
+                        (super::destructions::statement(look, one))
+                    }
+                }
             }
         }
         (citation)

@@ -5,11 +5,13 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use medveil_commands::failure::Failure;
+use medveil_ledger::action::DestructionAttest;
 use medveil_ledger::state::destruction::Destruction;
-use medveil_ledger::{CustodyId, ReleaseId};
-use medveil_protocol::Record;
+use medveil_ledger::{CustodyId, ObjectRef, ReleaseId};
+use medveil_protocol::{Attestation, List, Record};
 use serde_json::json;
 
+use super::consultation::CONSULTED;
 use super::{Step, Tour};
 use crate::layout::CUSTODIAN;
 
@@ -35,14 +37,17 @@ pub(super) fn attested(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let start = Instant::now();
     let members: BTreeSet<String> =
         tour.cluster.members.iter().map(|member| member.organisation.clone()).collect();
+    // A node attests only its own copy, so a person of the recipient speaks for what was fetched.
+    let object = ObjectRef::release(release);
+    tour.act(&tour.administrator(CONSULTED)?, DestructionAttest { object })?;
     let path = format!("/api/v1/destructions/release/{release}");
     let what = tour.say("every member attests".into(), "全体成员证明销毁".into());
-    let order = tour.wait(&what, ATTESTED, || {
-        let order = tour.get::<Record<Destruction>>("regulator-2", &path)?;
-        let attested = order.value.attested.len();
-        Ok((attested >= members.len()).then_some(order))
+    tour.wait(&what, ATTESTED, || {
+        let all = tour.get::<List<Attestation>>("regulator-2", &format!("{path}/attestations"))?;
+        let nodes = all.items.iter().filter(|one| one.by_node == Some(true)).count();
+        Ok((nodes >= members.len()).then_some(()))
     })?;
-    let attested = order.value.attested;
+    let attested = tour.get::<Record<Destruction>>("regulator-2", &path)?.value.attested;
     tour.must(
         members.iter().all(|member| attested.contains_key(&super::organisation(member))),
         "somebody else has attested",
@@ -78,6 +83,10 @@ pub(super) fn attested(tour: &mut Tour<'_>) -> Result<Step, Failure> {
                     attested.len(),
                     members.len()
                 ),
+            ),
+            tour.say(
+                format!("a person of {CONSULTED} attested that it keeps nothing that it fetched"),
+                format!("{CONSULTED} 的人员确认未留存所获取的数据"),
             ),
             tour.say(
                 format!(

@@ -28,6 +28,7 @@
 //! | `job_reviews` | held answers of jobs, for this member's reviewers |
 //! | `peers`, `plans` | requests to other members' nodes; the plans of their contracts |
 //! | `documents`, `search` | documents between members; finding a member that has a file |
+//! | `deletions` | the lists of withdrawn patients, from their owners to their recipients |
 //! | `recipient` | decrypting releases and answers for a browser |
 //! | `release`, `release_list` | partials for granted requests; the keys that may be released |
 //! | `secrets` | this member's key, share and seeds |
@@ -38,6 +39,7 @@
 pub mod auth;
 pub(crate) mod care;
 mod ceremony;
+mod deletions;
 mod deposit;
 mod documents;
 mod error;

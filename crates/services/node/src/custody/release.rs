@@ -14,8 +14,10 @@ use medveil_ledger::{
     id::NameError,
     state::{
         custody::{Custody as Registered, KeyRequest, Partial, Retirement, partial_id},
-        destruction::Destruction,
+        destruction::{Destruction, HOLDER_RULES},
+        parameters::Parameters,
         release::Release,
+        request::Request,
     },
 };
 use medveil_vault::{
@@ -333,11 +335,8 @@ async fn destroy(
             shredded => break shredded?,
         }
     };
-    if custody.agent().node().custodian_folder().is_some() && order.kind == ObjectKind::Release {
-        let release = custody.agent().node().latest::<Release>(&ReleaseId(order.id)).await?;
-        if release.is_some_and(|release| release.value.organisation == custody.organisation()) {
-            return Ok(());
-        }
+    if order.kind == ObjectKind::Release && !attests(custody, ReleaseId(order.id)).await? {
+        return Ok(());
     }
     match custody.agent().act(DestructionAttest { object: order }).await {
         Ok(done) => {
@@ -349,4 +348,20 @@ async fn destroy(
         Err(error) => return Err(error.into()),
     }
     Ok(())
+}
+
+/// Whether this service attests that it has destroyed its shards of a release.
+async fn attests(custody: &Custody, id: ReleaseId) -> Result<bool, ReadError> {
+    let (node, own) = (custody.agent().node(), custody.organisation());
+    let Some(release) = node.latest::<Release>(&id).await? else { return Ok(true) };
+    // The owner's custodian attests, once it has removed its own files too.
+    if release.value.organisation == own && node.custodian_folder().is_some() {
+        return Ok(false);
+    }
+
+    // Before DES-4, the ledger would take it for the word of the people who have fetched.
+    let request = node.latest::<Request>(&release.value.request).await?;
+    let is_recipient = request.is_some_and(|request| request.value.organisation == own);
+    let rules = node.latest::<Parameters>(&()).await?.map_or(1, |found| found.value.rules);
+    Ok(!is_recipient || rules >= HOLDER_RULES)
 }

@@ -18,6 +18,7 @@ use medveil_ledger::{
         proposal::Proposal,
         release::Release,
         request::{Request, RequestStatus},
+        trail::{Step, TrailEntry},
         validators::{Roster, ValidatorSet},
     },
 };
@@ -114,7 +115,9 @@ async fn deletion(node: &Node, id: ReleaseId) -> Remaining {
     let Some(Deliveries { deletions, .. }) = read(node, &id).await? else { return Ok(None) };
     let numbers = deletions.keys().next().zip(deletions.keys().next_back());
     let Some((first, last)) = numbers else { return Ok(None) };
-    Ok(holder(node, id).await?.map(|holder| Task {
+    // The release of a former member is destroyed as a whole.
+    let holder = holder(node, id).await?.filter(|holder| !holder.has_left);
+    Ok(holder.map(|holder| Task {
         kind: DutyKind::Deletion,
         object: ObjectRef::release(id),
         key: format!("deletion/{id}/{first}-{last}"),
@@ -128,7 +131,8 @@ async fn deletion(node: &Node, id: ReleaseId) -> Remaining {
 
 async fn destruction(node: &Node, id: ReleaseId) -> Remaining {
     let object = ObjectRef::release(id);
-    Ok(holder(node, id).await?.map(|holder| Task {
+    let Some(holder) = holder(node, id).await? else { return Ok(None) };
+    let task = Task {
         kind: DutyKind::Destruction,
         object,
         key: format!("destruction/{id}"),
@@ -137,7 +141,41 @@ async fn destruction(node: &Node, id: ReleaseId) -> Remaining {
         team: Some(holder.team),
         requested_by: holder.owner,
         due_ms: holder.destroy_by_ms,
+    };
+    if !holder.has_left {
+        return Ok(Some(task));
+    }
+
+    // A former member can sign nothing, so the owner must get its word on paper.
+    if has_noted_destruction(node, object, holder.owner).await? {
+        return Ok(None);
+    }
+    Ok(Some(Task {
+        kind: DutyKind::FormerMember,
+        key: format!("former-member/{id}"),
+        awaited: [holder.owner].into(),
+        team: None,
+        requested_by: holder.recipient,
+        ..task
     }))
+}
+
+/// Whether a person of the owner has noted a destruction in an object's audit log, since its order.
+async fn has_noted_destruction(
+    node: &Node,
+    object: ObjectRef,
+    owner: OrganisationId,
+) -> Result<bool, DutyError> {
+    let ordered_at = read::<Destruction>(node, &object).await?.map_or(0, |order| order.ordered_at);
+    let mut entry = node.latest::<TrailEntry>(&object).await?;
+    while let Some(found) = entry.filter(|found| found.height >= ordered_at) {
+        let TrailEntry { actor, organisation, step, .. } = found.value;
+        if (organisation, step) == (owner, Step::Destroy) && !node.is_node(actor).await? {
+            return Ok(true);
+        }
+        entry = node.version::<TrailEntry>(&object, found.version - 1).await?;
+    }
+    Ok(false)
 }
 
 /// The recipient who holds copies of a release.
@@ -146,22 +184,28 @@ struct Holder {
     team: BTreeSet<AccountId>,
     owner: OrganisationId,
     destroy_by_ms: Option<u64>,
+    /// Whether the recipient is no longer a member.
+    has_left: bool,
 }
 
-/// `None` once the recipient has attested the destruction of the release.
+/// `None` once a person of the recipient has attested the destruction of the release.
 async fn holder(node: &Node, id: ReleaseId) -> Result<Option<Holder>, DutyError> {
     let Some(release) = read::<Release>(node, &id).await? else { return Ok(None) };
     let Some(request) = read::<Request>(node, &release.request).await? else { return Ok(None) };
-    let order = read::<Destruction>(node, &ObjectRef::release(id)).await?;
-    if order.as_ref().is_some_and(|order| order.attested.contains_key(&request.organisation)) {
+    let attestations = node.attestations(ObjectRef::release(id)).await?;
+    if attestations.iter().any(|one| one.is_by_person_of(request.organisation)) {
         return Ok(None);
     }
+
+    let order = read::<Destruction>(node, &ObjectRef::release(id)).await?;
+    let member = read::<Organisation>(node, &request.organisation).await?;
     let project = read::<Project>(node, &release.request).await?;
     Ok(Some(Holder {
         recipient: request.organisation,
         team: project.unwrap_or_else(|| Project::new(&request)).team,
         owner: release.organisation,
         destroy_by_ms: order.map(|order| order.due_ms),
+        has_left: member.is_some_and(|member| member.status == Status::Removed),
     }))
 }
 

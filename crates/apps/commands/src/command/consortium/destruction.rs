@@ -1,10 +1,11 @@
 //! `medveil destruction`: orders the destruction of objects, and attests it.
 
 use clap::{Args, Subcommand};
+use medveil_client::Client;
 use medveil_ledger::ObjectRef;
 use medveil_ledger::action::{DestructionAttest, DestructionOrder};
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
-use medveil_protocol::{Record, paths};
+use medveil_protocol::{Attestation, List, Record, paths};
 use serde_json::json;
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, vocabulary};
@@ -114,9 +115,13 @@ pub fn run(args: &DestructionArgs, console: &Console) -> Result<(), Failure> {
         }
         DestructionCommand::List(args) => {
             let columns = console.say(
-                ["object", "cause", "due", "attested by"],
-                ["对象", "原因", "期限", "已确认的成员"],
+                ["object", "cause", "due", "attested by", "of them, in person"],
+                ["对象", "原因", "期限", "已确认的成员", "其中由人员确认"],
             );
+            if !args.json {
+                note_nodes(console);
+            }
+            let client = args.node.client()?;
             output::list(
                 &paths::destructions(),
                 args,
@@ -129,12 +134,38 @@ pub fn run(args: &DestructionArgs, console: &Console) -> Result<(), Failure> {
                         value.cause.label(console),
                         evidence::time(value.due_ms),
                         output::join(value.attested.keys(), " "),
+                        in_person(&client, &item.id, console),
                     ]
                 },
             )
         }
         DestructionCommand::Show { object, read } => {
-            output::fetch_and_show(&paths::destruction(*object), read, console)
+            output::fetch_and_show(&paths::destruction(*object), read, console)?;
+            if !read.json {
+                let members = in_person(&read.node.client()?, &object.to_string(), console);
+                let label = console.text("attested in person: ", "由人员确认：");
+                console.print(format_args!("{label}{members}"))?;
+                note_nodes(console);
+            }
+            Ok(())
         }
     }
+}
+
+/// The members for which a person has attested the destruction of an object.
+fn in_person(client: &Client, object: &str, console: &Console) -> String {
+    let path = object.parse().ok().map(paths::destruction_attestations);
+    let Some(all) = path.and_then(|path| client.get_as::<List<Attestation>>(&path).ok()) else {
+        return console.text("unknown", "未知").to_owned();
+    };
+    let by_people = all.items.iter().filter(|one| one.by_node == Some(false));
+    let members = Vec::from_iter(by_people.map(|one| one.organisation.as_str()));
+    if members.is_empty() { "-".to_owned() } else { members.join(" ") }
+}
+
+fn note_nodes(console: &Console) {
+    console.wrapped(console.text(
+        "A node attests only its own copy. A recipient holds its downloads until a person attests.",
+        "节点只确认其自身副本。在人员确认之前，接收方仍被视为持有已下载的数据。",
+    ));
 }

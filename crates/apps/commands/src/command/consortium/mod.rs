@@ -54,6 +54,7 @@ pub mod patient;
 mod previews;
 pub mod project;
 mod project_attest;
+mod project_deletions;
 pub mod proof;
 pub mod references;
 pub mod register;

@@ -92,6 +92,18 @@ pub enum ProjectCommand {
         #[arg(long)]
         approve: bool,
     },
+    /// List the patients whom you must delete, also when no delivery can be fetched
+    #[command(after_help = "Example:\n  medveil project deletions hospital-1/research \
+                            --account researcher.key\n\n\
+                            Use your organisation's node, or the hospital's.")]
+    Deletions {
+        /// A release's or request's id, or the contract (OWNER/LABEL) of your only granted request
+        #[arg(value_parser = IdOrContract::parse_release)]
+        release: IdOrContract<ReleaseId>,
+        /// The account that signs in.
+        #[command(flatten)]
+        common: TransactionArgs,
+    },
     /// Attest that withdrawn patients are deleted from all your copies; you are liable for this
     #[command(after_help = "Example:\n  medveil project attest hospital-1/research --delivery 3 \
                             --account researcher.key")]
@@ -162,6 +174,10 @@ pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
         }
         ProjectCommand::Team { target, add, remove } => change_team(target, add, remove, console),
         ProjectCommand::Renew { target, approve } => renew(target, *approve, console),
+        ProjectCommand::Deletions { release, common } => {
+            let signer = Signer::new(&common.sign, console)?;
+            super::project_deletions::run(&signer, *release, common.json, console)
+        }
         ProjectCommand::Attest { release, delivery, common } => {
             let signer = Signer::new(&common.sign, console)?;
             super::project_attest::run(&signer, *release, *delivery, common.json, console)

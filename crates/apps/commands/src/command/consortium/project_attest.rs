@@ -47,8 +47,14 @@ pub(super) fn run(
         }
         if let Some(later) = found.deletions.keys().rfind(|ordered| **ordered > number) {
             console.note(console.say(
-                format!("{owner}: delivery {later} is still open; fetch it, delete, then attest"),
-                format!("{owner}：第 {later} 次交付的删除尚未确认；请先获取该交付并完成删除"),
+                format!(
+                    "{owner}: delivery {later} is still open; fetch it, delete, then attest. \
+                         If you cannot fetch it: medveil project deletions {release}"
+                ),
+                format!(
+                    "{owner}：第 {later} 次交付的删除尚未确认；请先获取该交付并完成删除。\
+                         无法获取时：medveil project deletions {release}"
+                ),
             ));
             open.push(json!({ "release": release, "owner": owner, "delivery": later }));
         }
@@ -64,7 +70,7 @@ pub(super) fn run(
 }
 
 /// The named release, or that of each dataset of the signer's project.
-fn releases(
+pub(super) fn releases(
     signer: &Signer,
     target: IdOrContract<ReleaseId>,
     console: &Console,

@@ -19,6 +19,7 @@ use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs};
 use super::custody::custody_client;
 use super::evidence;
 use super::output::{self, get};
+use super::project_deletions::note_duties;
 use super::release_deletions;
 use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
@@ -262,7 +263,9 @@ fn fetch_one(
             "access": taken.fetched.request, "out": null, "view_only": true,
         }));
     }
-    let Taken { version, object, fetched, updated } = take(client, release, out, console)?;
+    let taken = take(client, release, out, console);
+    let Taken { version, object, fetched, updated } =
+        taken.inspect_err(|_| note_duties(client.signer().client(), release, console))?;
     let note = Note::read(out);
     let open =
         super::project::deliveries(client.signer().client(), release, console).ok().flatten();

@@ -69,12 +69,15 @@ impl IdOrContract<ReleaseId> {
         id.map(Self::Id).or_else(|_| text.parse().map(Self::Contract))
     }
 
-    /// A contract stands for the signer's granted request.
+    /// A contract stands for the signer's granted request. Without any, it stands for one that has
+    /// ended after a release, since its duties remain.
     pub(super) fn resolve(self, signer: &Signer, console: &Console) -> Result<Resolved, Failure> {
         match self {
             Self::Contract(contract) => {
                 let request = IdOrContract::<RequestId>::Contract(contract);
-                request.granted(signer, console).map(Resolved::Request)
+                let granted = request.granted(signer, console);
+                let found = granted.or_else(|failure| ended(contract, signer).ok_or(failure));
+                found.map(Resolved::Request)
             }
             Self::Id(release) => {
                 // If the node fails or refuses, reading the release reports it.
@@ -164,6 +167,19 @@ fn no_single_release(console: &Console) -> Failure {
         "该申请并非只有一项发布；请用 `release list` 中的标识",
     );
     Failure::Refused(text.to_owned())
+}
+
+/// The organisation's only request with a release under a contract, if none is granted or pending.
+fn ended(contract: IdOrLabel, signer: &Signer) -> Option<RequestId> {
+    let path = paths::requests().with("organisation", signer.account_state().ok()?.organisation);
+    let mut requests: Vec<RequestRecord> = signer.client().list_all(&path).ok()?;
+    requests.retain(|request| request.value.ask.contract == contract.contract(signer.chain()));
+    let is_open = requests.iter().any(|request| request.value.is_open(0));
+    requests.retain(|request| !request.value.released.is_empty());
+    match requests.as_slice() {
+        [only] if !is_open => only.id.parse().ok(),
+        _ => None,
+    }
 }
 
 fn only_request(

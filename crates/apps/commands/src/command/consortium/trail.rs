@@ -191,8 +191,8 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
         console,
         events.iter().map(|item| {
             let what = match item.description() {
-                // One kind of event stands for both a consent and an objection.
-                Some(text) if item.consent_effect.is_some() => {
+                // One kind stands for a consent and an objection, another for a node and a person.
+                Some(text) if item.consent_effect.is_some() || item.by_node == Some(true) => {
                     console.say(format!("{} ({})", item.kind, text.en), text.zh.to_owned())
                 }
                 Some(text) => console.text(&item.kind, text.zh).to_owned(),
