@@ -144,7 +144,7 @@ fn resources(number: u8, values: usize) -> [String; 3] {
 }
 
 /// Patients and measurements as NDJSON. The measurements of the last patients have two values.
-fn ndjson(plan: &str) -> World {
+pub fn ndjson(plan: &str) -> World {
     let all: Vec<[String; 3]> =
         (1..=40).map(|number| resources(number, if number > 26 { 2 } else { 1 })).collect();
     let patients = all.iter().map(|[person, ..]| format!("{person}\n")).collect();
@@ -293,7 +293,7 @@ fn bundle(number: u8) -> (String, String) {
     (format!("{}/{number}.json", number % 3), text)
 }
 
-fn bundles() -> World {
+pub fn bundles() -> World {
     let kept = "[[rule]]\nmatch = { fhir = \"Bundle.type\" }\naction = \"keep\"\n";
     World::new(1).holding((1..=40).map(bundle), &format!("{FHIR}\n{kept}"))
 }

@@ -18,6 +18,8 @@ use medveil_ledger::vocabulary::Condition;
 use medveil_ledger::*;
 
 use crate::common::{grounds, key, organisation};
+use crate::formats::{FHIR, bundles, ndjson};
+use crate::images::scans;
 use crate::projects::{order, project, write_source};
 use crate::restores::lose_folder;
 use crate::scene::{DAY_MS, set};
@@ -231,6 +233,33 @@ fn a_freeze_does_not_hide_a_withdrawal() {
     let left = &pseudonyms(&world, request, 1) - &pseudonyms(&world, request, 2);
     assert_eq!((listed.len(), cause(&world, request)), (2, None));
     assert_eq!(listed, left);
+}
+
+#[test]
+fn in_every_format_a_leaver_is_listed_as_the_next_delivery_lists_them() {
+    let shuffled = PLAN.replace("[plan]", "[plan]\norder = \"random\"");
+    let shuffled = World::new(1).holding([("visits.csv".to_owned(), table(1..=30))], &shuffled);
+    for (format, world) in [
+        ("table", shuffled),
+        ("ndjson", ndjson(FHIR)),
+        ("bundles", bundles()),
+        ("dicom", scans(30)),
+    ] {
+        let world = world.consenting(6..=30);
+        world.chain().adopt_newest_rules();
+        let request = world.granted();
+        turns(&world);
+        stand(&world, request, Standing::Frozen);
+        world.withdraw(12);
+        turns(&world);
+        let listed = list(&world, request).expect(format);
+
+        stand(&world, request, Standing::Open);
+        turns(&world);
+        let file = fs::read_to_string(world.release_folder(request, 2).join(WITHDRAWN)).unwrap();
+        assert_eq!(listed.len(), 1, "{format}");
+        assert!(listed.iter().eq(file.lines()), "{format}");
+    }
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn add(world: &World, patients: impl IntoIterator<Item = u8>, size: usize) {
     }
 }
 
-fn scans(patients: u8) -> World {
+pub fn scans(patients: u8) -> World {
     let world = World::new(1).holding([], &plan());
     add(&world, 1..=patients, 64);
     world
