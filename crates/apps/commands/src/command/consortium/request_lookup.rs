@@ -9,6 +9,7 @@ use medveil_protocol::{DatasetDelivery, DeliveryStatus, RequestRecord, paths};
 
 use super::contract::Terms;
 use super::output;
+use super::project_deletions::note_duties;
 use super::references::{IdOrLabel, release_id, request_id};
 use crate::console::Console;
 use crate::failure::Failure;
@@ -94,7 +95,15 @@ impl IdOrContract<ReleaseId> {
             Resolved::Release(release) => return Ok(Releases::One(release)),
             Resolved::Request(id) => id,
         };
-        match deliveries(id, signer, console)?.1.as_slice() {
+        let (request, parts) = deliveries(id, signer, console)?;
+        match parts.as_slice() {
+            [] if !request.released.is_empty() => {
+                for dataset in &request.released {
+                    note_duties(signer.client(), ReleaseId::derive(id, *dataset), console);
+                }
+                let text = console.text("the grant has ended", "授权已终止");
+                Err(Failure::Refused(format!("request/{id}: {text}")))
+            }
             [] => Err(no_single_release(console)),
             [only] => await_release(id, only.dataset, signer, console).map(Releases::One),
             all => Ok(Releases::Several(id, all.iter().map(|part| part.dataset).collect())),
