@@ -55,19 +55,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(Dataset::read(&self.copy(settings, version), &schema)?)
     }
 
-    /// The patients of each file of a dataset.
+    /// The ids of the patients in each file of a dataset, and last those in its further columns.
     pub(crate) fn patients_of(
         &self,
         id: DatasetId,
         dataset: &Dataset,
-    ) -> Result<Vec<Vec<Option<String>>>, Reason> {
-        let (settings, _) = self.dataset(id)?;
-        dataset.patients(&settings.patient)
+    ) -> Result<Vec<Vec<Option<String>>>, JobError> {
+        let ((settings, _), issuer) = (self.dataset(id)?, self.store.issuer(id)?);
+        let mut files = dataset.patients(&settings.patient)?;
+        if !issuer.is_hospital() {
+            for number in files.iter_mut().flatten().flatten() {
+                *number = issuer.id(number).into_owned();
+            }
+        }
+        files.push(self.store.further_ids(settings.label)?.into_iter().map(Some).collect());
+        Ok(files)
     }
 
-    /// The patients whose consents permit a use, in the state after a block.
+    /// The patients of a dataset whose consents permit a use, in the state after a block.
     pub(crate) fn consenting(
         &self,
+        dataset: DatasetId,
         patients: &[Vec<Option<String>>],
         grant: &Grant,
         tip: Tip,
@@ -75,7 +83,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let eligibility = Eligibility::new(grant, self.ledger.organisation(), tip);
         self.check_denials_linked(grant, tip.height)?;
         let objectors = self.other_objectors(grant, tip.height)?;
-        let ties = self.store.ties()?;
+        let (issuer, ties) = (self.store.issuer(dataset)?, self.store.admitting_ties()?);
         let mut of: BTreeMap<String, Vec<&Tie>> = BTreeMap::new();
         ties.iter()
             .for_each(|tie| of.entry(identity(&tie.patient).into_owned()).or_default().push(tie));
@@ -87,10 +95,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Subject::Patient { patient, .. } => Some(patient),
         };
         let people = Self::distinct_patients(patients);
-        let handles =
-            people.iter().filter_map(|patient| of.get(*patient)).flatten().map(|tie| tie.handle);
+        let own_ties = people.iter().filter_map(|number| of.get(&*issuer.id(number)));
+        let handles = own_ties.flatten().map(|tie| tie.handle);
         let prefetched = prefetch(&self.ledger, handles)?;
-        for patient in people {
+        for number in people {
+            let patient = &*issuer.id(number);
             let ties = of.get(patient).map_or(&[][..], Vec::as_slice);
             let recorded = recorded.get(patient).unwrap_or(&no_forms);
             let asked = subject.is_none_or(|subject| ties.iter().any(|tie| tie.handle == subject));
@@ -103,7 +112,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     && eligibility.admits(&prefetched, Some((tie.handle, tie.salt)), recorded)?;
             }
             if admitted && !objectors.contains_key(patient) {
-                members.insert(patient.to_owned());
+                members.insert(number.to_owned());
             }
         }
         Ok(members)
@@ -155,7 +164,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let is_same_source = before.dataset_version == dataset_version;
             progress.risk_before_ppm = is_same_source.then_some(before.risk_ppm);
         }
-        self.check_holds(grant, tip, &members)?;
+        self.check_holds(dataset, grant, tip, &members)?;
         let is_cohort = grant.request.ask.subject == Subject::Cohort;
         if !is_cohort && members.is_empty() {
             return Err(Reason::HandleUnknown.into());

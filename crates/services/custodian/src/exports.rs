@@ -25,11 +25,10 @@ use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::remove;
 use crate::interrupt::Interrupt;
-use crate::layout::{Layout, SchemaFile};
+use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::sources_text;
 use crate::reason::Reason;
-use crate::record_patients::RecordPatients;
 use crate::settings::DatasetSettings;
 use crate::source::{Dataset, live};
 use crate::source_fault::SourceFault;
@@ -172,11 +171,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut comparison = changes::count(old, new, &settings.patient)?;
         let is_noisy = self.has_noisy_release(id)?;
         let (sizes, redraws_noise) = (&comparison.sizes, is_noisy && comparison.rewrites_records);
-        let fault = SourceFault::of_export((old, new), sizes, &settings.patient, redraws_noise);
+        let checked = self.check_export(id, &Dataset::read(&new_folder, &schema)?);
+        let renumbering = checked.as_ref().ok().cloned().flatten();
+        let fault = SourceFault::of_export(
+            (old, new),
+            sizes,
+            &settings.patient,
+            redraws_noise,
+            renumbering,
+        );
         let fault = fault.and_then(|fault| export.unless_accepted(fault));
-        if fault.is_none() && may_lose_patients(&old_files, &new_files, &settings.patient) {
+        if fault.is_none() {
             // A table whose rows reach no patient would stop all releases.
-            RecordPatients::read(&Dataset::read(&new_folder, &schema)?, &settings.patient)?;
+            checked?;
         }
         // Tables in parts have no order of their own.
         if fault.is_none() && (is_converted || is_noisy) && record_order::restore(old, new)? {
@@ -223,18 +230,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             })
         }))
     }
-}
-
-/// Whether a table has new headers, or lacks the `patient` column and so depends on matching ids.
-fn may_lose_patients(old: &[SchemaFile], new: &[SchemaFile], patient: &str) -> bool {
-    let known = columns(old);
-    columns(new).iter().any(|names| !known.contains(names) || !names.contains(&patient))
-}
-
-/// The headers of the tables.
-fn columns(files: &[SchemaFile]) -> BTreeSet<Vec<&str>> {
-    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
-    tables.map(|file| file.column_names().collect()).collect()
 }
 
 /// Whether a file was written in the last `time`. A time in the future comes from another clock.

@@ -13,17 +13,18 @@ use medveil_protocol::enrolment::Code;
 use medveil_protocol::front_desk::{PaperForm, PaperOutcome, PatientFile};
 use medveil_protocol::register::RecordedDecision;
 use medveil_protocol::{Inclusion, build};
-use rusqlite::{Connection, OpenFlags};
+use rusqlite::{Connection, OpenFlags, params};
 
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::Never;
 use crate::ledger::{Ledger, latest};
+use crate::persons::{Issuer, numbers_of};
 use crate::preview::{ReadOnly, visit_patients};
 use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, View, patient_with_handle};
 use crate::settings::Settings;
-use crate::store::{Store, StoreError, Tie, number};
+use crate::store::{Store, StoreError, Tie, integer, number};
 
 /// The lifetime of an enrolment code.
 const INVITATION_MS: u64 = 30 * 86_400_000;
@@ -192,17 +193,21 @@ impl Store {
 pub fn inclusions(folder: &Path, handle: AccountId) -> Result<Vec<Inclusion>, RegisterError> {
     let Some(patient) = patient_with_handle(folder, handle)? else { return Ok(Vec::new()) };
     let db = Connection::open_with_flags(private_file(folder), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-    let mut statement = db.prepare(
-        "SELECT release, version, EXISTS (
-             SELECT 1 FROM member
-             WHERE release = given.release AND version = given.version AND patient IN (?1, ?2)
-         ) FROM given WHERE posted",
-    )?;
-    let rows = statement.query_map([patient.as_str(), &*identity(&patient)], |row| {
-        let (release, version, included) = (ReleaseId(row.get(0)?), number(row, 1)?, row.get(2)?);
-        Ok(build!(Inclusion { release, version, included }))
-    })?;
-    Ok(rows.collect::<Result<_, _>>()?)
+    let mut ids = numbers_of(&db, &identity(&patient))?;
+    ids.push(patient);
+    let mut posted = db.prepare("SELECT release, version FROM given WHERE posted")?;
+    let mut member =
+        db.prepare("SELECT 1 FROM member WHERE release = ?1 AND version = ?2 AND patient = ?3")?;
+    let (mut rows, mut inclusions) = (posted.query([])?, Vec::new());
+    while let Some(row) = rows.next()? {
+        let (release, version) = (ReleaseId(row.get(0)?), number(row, 1)?);
+        let (issuer, mut included) = (Issuer::of_release(&db, release)?, false);
+        for number in ids.iter().filter_map(|id| issuer.number(id)) {
+            included |= member.exists(params![release.0, integer(version), number])?;
+        }
+        inclusions.push(build!(Inclusion { release, version, included }));
+    }
+    Ok(inclusions)
 }
 
 /// Validates a form like an imported row. The error names the invalid field.

@@ -16,6 +16,7 @@ use medveil_schema::{Classifier, Column, Table};
 use serde::Deserialize;
 
 use crate::confirmed_schema::{names_link, overlay};
+use crate::persons::Issuer;
 use crate::reason::Reason;
 
 /// A file in the registered schema.
@@ -49,6 +50,9 @@ pub(crate) struct SchemaFile {
     /// The steward's corrections of data classes.
     #[serde(default)]
     pub(crate) classes: BTreeMap<String, BTreeSet<DataClass>>,
+    /// The issuer of the patients' numbers. All files of a dataset have the same.
+    #[serde(default)]
+    pub(crate) issuer: Issuer,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]

@@ -24,6 +24,7 @@ use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, LedgerError, Reader, latest};
+use crate::persons::{Issuer, numbers_of};
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
@@ -98,6 +99,7 @@ impl Payroll {
         let mut sums: BTreeMap<String, u64> = BTreeMap::new();
         for pool in pools {
             let patients = store.members(pool.release, pool.version)?;
+            let issuer = Issuer::of_release(&store.db, pool.release)?;
             let count = patients.len() as u64;
             if count == 0 {
                 return Ok(None);
@@ -108,7 +110,7 @@ impl Payroll {
             for (place, patient) in (start..).zip(patients) {
                 let fen = pool.fen / count + u64::from(place % count < pool.fen % count);
                 if fen > 0 {
-                    *sums.entry(patient).or_default() += fen;
+                    *sums.entry(issuer.id(&patient).into_owned()).or_default() += fen;
                 }
             }
         }
@@ -201,10 +203,13 @@ pub fn earnings(
     let patient: Option<String> = db.query_row(sql, [handle.0], |row| row.get(0)).optional()?;
     let Some(patient) = patient else { return Ok(None) };
     let sql = "SELECT settlement, fen, reference FROM earning WHERE patient = ?1";
-    let mut statement = db.prepare(sql)?;
-    let rows = statement
-        .query_map([&*identity(&patient)], |row| Ok((Digest(row.get(0)?), earning(row)?)))?;
-    Ok(Some(rows.collect::<Result<_, _>>()?))
+    let (mut statement, mut found) = (db.prepare(sql)?, Vec::new());
+    for id in numbers_of(&db, &identity(&patient))? {
+        for row in statement.query_map([id], |row| Ok((Digest(row.get(0)?), earning(row)?)))? {
+            found.push(row?);
+        }
+    }
+    Ok(Some(found))
 }
 
 fn earning(row: &rusqlite::Row<'_>) -> rusqlite::Result<Earning> {

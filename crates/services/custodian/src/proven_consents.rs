@@ -15,6 +15,7 @@ use crate::eligibility::{Arrival, Eligibility, Forms, prefetch};
 use crate::exclusions::Witness;
 use crate::grant::Grant;
 use crate::ledger::{LedgerError, Prefetched, Reader, Tip, version};
+use crate::persons::Issuer;
 use crate::project::continuation::earlier_figures;
 use crate::register::OpenedRegister;
 
@@ -24,6 +25,8 @@ pub(crate) struct ProvenConsents<'a> {
     grant: &'a Grant,
     owner: OrganisationId,
     entries: &'a OpenedRegister,
+    /// The issuer that the source's registration names.
+    issuer: Issuer,
     /// The selection of the challenged version.
     pub(crate) selection: Moment,
     /// Those of the versions before it.
@@ -51,7 +54,7 @@ impl<'a> ProvenConsents<'a> {
         ledger: &'a dyn Reader,
         (posted, grant): (&Versioned<Release>, &'a Grant),
         challenged_at: u64,
-        entries: &'a OpenedRegister,
+        (entries, issuer): (&'a OpenedRegister, Issuer),
         handles: impl Iterator<Item = AccountId> + Clone,
     ) -> Result<Self, LedgerError> {
         let owner = posted.value.organisation;
@@ -72,7 +75,7 @@ impl<'a> ProvenConsents<'a> {
 
         let mut ledger = prefetch(ledger, handles)?;
         ledger.load([signatures_key(&grant.request.ask.contract)])?;
-        Ok(Self { ledger, grant, owner, entries, selection, earlier, challenge })
+        Ok(Self { ledger, grant, owner, entries, issuer, selection, earlier, challenge })
     }
 
     /// Whether a patient was in the cohort.
@@ -138,6 +141,7 @@ impl<'a> ProvenConsents<'a> {
             return Some(&[]);
         };
         // The entry of another batch is only opened if it differs from the release's.
+        let number = (self.issuer, number.as_str());
         let own = self.entries.proven(number, register);
         own.or_else(|| self.entries.proven(number, self.selection.register.as_ref()?))
     }

@@ -26,7 +26,7 @@ use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
-use medveil_ledger::{AccountId, CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
+use medveil_ledger::{CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
 
 use crate::amendments::Checked;
 use crate::case::plan_for;
@@ -136,7 +136,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             // A hold may have been raised, or found lost, since the selection.
             self.review_refusals()?;
-            self.check_holds(&grant, self.ledger.tip()?, &self.store.members(id, job.version)?)?;
+            let members = self.store.members(id, job.version)?;
+            self.check_holds(progress.dataset, &grant, self.ledger.tip()?, &members)?;
             figures.custody = Some(custody);
             let since = Instant::now();
             if !progress.handed_in {
@@ -463,14 +464,5 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         fs::rename(&partial, &path).map_err(file_fault(&path))?;
         let policy = Digest::of("medveil/release-policy/1", &[&grant.terms.encode()]);
         Ok(self.vault.keep(&self.release_folder(id, version), label, next, policy)?)
-    }
-
-    /// The handle and salt of a patient, as an auditor sees them.
-    pub(crate) fn tie_of(
-        &self,
-        patient: Option<&str>,
-    ) -> Result<Option<(AccountId, Digest)>, CustodianError> {
-        let Some(patient) = patient else { return Ok(None) };
-        Ok(self.store.tie(patient)?.map(|(tie, _)| (tie.handle, tie.salt)))
     }
 }

@@ -8,6 +8,7 @@ use medveil_ledger::{AccountId, ReleaseId};
 use rusqlite::{Connection, OpenFlags, params};
 
 use crate::files::private_file;
+use crate::persons::{Issuer, numbers_of};
 use crate::store::StoreError;
 
 /// The hospital ids of the patients selected for a version of a release, each with its handle if it
@@ -24,13 +25,16 @@ pub fn release_patients(
     let patient = |row: &rusqlite::Row<'_>| row.get(0).map(|id: String| identity(&id).into_owned());
     let mut members =
         db.prepare("SELECT patient FROM member WHERE release = ?1 AND version = ?2")?;
-    let mut patients = BTreeMap::new();
+    let (issuer, mut patients) = (Issuer::of_release(&db, release)?, BTreeMap::new());
     for id in members.query_map(params![release.0, version.cast_signed()], patient)? {
-        patients.insert(id?, None);
+        patients.insert(issuer.id(&id?).into_owned(), None);
     }
     let mut ties = db.prepare("SELECT patient, handle FROM tie")?;
     for tie in ties.query_map([], |row| Ok((patient(row)?, AccountId(row.get(1)?))))? {
         let (id, handle) = tie?;
+        for patient in numbers_of(&db, &id)? {
+            patients.entry(patient).and_modify(|known| *known = known.or(Some(handle)));
+        }
         patients.entry(id).and_modify(|known| *known = Some(handle));
     }
     Ok(patients)

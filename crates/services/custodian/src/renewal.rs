@@ -15,7 +15,7 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::state::sandbox::Supervision;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
-use medveil_ledger::{ObjectRef, OrganisationId, Outcome, ReleaseId, Versioned};
+use medveil_ledger::{DatasetId, ObjectRef, OrganisationId, Outcome, ReleaseId, Versioned};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
@@ -42,6 +42,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     continue;
                 }
             };
+            if version < release.version && self.may_hold_unknown(&release.value, &grant)? {
+                self.suspend(&grant)?;
+                continue;
+            }
             match version {
                 0 => continue,
                 1 => {}
@@ -56,8 +60,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let is_stale = changed_at > cohort_at;
             let destroys = grant.terms.on_withdrawal == OnWithdrawal::Destroy;
             let is_cohort = grant.request.ask.subject == Subject::Cohort;
-            let is_held = self.holds_posted((id, version), &grant)?;
-            let is_overruled = !is_stale && self.is_overruled(id, version, &grant)?;
+            let is_held = self.holds_posted(dataset, (id, version), &grant)?;
+            let is_overruled = !is_stale && self.is_overruled(dataset, id, version, &grant)?;
             if is_stale && destroys && !self.is_only_suspended(&release, changed_at, &grant)? {
                 self.order(object, DestructionCause::Withdrawal)?;
             } else if is_overruled && (destroys || !is_cohort) || is_held && !is_cohort {
@@ -141,6 +145,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(filing.is_some_and(|it| it.value.review == Review::Revoked && it.height >= granted_at))
     }
 
+    /// Whether a hold may concern a release that can still be fetched, and whose patients a restore
+    /// has lost.
+    fn may_hold_unknown(&self, release: &Release, grant: &Grant) -> Result<bool, CustodianError> {
+        Ok(self.review.unresolved() > 0
+            && grant.request.ask.subject == Subject::Cohort
+            && !matches!(grant.terms.consent, ConsentMode::Waiver { .. })
+            && self.last_change(grant)? <= release.figures.cohort_at)
+    }
+
     /// Whether a hold has made a release stale, while all its patients still consent. A mistake in
     /// an import must not destroy it.
     fn is_only_suspended(
@@ -157,18 +170,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if !self.store.has_suspended_since(figures.cohort_at)? {
             return Ok(false);
         }
-        Ok(!self.has_leavers(key, changed_at, grant)?)
+        Ok(!self.has_leavers(*dataset, key, changed_at, grant)?)
     }
 
     /// Whether a patient of a version is known to consent no longer.
     fn has_leavers(
         &mut self,
+        dataset: DatasetId,
         key: (ReleaseId, u64),
         changed_at: u64,
         grant: &Grant,
     ) -> Result<bool, CustodianError> {
         let rows = [Vec::from_iter(self.store.members(key.0, key.1)?.into_iter().map(Some))];
-        match self.consenting(&rows, grant, self.ledger.tip()?) {
+        match self.consenting(dataset, &rows, grant, self.ledger.tip()?) {
             Ok(admitted) if admitted.len() < rows[0].len() => return Ok(true),
             Ok(_) => _ = self.review.intact_at.insert(key, changed_at),
             // It is stale meanwhile, and the next turn tries again.
@@ -182,6 +196,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// cannot see this for a single patient, nor after a narrower form.
     fn is_overruled(
         &mut self,
+        dataset: DatasetId,
         id: ReleaseId,
         version: u64,
         grant: &Grant,
@@ -191,10 +206,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(false);
         }
         let members = self.store.members(id, version)?;
-        let doubtful: BTreeSet<_> = unchecked.iter().filter(|id| members.contains(*id)).collect();
-        let rows = [doubtful.iter().map(|patient| Some((*patient).clone())).collect()];
+        let issuer = self.store.issuer(dataset)?;
+        let numbers = unchecked.iter().filter_map(|id| issuer.number(id));
+        let doubtful: BTreeSet<_> = numbers.filter(|number| members.contains(*number)).collect();
+        let rows = [doubtful.iter().map(|number| Some((*number).to_owned())).collect()];
         if !doubtful.is_empty() {
-            match self.consenting(&rows, grant, self.ledger.tip()?) {
+            match self.consenting(dataset, &rows, grant, self.ledger.tip()?) {
                 Ok(admitted) if admitted.len() < doubtful.len() => return Ok(true),
                 Ok(_) => {}
                 // The next turn tries again.

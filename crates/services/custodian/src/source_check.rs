@@ -22,6 +22,7 @@ use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
+use crate::persons::{self, Declaration, MappedSource, Roster};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::settings::{DatasetSettings, Settings};
@@ -75,7 +76,8 @@ pub struct FileContents {
 /// # Errors
 /// The reason why nothing could be released from it.
 pub fn check(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, Reason> {
-    read(settings, dataset, false).map_err(to_reason)
+    let declaration = Declaration::read(&settings.plans, dataset.label)?;
+    Ok(check_numbers(settings, dataset, &declaration, false)?.0)
 }
 
 /// Like [`check`], with the protected figures of the dataset and of its variables.
@@ -87,7 +89,22 @@ pub fn check_and_profile(
     settings: &Settings,
     dataset: &DatasetSettings,
 ) -> Result<Contents, Reason> {
-    read(settings, dataset, true).map_err(to_reason)
+    let declaration = Declaration::read(&settings.plans, dataset.label)?;
+    Ok(check_numbers(settings, dataset, &declaration, true)?.0)
+}
+
+/// Like [`check`] or [`check_and_profile`], with the dataset's patients under a declaration.
+///
+/// # Errors
+/// As those, or the source lacks a declared column.
+#[doc(hidden)]
+pub fn check_numbers(
+    settings: &Settings,
+    dataset: &DatasetSettings,
+    declaration: &Declaration,
+    with_profile: bool,
+) -> Result<(Contents, Roster), Reason> {
+    read(settings, dataset, declaration, with_profile).map_err(to_reason)
 }
 
 /// Writes what a database or a server has now into a new folder, as a custodian would.
@@ -151,8 +168,9 @@ pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, 
 fn read(
     settings: &Settings,
     dataset: &DatasetSettings,
+    declaration: &Declaration,
     with_profile: bool,
-) -> Result<Contents, JobError> {
+) -> Result<(Contents, Roster), JobError> {
     make_private(&settings.folder)?;
     // If this process is killed, the custodian's next start removes the folder by its prefix.
     let work = tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder);
@@ -162,8 +180,14 @@ fn read(
         copy_remote(dataset, &settings.buckets, &input)?;
     }
     let mapping = common_model::load(&settings.plans, dataset.label)?;
-    let map = |mapping| common_model::map((&mapping, dataset.label), &input, settings);
-    let (tables, mapped) = mapping.map(map).transpose()?.unzip();
+    let (mut tables, mut mapped, mut source_roster) = (None, None, None);
+    if let Some(mapping) = &mapping {
+        let (folder, result) = common_model::map((mapping, dataset.label), &input, settings)?;
+        let source =
+            MappedSource { input: &input, mapping, mapped: &result, tables: folder.path() };
+        source_roster = Some(source.roster(declaration, &reading(folder.path(), settings)?)?);
+        (tables, mapped) = (Some(folder), Some(result));
+    }
     let input = tables.as_ref().map_or(input, |tables| tables.path().to_owned());
     let (sources, scratch) = (&live(&input)?, work.path());
     let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
@@ -208,7 +232,11 @@ fn read(
         .then(|| crate::profile::profile(&source, &of_records, &patient, &mut variables, &memory))
         .transpose()?;
     let unclassified = unclassified(&source.schema, &patient);
-    Ok(Contents {
+    let roster = match source_roster {
+        Some(roster) => roster,
+        None => persons::roster(&source, &of_records, declaration)?,
+    };
+    let contents = Contents {
         confirmed: crate::confirmed_schema::is_confirmed(&source.schema),
         files: files.collect(),
         patients,
@@ -218,7 +246,8 @@ fn read(
         unclassified,
         mapped,
         profile,
-    })
+    };
+    Ok((contents, roster))
 }
 
 fn unclassified(files: &[SchemaFile], patient: &str) -> BTreeMap<String, Vec<String>> {

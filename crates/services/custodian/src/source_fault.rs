@@ -31,6 +31,7 @@ impl From<Reason> for SourceFault {
 
 const INCOMPLETE: &str = "custodian.source_incomplete";
 const UNCLASSIFIED: &str = "custodian.source_unclassified";
+const RENUMBERED: &str = "custodian.source_renumbered";
 const NOISE: &str = "custodian.source_noise";
 
 /// The fewest lost records that make a table much smaller, if they are over a quarter of it.
@@ -44,7 +45,7 @@ impl SourceFault {
 
     /// Whether the export is readable, and only a new one or the steward ends the fault.
     pub(crate) fn waits_for_steward(&self) -> bool {
-        [INCOMPLETE, UNCLASSIFIED, NOISE].contains(&self.name)
+        [INCOMPLETE, UNCLASSIFIED, RENUMBERED, NOISE].contains(&self.name)
     }
 
     /// The reasons for which a readable export waits for the steward, if there are any.
@@ -53,6 +54,7 @@ impl SourceFault {
         sizes: &[TableSize],
         patient: &str,
         redraws_noise: bool,
+        renumbering: Option<String>,
     ) -> Option<Self> {
         let shrunk = sizes.iter().filter(|size| {
             let lost = size.before.saturating_sub(size.after);
@@ -75,10 +77,13 @@ impl SourceFault {
                            recipient could average with the earlier one";
             findings.push(finding.to_owned());
         }
+        let is_renumbered = renumbering.is_some();
+        findings.extend(renumbering);
         if findings.is_empty() {
             return None;
         }
         let name = match (is_incomplete, columns.is_empty()) {
+            _ if is_renumbered => RENUMBERED,
             (true, _) => INCOMPLETE,
             (false, false) => UNCLASSIFIED,
             (false, true) => NOISE,

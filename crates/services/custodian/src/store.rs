@@ -183,6 +183,8 @@ impl Store {
         db.pragma_update(None, "journal_mode", "WAL")?;
         db.pragma_update(None, "synchronous", "FULL")?;
         db.pragma_update(None, "secure_delete", true)?;
+        // Resolving one person takes more statements than the default cache holds.
+        db.set_prepared_statement_cache_capacity(64);
         let version: i32 = db.pragma_query_value(None, "user_version", |row| row.get(0))?;
         if version == 0 {
             let write = db.transaction()?;
@@ -212,6 +214,7 @@ impl Store {
         db.execute_batch(crate::care::TABLES)?;
         db.execute_batch(crate::exports::TABLES)?;
         db.execute_batch(crate::persons::TABLES)?;
+        db.execute_batch(crate::persons::NUMBER_TABLES)?;
         db.execute_batch(crate::project::register::TABLE)?;
         db.execute_batch(crate::project::removals::TABLE)?;
         db.execute_batch(crate::project::withdrawn::TABLES)?;

@@ -59,6 +59,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // The steward's classes also apply to the version that stays in use.
             if self.has_latest_copy(id, label)?
                 && let Ok(corrections) = Corrections::read(&self.settings.plans, label)
+                && corrections.issuer() == self.store.issuer(id)?
             {
                 as_fault(self.reclassify(id, &settings, &corrections).map(|()| None))?;
             }
@@ -98,13 +99,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<Option<SourceFault>, JobError> {
         let label = settings.label;
         let (registered, copied) = self.settle_registration(id, settings)?;
-        let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
         let corrections = Corrections::read(&self.settings.plans, label)?;
+        self.adopt_issuer((id, label), corrections.issuer())?;
+        let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
         // The mark makes a source that was listed before parts were joined count as changed.
         let mark = if listing.has_parts() { " joined" } else { "" };
         let mapping = common_model::load(&self.settings.plans, label)?;
-        // So does this one for a source that was mapped before its persons were indexed.
-        let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " persons");
+        // So does this one for a source that was mapped before its persons and numbers were indexed.
+        let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " numbers");
         let stamps = corrections.stamp() + &mapped.unwrap_or_default();
         let listed = listing.to_text() + mark + &stamps;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
@@ -191,7 +193,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (tables, mapped) = common_model::map((mapping, settings.label), input, &self.settings)?;
             check()?;
             let source = MappedSource { input, mapping, mapped: &mapped, tables: tables.path() };
-            self.index_mapped_source(settings.label, &source, &sources)?;
+            self.index_mapped_source((id, settings.label), (&source, &sources), accepted)?;
             (input, sources) = (tables.path(), live(tables.path())?);
         }
         let source = &Conversion { dataset: settings, input, sources: &sources, scratch };

@@ -114,6 +114,25 @@ pub(super) const TEXTS: &[Texts] = &[
             ("hashes=international", "国际算法（SHA-256）"),
             ("hashes=national", "国密算法（SM3）"),
             ("dry_run", "只检查数据源，不添加"),
+            ("issuer", "患者列中编号的编号机构：`hospital`（本院），或为其他系统起的名称"),
+            ("numbers", "另一列患者编号，如 person_source_value=hospital；可重复"),
+        ],
+    ),
+    (
+        "dataset numbers",
+        &[
+            ("about", "查看或注明数据集的编号机构，以及哪些决定能在其中找到患者"),
+            (
+                "after",
+                "示例：\n  medveil dataset numbers visits --dir hospital-1\
+                 \n  medveil dataset numbers omop --numbers person_source_value=hospital \
+                 --dir hospital-1",
+            ),
+            ("label", "数据集的标签"),
+            ("dir", "运行中节点的文件夹"),
+            ("dry_run", "只显示效果，不作更改"),
+            ("issuer", "患者列中编号的编号机构：`hospital`（本院），或为其他系统起的名称"),
+            ("numbers", "另一列患者编号，如 person_source_value=hospital；可重复"),
         ],
     ),
     (

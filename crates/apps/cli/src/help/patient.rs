@@ -49,6 +49,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("form", "表单版本，用于未注明版本的记录"),
             ("form_of", "表单文件，其 SHA-256 用于未注明摘要的记录"),
             ("keep_broader", "范围较窄的同意与患者已有的较宽同意并存，而不取代后者"),
+            ("issuer", "患者编号的编号机构 [默认：hospital]"),
             ("files", "表格，或 FHIR Consent 资源（JSON、NDJSON）"),
             ("eu_recipients", "用于 MII 同意：达到欧盟数据保护水平的成员，以逗号分隔"),
             ("confirm_collection", "用于 MII 同意：确认数据集只收录各表单允许采集的数据"),
@@ -74,9 +75,44 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("dir", "成员文件夹"),
             ("holds", "`consent holds` 列出的编号"),
+            ("all_conflicting", "所有记录不一致的编号"),
             ("all_unknown", "所有在各数据集中查无此患者的记录"),
             ("record", "使该记录对本院数据集中此编号的患者生效"),
             ("dismiss", "恢复发布：已核实无需再排除数据集中的任何患者"),
+        ],
+    ),
+    (
+        "consent merge",
+        &[
+            ("about", "注明两个编号属于同一人，使拒绝和撤回对两者均生效（医院）"),
+            ("after", "示例：\n  medveil consent merge P0042 checkups:1017 --dir hospital-1"),
+            ("dir", "成员文件夹"),
+            ("one", "患者编号：本院编号，或 编号机构:编号"),
+            ("other", "另一个编号"),
+        ],
+    ),
+    (
+        "consent split",
+        &[
+            ("about", "注明两个编号属于两个人，并撤销其合并（医院）"),
+            ("after", "示例：\n  medveil consent split P0042 P0043 --dir hospital-1"),
+            ("dir", "成员文件夹"),
+            ("one", "患者编号：本院编号，或 编号机构:编号"),
+            ("other", "另一个编号"),
+        ],
+    ),
+    (
+        "consent retract",
+        &[
+            ("about", "撤销登记在错误编号下的同意（医院）"),
+            (
+                "after",
+                "示例：\n  medveil consent retract --record P0042 --dir hospital-1\n\n\
+                 拒绝和撤回记录不受影响。患者改变主意的，请改为登记撤回。",
+            ),
+            ("dir", "成员文件夹"),
+            ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
+            ("record", "这些同意所登记在的编号"),
         ],
     ),
     (
@@ -94,6 +130,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("form_of", "表单文件，其 SHA-256 用于未注明摘要的记录"),
             ("record", "患者在本院数据集中的编号"),
             ("keep_broader", "范围较窄的同意与患者已有的较宽同意并存，而不取代后者"),
+            ("issuer", "患者编号的编号机构 [默认：hospital]"),
             ("decision", "consent（同意）、objection（拒绝）或 withdrawal（撤回）"),
             ("date", "表单日期 [默认：今天]"),
             ("purpose", "用途，以逗号分隔 [拒绝和撤回默认：全部]"),

@@ -110,6 +110,10 @@ fn state(look: &Look, source: &Source) -> Markup {
             "A new column needs a data class. `medveil dataset accept --dry-run` names it.",
             "新增的列尚无数据类别。`medveil dataset accept --dry-run` 可列出这些列。",
         ),
+        "custodian.source_renumbered" => look.say(
+            "Its patient ids now belong to other people. See `medveil dataset accept --dry-run`.",
+            "其患者编号现已属于他人。详见 `medveil dataset accept --dry-run`。",
+        ),
         "custodian.source_unsteady" => look.say(
             "It changed while being read. The node will retry.",
             "读取期间数据发生变化，节点将重试。",

@@ -43,6 +43,7 @@ use crate::linkage::study_of;
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
+use crate::persons::Issuer;
 use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
@@ -288,7 +289,7 @@ impl<'c> Audit<'c> {
         let codes = context.plan.links().then(|| self.codes(&context, &rows)).transpose()?;
 
         let register = std::mem::take(&mut self.attachments.register);
-        let consents = self.consents(&rows, &register)?;
+        let consents = self.consents(&rows, (&register, Issuer::in_schema(&context.schema)))?;
         let (mut may, mut must) = self.admitted(&context, &rows, &consents)?;
         let is_sample_full =
             self.apply_selection(&context, &rows, (&mut may, &mut must), scratch)?;
@@ -311,7 +312,7 @@ impl<'c> Audit<'c> {
     fn consents<'a>(
         &self,
         rows: &BTreeMap<(usize, u64), Row<'_>>,
-        register: &'a OpenedRegister,
+        register: (&'a OpenedRegister, Issuer),
     ) -> Result<ProvenConsents<'a>, LedgerError>
     where
         'c: 'a,

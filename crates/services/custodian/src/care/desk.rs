@@ -309,8 +309,9 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
         let (mut datasets, mut data_ms, mut outdated) = (Vec::new(), u64::MAX, false);
         for id in contract.terms.datasets.iter() {
             let Some((dataset, _)) = self.custodian.datasets.get(id) else { continue };
+            let number = self.custodian.store.number_in((*id, dataset.label), &patient)?;
             let (extract, age) = loop {
-                let found = index::extract(&self.indexes, dataset.label, &patient)
+                let found = index::extract(&self.indexes, dataset.label, &number)
                     .and_then(|extract| Ok((self.age(dataset, &extract)?, extract)));
                 let is_arriving = match &found {
                     Ok((age, _)) => age.is_arriving,

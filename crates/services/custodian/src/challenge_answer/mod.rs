@@ -46,6 +46,7 @@ use crate::models::Models;
 use crate::openings::{
     Attachments, Fate, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow, Openings, digest,
 };
+use crate::persons::Issuer;
 use crate::plans::by_record;
 use crate::project::continuation::earlier_figures;
 use crate::proven_consents::{ProvenConsents, height_before};
@@ -111,6 +112,8 @@ struct Sides {
     output: Vec<Output>,
     private: Private,
     objectors: Objectors,
+    issuer: Issuer,
+    members: BTreeSet<String>,
 }
 
 /// The part of the source that an answer shows.
@@ -292,17 +295,23 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // Read the decisions of the drawn patients, up to the challenge.
         let challenged_at = height_before(&self.ledger, id)?;
         let drawn = sides.patients_of(draws.rows()).collect();
-        let mut register = self.open_register(challenge.release, posted, challenged_at, &drawn)?;
+        let mut register =
+            self.open_register(challenge.release, posted, challenged_at, (sides.issuer, &drawn))?;
         let objectors = self.other_objectors(&grant, challenged_at)?;
         let mut ties = BTreeMap::new();
         for patient in drawn {
             let at_selection = self.tie_in_release(sides, Some(patient))?;
-            let objecting = objectors.get(patient).copied();
+            let objecting = objectors.get(&*sides.issuer.id(patient)).copied();
             ties.insert(patient.to_owned(), Ties { at_selection, objecting });
         }
         let handles = ties.values().filter_map(|ties| ties.at_selection).map(|(handle, _)| handle);
-        let consents =
-            ProvenConsents::new(&self.ledger, (posted, &grant), challenged_at, &register, handles)?;
+        let consents = ProvenConsents::new(
+            &self.ledger,
+            (posted, &grant),
+            challenged_at,
+            (&register, sides.issuer),
+            handles,
+        )?;
 
         // Withhold what consents or the grant exclude.
         let mut schema = sides.schema.clone();
@@ -463,29 +472,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             ProvenFile::new(records, suite(settings.hashes), key)
         };
         let source = files.into_iter().map(proven).collect::<Result<_, _>>()?;
-        let objectors = match self.grant_of(posted)? {
+        let (issuer, members) =
+            (Issuer::in_schema(&schema), self.store.members(release, posted.version)?);
+        let mut objectors = match self.grant_of(posted)? {
             Some(grant) => self.excluded_by_handles(posted, &grant)?,
             None => Objectors::new(),
         };
-        Ok(Sides { source, schema, patients, output, private, objectors })
+        // A link that was found after the selection says nothing against the patients inside.
+        objectors.retain(|id, _| issuer.number(id).is_some_and(|number| !members.contains(number)));
+        Ok(Sides { source, schema, patients, output, private, objectors, issuer, members })
     }
 
-    /// The patients outside a version whom a further handle has kept out of it, or of an earlier
-    /// one. A link that was found after the selection says nothing against the patients inside.
+    /// The patients whom a further handle has kept out of a version, or of an earlier one.
     fn excluded_by_handles(
         &self,
         posted: &Versioned<Release>,
         grant: &Grant,
     ) -> Result<Objectors, JobError> {
-        let Release { request, dataset, figures, .. } = &posted.value;
+        let figures = &posted.value.figures;
         let mut objectors = Objectors::new();
         for figures in earlier_figures(&self.ledger, posted)?.iter().chain([figures]) {
             objectors.extend(self.other_objectors(grant, figures.cohort_at)?);
-        }
-        if !objectors.is_empty() {
-            let members =
-                self.store.members(ReleaseId::derive(*request, *dataset), posted.version)?;
-            objectors.retain(|patient, _| !members.contains(patient));
         }
         Ok(objectors)
     }
@@ -496,8 +503,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         sides: &Sides,
         patient: Option<&str>,
     ) -> Result<Option<(AccountId, Digest)>, CustodianError> {
-        let objection = patient.and_then(|patient| sides.objectors.get(patient)).copied();
-        Ok(objection.or(self.tie_of(patient)?))
+        let Some(number) = patient else { return Ok(None) };
+        let id = sides.issuer.id(number);
+        // A column that was declared after the selection does not make an omission wrong.
+        let tie = match sides.members.contains(number) {
+            true => self.store.admitting_tie(&id)?,
+            false => self.store.tie(&id)?.map(|(tie, _)| tie),
+        };
+        Ok(sides.objectors.get(&*id).copied().or(tie.map(|tie| (tie.handle, tie.salt))))
     }
 
     /// A drawn row. Of one that is withheld, only its number and its fate are given.

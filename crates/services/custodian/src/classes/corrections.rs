@@ -11,38 +11,48 @@ use serde_json::{Map, Value, json};
 
 use crate::confirmed_schema::ConfirmedSchema;
 use crate::layout::{Layout, SchemaFile};
+use crate::persons::{Declaration, Issuer};
 use crate::reason::Reason;
 
 /// Classes by column, resource type or segment. `*` stands for the file itself.
 type Section = BTreeMap<String, BTreeSet<DataClass>>;
 
-/// Sections by file, where `*` stands for every file, and the confirmed schema.
+/// Sections by file, where `*` stands for every file, the confirmed schema, and the declared numbers.
 #[derive(Default)]
-pub(crate) struct Corrections(BTreeMap<String, Section>, ConfirmedSchema);
+pub(crate) struct Corrections(BTreeMap<String, Section>, ConfirmedSchema, Declaration);
 
 impl Corrections {
     pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
         let confirmed = ConfirmedSchema::read(plans, label)?;
+        let declaration = Declaration::read(plans, label)?;
         let text = match read_text(&plans.join(format!("classes/{label}.toml")), MAX_TEXT_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
             text => text.map_err(invalid)?,
         };
         // The parser's message quotes the input, which is patient data in the wrong file.
-        toml::from_str(&text).map(|sections| Self(sections, confirmed)).map_err(|error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            let line = before.matches('\n').count() + 1;
-            invalid(format!("line {line}: expected `[\"FILE\"]` or `COLUMN = [\"CLASS\"]`"))
-        })
+        toml::from_str(&text).map(|sections| Self(sections, confirmed, declaration)).map_err(
+            |error| {
+                let before =
+                    error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+                let line = before.matches('\n').count() + 1;
+                invalid(format!("line {line}: expected `[\"FILE\"]` or `COLUMN = [\"CLASS\"]`"))
+            },
+        )
     }
 
     /// Text that changes with the corrections; empty if there are none.
     pub(crate) fn stamp(&self) -> String {
-        self.0.iter().map(|section| json!(section).to_string()).chain([self.1.stamp()]).collect()
+        let sections = self.0.iter().map(|section| json!(section).to_string());
+        sections.chain([self.1.stamp(), self.2.to_toml()]).collect()
+    }
+
+    pub(crate) fn issuer(&self) -> Issuer {
+        self.2.own_issuer()
     }
 
     /// The schema with these corrections in place of its own. If they agree, it is unchanged.
     pub(crate) fn apply(&self, schema: &str) -> Result<String, Reason> {
-        let schema = &self.1.bind(schema)?;
+        let schema = &self.issuer().bind(self.1.bind(schema)?)?;
         let files = SchemaFile::parse(schema).unwrap_or_default();
         self.check(&files)?;
         if files.iter().all(|file| file.classes == self.for_file(file)) {

@@ -38,8 +38,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut all_consent = false;
         if let Some(patients) = patients {
             let rows = [patients.iter().cloned().map(Some).collect()];
-            let admitted = self.consenting(&rows, &part.grant, tip).and_then(|admitted| {
-                self.check_holds(&part.grant, tip, &admitted).map(|()| admitted)
+            let dataset = self.dataset_of(part);
+            let admitted = self.consenting(dataset, &rows, &part.grant, tip).and_then(|admitted| {
+                self.check_holds(dataset, &part.grant, tip, &admitted).map(|()| admitted)
             });
             match admitted {
                 Ok(admitted) => all_consent = admitted == patients,

@@ -55,8 +55,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let tip = self.ledger.tip()?;
         self.review_for_selection()?;
         let members = self
-            .consenting(&patients.distinct(), &part.grant, tip)
-            .and_then(|members| self.check_holds(&part.grant, tip, &members).map(|()| members))
+            .consenting(id, &patients.distinct(), &part.grant, tip)
+            .and_then(|members| self.check_holds(id, &part.grant, tip, &members).map(|()| members))
             .map_err(|error| part.source_fault(error))?;
         if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
             return Err(Stop::Leave(JobFault::FewPatients));
@@ -136,7 +136,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(records)
     }
 
-    fn dataset_of(&self, part: &Part) -> DatasetId {
+    pub(super) fn dataset_of(&self, part: &Part) -> DatasetId {
         part.job.hospitals[&self.ledger.organisation()]
     }
 }

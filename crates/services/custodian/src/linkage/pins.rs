@@ -49,8 +49,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         dataset: &Dataset,
         patients: &Patients<'_>,
     ) -> Result<Pins, JobError> {
-        let (before, strangers) =
-            (self.inputs_before(delivery, progress)?, self.store.strangers()?);
+        let (before, issuer) =
+            (self.inputs_before(delivery, progress)?, self.store.issuer(progress.dataset)?);
+        let strangers = self.store.strangers()?.into_iter().filter_map(|[one, other]| {
+            Some([issuer.number(&one)?.to_owned(), issuer.number(&other)?.to_owned()])
+        });
+        let strangers = BTreeSet::from_iter(strangers);
         if before.is_empty() && strangers.is_empty() {
             return Ok(Pins::new());
         }

@@ -1,17 +1,19 @@
-//! Reads the identity numbers, name and birth date under each record number.
+//! Reads the identity numbers, name, birth date, sex and further numbers under each record number.
 
 use std::collections::BTreeMap;
 
-use medveil_deid_core::cell::identity;
+use medveil_deid_core::cell::{identity, is_missing, same_header};
 use medveil_deid_core::kind::Kind;
 use medveil_hl7::{Place, Reading};
+use medveil_identifiers::code::resident_id::Sex;
 use medveil_ledger::Digest;
 use medveil_linkage::identity::{birth_day, plain_name, resident_id};
 use medveil_run::Format;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::links::has_links;
+use super::issuer::{Declaration, Issuer};
+use super::roster::{Roster, SeenColumns};
 use crate::layout::SchemaFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -26,23 +28,52 @@ pub(super) struct Demographics {
     pub(super) identities: Vec<(i64, bool)>,
     pub(super) name: Option<i64>,
     pub(super) birth: Option<i64>,
+    pub(super) sex: Option<Sex>,
+    pub(super) others: Vec<OtherNumber>,
+}
+
+/// A further number of a patient, from a column beside the patient column.
+#[derive(PartialEq, Eq)]
+pub(super) struct OtherNumber {
+    pub(super) id: String,
+    pub(super) column: String,
+    pub(super) trust: Trust,
+}
+
+/// What a further number may be used for. The index stores these values.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Trust {
+    /// A standard says that it is the patient's. It carries refusals.
+    Standard = 0,
+    /// The steward has named its issuer. It carries consents too.
+    Declared = 1,
+    /// It is also the id of another patient of the dataset, and carries nothing.
+    Ambiguous = 2,
+}
+
+/// How the records of two datasets under one id compare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Likeness {
+    /// They share an identity number, or all facts that both have agree.
+    Same,
+    /// Some facts agree, and others do not.
+    Partly,
+    /// All the facts that both have differ.
+    Strangers {
+        facts: usize,
+    },
+    Unknown,
 }
 
 pub(super) type ByNumber<'a> = BTreeMap<&'a str, Demographics>;
-
-/// Whether a registered schema has a file that says who its patients are.
-pub(super) fn are_in(schema: &str) -> bool {
-    SchemaFile::parse(schema).unwrap_or_default().iter().any(|file| {
-        file.layout().is_some_and(|layout| has_links(layout.format()))
-            || Columns::find(file).can_identify()
-    })
-}
 
 /// The demographics of every patient of a dataset.
 pub(super) fn read<'a>(
     dataset: &Dataset,
     patients: &'a RecordPatients,
-) -> Result<ByNumber<'a>, Reason> {
+    declaration: &Declaration,
+) -> Result<Roster, Reason> {
+    let mut seen = SeenColumns::default();
     let mut found: ByNumber<'a> = patients.ids().map(|id| (id, Demographics::default())).collect();
     for (file, (records, schema)) in dataset.files.iter().zip(&dataset.schema).enumerate() {
         let patient = |record| patients.get(file, record);
@@ -51,7 +82,11 @@ pub(super) fn read<'a>(
             Format::Hl7 => Demographics::add_message,
             Format::Dicom | Format::Text => continue,
             Format::Csv | Format::Parquet => {
-                Columns::find(schema).read(records, patient, &mut found)?;
+                let columns = Columns::find(schema, declaration);
+                if patients.runs(file).any(|(_, patient)| patient.is_some()) {
+                    columns.note_in(&mut seen);
+                    columns.read(records, patient, &mut found)?;
+                }
                 continue;
             }
         };
@@ -61,10 +96,61 @@ pub(super) fn read<'a>(
             }
         })?;
     }
-    Ok(found)
+    Roster::new(found, declaration).with_columns(seen, declaration)
 }
 
 impl Demographics {
+    pub(super) fn compare(&self, other: &Self) -> Likeness {
+        if self.identities.iter().any(|own| other.identities.contains(own)) {
+            return Likeness::Same;
+        }
+        let is_resident = |records: &Self| records.identities.iter().any(|(_, is_valid)| *is_valid);
+        let compared = [
+            self.name.zip(other.name).map(|(own, theirs)| own == theirs),
+            self.birth.zip(other.birth).map(|(own, theirs)| own == theirs),
+            (is_resident(self) && is_resident(other)).then_some(false),
+        ];
+        let facts = compared.iter().filter(|is_equal| **is_equal == Some(false)).count();
+        match (compared.contains(&Some(true)), facts) {
+            (true, 0) => Likeness::Same,
+            (true, _) => Likeness::Partly,
+            (false, 0) => Likeness::Unknown,
+            (false, _) => Likeness::Strangers { facts },
+        }
+    }
+
+    /// Whether a column has further numbers in both, and none of them is the same.
+    pub(super) fn contradicts(&self, other: &Self) -> bool {
+        let shares_column =
+            |own: &OtherNumber| other.others.iter().any(|it| it.column == own.column);
+        // The steward may have given the column another issuer.
+        let number = |id: &'_ str| id.rsplit(':').next().map(str::to_owned);
+        let is_kept =
+            |own: &OtherNumber| other.others.iter().any(|it| number(&it.id) == number(&own.id));
+        self.others.iter().any(shares_column) && !self.others.iter().any(is_kept)
+    }
+
+    fn add_sex(&mut self, text: &str) {
+        // Other digits than OMOP's mean nothing without their list.
+        self.sex = self.sex.or_else(|| match text.trim().to_lowercase().as_str() {
+            "m" | "male" | "男" | "男性" | "8507" => Some(Sex::Male),
+            "f" | "female" | "女" | "女性" | "8532" => Some(Sex::Female),
+            _ => None,
+        });
+    }
+
+    fn add_number(&mut self, column: &NumberColumn<'_>, text: &str) {
+        let number = identity(text);
+        if number.is_empty() || is_missing(&number) || self.others.len() >= MAX_IDENTITIES {
+            return;
+        }
+        let id = column.issuer.id(&number);
+        if self.others.iter().all(|known| known.id != id) {
+            let (id, trust) = (id.into_owned(), column.trust);
+            self.others.push(OtherNumber { id, column: column.declared_name.to_owned(), trust });
+        }
+    }
+
     pub(super) fn add_identity(&mut self, text: &str) {
         let found = match resident_id(text) {
             Some(id) => Some((hash(&id.to_eighteen()), true)),
@@ -105,6 +191,7 @@ impl Demographics {
         let first = |field, component| pid(field, component).into_iter().next().unwrap_or_default();
         self.add_name(&format!("{} {}", first(5, 1), first(5, 2)));
         self.add_birth(first(7, 1).get(..8).unwrap_or_default());
+        self.add_sex(&first(8, 1));
     }
 
     fn add_fhir(&mut self, record: &[u8]) {
@@ -129,6 +216,7 @@ impl Demographics {
         self.add_name(text(&name["text"]));
         self.add_name(&Vec::from_iter(parts.map(text)).join(" "));
         self.add_birth(text(&resource.birth_date));
+        self.add_sex(text(&resource.gender));
     }
 }
 
@@ -158,6 +246,7 @@ pub(super) struct Resource {
     identifier: Value,
     name: Value,
     birth_date: Value,
+    gender: Value,
     entry: Vec<Entry>,
 }
 
@@ -173,26 +262,47 @@ pub(super) struct Columns<'a> {
     identities: Vec<&'a str>,
     /// The name, or its parts.
     name: Vec<&'a str>,
-    pub(super) birth: Option<&'a str>,
+    birth: Option<&'a str>,
+    sex: Option<&'a str>,
+    numbers: Vec<NumberColumn<'a>>,
+    /// Undeclared columns that seem to hold a number of the patient.
+    candidates: Vec<&'a str>,
+}
+
+/// A column with a further number of the patient.
+struct NumberColumn<'a> {
+    name: &'a str,
+    /// Its name as the declaration or the standard writes it.
+    declared_name: &'a str,
+    issuer: Issuer,
+    trust: Trust,
 }
 
 impl<'a> Columns<'a> {
-    fn find(file: &'a SchemaFile) -> Self {
+    fn find(file: &'a SchemaFile, declaration: &'a Declaration) -> Self {
         let with_kind = |column: &'a str| {
             let modelled =
                 file.latest_model().and_then(|model| model.columns[model.position(column)?].kind);
             (column, modelled.or_else(|| file.content_kind(column)))
         };
-        Self::new(file.column_names().map(with_kind), file.inferred_patient())
+        Self::new(file.column_names().map(with_kind), file.inferred_patient(), declaration)
     }
 
     /// Chooses among a table's columns, each with its kind.
     pub(super) fn new(
         columns: impl Iterator<Item = (&'a str, Option<Kind>)>,
         patient: Option<&str>,
+        declaration: &'a Declaration,
     ) -> Self {
         let (mut found, mut record_numbers) = (Self::default(), Vec::new());
+        let mut other_names = Vec::new();
         for (column, kind) in columns {
+            if let Some(number) = NumberColumn::new(column, declaration) {
+                found.candidates.extend((number.trust != Trust::Declared).then_some(column));
+                found.numbers.push(number);
+            } else if kind == Some(Kind::MedicalRecordNumber) && patient != Some(column) {
+                found.candidates.push(column);
+            }
             let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
             let bare = PATIENT.split(' ').find_map(|prefix| header.strip_prefix(prefix));
             let is_name = NAMES.split(' ').any(|name| name == bare.unwrap_or(&header));
@@ -205,27 +315,46 @@ impl<'a> Columns<'a> {
                     record_numbers.push(column);
                 }
                 Some(Kind::PersonName) if is_name => found.name.push(column),
+                Some(Kind::PersonName) => other_names.push(column),
                 Some(Kind::BirthDate) => found.birth = found.birth.or(Some(column)),
+                _ if kind == Some(Kind::Sex) || header == "genderconceptid" => {
+                    found.sex = found.sex.or(Some(column));
+                }
                 _ if IDENTITIES.split(' ').any(|name| header.ends_with(name)) => {
                     found.identities.push(column);
                 }
                 _ => {}
             }
         }
+        // Under any header, the only name beside a birth date or an identity number is the patient's.
+        let describes_patients = found.birth.is_some() || !found.identities.is_empty();
+        if found.name.is_empty() && other_names.len() == 1 && describes_patients {
+            found.name = other_names;
+        }
         // Without a name beside it, a match could never be decided.
         found.identities.extend(record_numbers.into_iter().filter(|_| !found.name.is_empty()));
         found
     }
 
-    pub(super) fn can_identify(&self) -> bool {
-        !self.identities.is_empty() || !self.name.is_empty()
+    pub(super) fn is_empty(&self) -> bool {
+        self.identities.is_empty()
+            && self.name.is_empty()
+            && self.numbers.is_empty()
+            && self.birth.or(self.sex).is_none()
+    }
+
+    pub(super) fn note_in(&self, seen: &mut SeenColumns) {
+        seen.declared.extend(self.numbers.iter().map(|column| column.declared_name.to_owned()));
+        seen.candidates.extend(self.candidates.iter().map(|name| (*name).to_owned()));
     }
 
     /// Adds one row to what is known of its patient. `cell` gives the text in a column.
     pub(super) fn add_row<'c>(&self, cell: impl Fn(&str) -> &'c str, known: &mut Demographics) {
         self.identities.iter().for_each(|column| known.add_identity(cell(column)));
         known.add_name(&Vec::from_iter(self.name.iter().map(|column| cell(column))).join(" "));
-        known.add_birth(self.birth.map(cell).unwrap_or_default());
+        known.add_birth(self.birth.map(&cell).unwrap_or_default());
+        known.add_sex(self.sex.map(&cell).unwrap_or_default());
+        self.numbers.iter().for_each(|column| known.add_number(column, cell(column.name)));
     }
 
     fn read<'p>(
@@ -248,6 +377,14 @@ impl<'a> Columns<'a> {
         if let Some(column) = self.birth {
             each(column, &mut |number, cell| found.entry(number).or_default().add_birth(cell))?;
         }
+        if let Some(column) = self.sex {
+            each(column, &mut |number, cell| found.entry(number).or_default().add_sex(cell))?;
+        }
+        for column in &self.numbers {
+            each(column.name, &mut |number, cell| {
+                found.entry(number).or_default().add_number(column, cell);
+            })?;
+        }
         let mut names = BTreeMap::<&str, Vec<String>>::new();
         for (at, column) in self.name.iter().enumerate() {
             each(column, &mut |number, cell| {
@@ -262,6 +399,20 @@ impl<'a> Columns<'a> {
             found.entry(number).or_default().add_name(&parts.join(" "));
         }
         Ok(())
+    }
+}
+
+impl<'a> NumberColumn<'a> {
+    fn new(name: &'a str, declaration: &'a Declaration) -> Option<Self> {
+        let declared = declaration.columns.iter().find(|(column, _)| same_header(column, name));
+        let (declared_name, issuer, trust) = match declared {
+            Some((column, issuer)) => (column.as_str(), *issuer, Trust::Declared),
+            None if name.eq_ignore_ascii_case(SOURCE_VALUE) => {
+                (SOURCE_VALUE, Issuer::default(), Trust::Standard)
+            }
+            None => return None,
+        };
+        Some(Self { name, declared_name, issuer, trust })
     }
 }
 
@@ -296,7 +447,9 @@ fn text(value: &Value) -> &str {
 
 /// Bounds the work on a record number that stands for many people, such as that of walk-ins.
 const MAX_IDENTITIES: usize = 16;
-const PATIENT: &str = "patient person pat 患者 病人 hz br";
+/// In OMOP, the person's number in the system from which the data came.
+const SOURCE_VALUE: &str = "person_source_value";
+const PATIENT: &str = "patient person pat pt 患者 病人 hz br";
 const NAMES: &str = "name fullname first firstname given givenname forename last lastname family \
     familyname surname xm 姓名";
 const IDENTITIES: &str = "identitynumber identificationno identificationnumber idcard idcardno \

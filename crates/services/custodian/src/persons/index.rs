@@ -1,12 +1,14 @@
 //! The tables of the patient index.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
+use medveil_identifiers::code::resident_id::Sex;
 use medveil_ledger::Slug;
-use rusqlite::{Params, params};
+use rusqlite::{Params, params, params_from_iter};
 
-use super::demographics::ByNumber;
+use super::demographics::{Demographics, OtherNumber, Trust};
 use super::links::Link;
+use super::roster::Roster;
 use crate::store::{Store, StoreError, integer, number};
 
 /// These tables are added to older files, whose readers ignore them.
@@ -19,6 +21,10 @@ pub(crate) const TABLES: &str = "
     CREATE INDEX IF NOT EXISTS person_number ON person (number);
     CREATE INDEX IF NOT EXISTS person_identity ON person (identity) WHERE identity NOT NULL;
     CREATE INDEX IF NOT EXISTS person_name ON person (name, birth) WHERE name NOT NULL;
+    CREATE TABLE IF NOT EXISTS person_sex (
+        number TEXT NOT NULL, label TEXT NOT NULL, is_female INTEGER NOT NULL,
+        PRIMARY KEY (number, label)
+    ) WITHOUT ROWID;
     -- Identifiers of one patient, in both directions. They stay, since a merge is announced once.
     CREATE TABLE IF NOT EXISTS person_link (
         number TEXT NOT NULL, other TEXT NOT NULL, is_merge INTEGER NOT NULL,
@@ -36,6 +42,14 @@ const CHUNK: usize = 20_000;
 /// Bounds the comparisons for a value that very many records have.
 const MAX_COMPARED: usize = 256;
 
+/// Under the bare label, the index of a dataset's mapped tables would replace that of their source.
+const OF_SOURCE: &str = "/source";
+
+/// The label under which the source of a mapped dataset is indexed.
+pub(super) fn source_label(label: Slug) -> String {
+    format!("{label}{OF_SOURCE}")
+}
+
 /// A row of `person`.
 pub(super) struct Entry {
     pub(super) number: String,
@@ -48,6 +62,7 @@ pub(super) struct Entry {
 impl Store {
     /// Notes a steward's decision that two numbers belong to one person.
     pub(crate) fn merge_records(&self, one: &str, other: &str) -> Result<(), StoreError> {
+        self.end_split(one, other)?;
         self.add_link(&Link { numbers: [one.to_owned(), other.to_owned()], is_merge: true })
     }
 
@@ -80,6 +95,73 @@ impl Store {
         Ok(self.db.query_row(sql, [], |row| number(row, 0))?)
     }
 
+    /// What each dataset says about the patient with an id, by label.
+    pub(super) fn demographics(
+        &self,
+        id: &str,
+    ) -> Result<BTreeMap<String, Demographics>, StoreError> {
+        let rosters = self.select_rosters(Some(id))?.into_iter();
+        let own =
+            rosters.filter_map(|(label, mut roster)| Some((label, roster.patients.remove(id)?)));
+        Ok(own.collect())
+    }
+
+    /// All patients whom each dataset has had, by label.
+    pub(super) fn rosters(&self) -> Result<BTreeMap<String, Roster>, StoreError> {
+        self.select_rosters(None)
+    }
+
+    fn select_rosters(&self, id: Option<&str>) -> Result<BTreeMap<String, Roster>, StoreError> {
+        let mut rosters = BTreeMap::new();
+        self.fill(
+            &mut rosters,
+            "identity, well_formed, name, birth FROM person",
+            id,
+            |known, row| {
+                let identity = row.get::<_, Option<i64>>(2)?.zip(Some(row.get::<_, bool>(3)?));
+                let is_new = identity.filter(|identity| !known.identities.contains(identity));
+                known.identities.extend(is_new);
+                (known.name, known.birth) =
+                    (known.name.or(row.get(4)?), known.birth.or(row.get(5)?));
+                Ok(())
+            },
+        )?;
+        self.fill(&mut rosters, "is_female FROM person_sex", id, |known, row| {
+            known.sex = Some(if row.get(2)? { Sex::Female } else { Sex::Male });
+            Ok(())
+        })?;
+        self.fill(&mut rosters, "other, source, trust FROM other_number", id, |known, row| {
+            let stored: u8 = row.get(4)?;
+            let trust =
+                [Trust::Standard, Trust::Declared].into_iter().find(|it| *it as u8 == stored);
+            let trust = trust.unwrap_or(Trust::Ambiguous);
+            known.others.push(OtherNumber { id: row.get(2)?, column: row.get(3)?, trust });
+            Ok(())
+        })?;
+        Ok(rosters)
+    }
+
+    /// Passes each row of a table to `add`, with what is known of its patient. A row begins with
+    /// the id and the label, and goes on with the `selection`.
+    fn fill(
+        &self,
+        rosters: &mut BTreeMap<String, Roster>,
+        selection: &str,
+        id: Option<&str>,
+        add: impl Fn(&mut Demographics, &rusqlite::Row<'_>) -> rusqlite::Result<()>,
+    ) -> Result<(), StoreError> {
+        let filter = if id.is_some() { "WHERE number = ?1" } else { "" };
+        let mut query =
+            self.db.prepare_cached(&format!("SELECT number, label, {selection} {filter}"))?;
+        let mut rows = query.query(params_from_iter(id))?;
+        while let Some(row) = rows.next()? {
+            let label: String = row.get(1)?;
+            let label = label.strip_suffix(OF_SOURCE).unwrap_or(&label).to_owned();
+            add(rosters.entry(label).or_default().patients.entry(row.get(0)?).or_default(), row)?;
+        }
+        Ok(())
+    }
+
     pub(super) fn entries(&self, number: &str) -> Result<Vec<Entry>, StoreError> {
         self.select_entries("number = ?1", [number])
     }
@@ -100,26 +182,51 @@ impl Store {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Replaces what a dataset says about these numbers, so that a correction ends a false match.
-    pub(super) fn set_demographics(
-        &self,
-        label: &str,
-        records: &ByNumber<'_>,
-    ) -> Result<(), StoreError> {
+    /// Replaces what a dataset says about these patients, so that a correction ends a false match.
+    pub(super) fn set_roster(&self, label: &str, roster: &Roster) -> Result<(), StoreError> {
         let mut delete = self.db.prepare("DELETE FROM person WHERE number = ?1 AND label = ?2")?;
         let mut insert = self.db.prepare("INSERT INTO person VALUES (?1, ?2, ?3, ?4, ?5, ?6)")?;
-        for chunk in Vec::from_iter(records).chunks(CHUNK) {
+        for chunk in Vec::from_iter(&roster.patients).chunks(CHUNK) {
             let write = self.db.unchecked_transaction()?;
             for (number, found) in chunk {
-                delete.execute([number, label])?;
+                delete.execute(params![number, label])?;
                 let (name, birth) = (found.name, found.birth);
                 let known = found.identities.iter().map(|&(id, is_valid)| (Some(id), is_valid));
                 let unknown = found.identities.is_empty().then_some((None, false));
                 for (id, is_well_formed) in known.chain(unknown) {
                     insert.execute(params![number, label, id, is_well_formed, name, birth])?;
                 }
+                self.set_further_facts(label, number, found)?;
             }
             write.commit()?;
+        }
+        Ok(())
+    }
+
+    /// An export that leaves these empty does not erase them, so no refusal loses its way.
+    fn set_further_facts(
+        &self,
+        label: &str,
+        id: &str,
+        found: &Demographics,
+    ) -> Result<(), StoreError> {
+        if let Some(sex) = found.sex {
+            let mut set = self.db.prepare_cached("REPLACE INTO person_sex VALUES (?1, ?2, ?3)")?;
+            set.execute(params![id, label, sex == Sex::Female])?;
+        }
+        for other in &found.others {
+            let sql = "DELETE FROM other_number WHERE number = ?1 AND label = ?2 AND source = ?3";
+            self.db.prepare_cached(sql)?.execute([id, label, &other.column])?;
+        }
+        for OtherNumber { id: other, column, trust } in &found.others {
+            let sql = "REPLACE INTO other_number VALUES (?1, ?2, ?3, ?4, ?5)";
+            self.db.prepare_cached(sql)?.execute(params![
+                id,
+                label,
+                other,
+                column,
+                *trust as u8
+            ])?;
         }
         Ok(())
     }

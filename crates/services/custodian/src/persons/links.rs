@@ -8,6 +8,8 @@ use medveil_deid_core::identity::Linker;
 use medveil_run::{Format, Source};
 use medveil_table::Job;
 
+use super::issuer::Issuer;
+use super::roster::Roster;
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
 
@@ -23,12 +25,16 @@ pub(super) fn has_links(format: Format) -> bool {
     matches!(format, Format::FhirJson | Format::FhirNdjson | Format::Hl7 | Format::Dicom)
 }
 
-/// The links of the numbers under which records are `filed`.
+/// The links of the patients on a roster. An identifier without records counts as the hospital's.
 pub(super) fn read(
     sources: &[Source],
-    filed: &BTreeSet<&str>,
+    (roster, issuer): (&Roster, Issuer),
     job: &Job<'_>,
 ) -> Result<Vec<Link>, Reason> {
+    let filed: BTreeSet<&str> = roster.patients.keys().filter_map(|id| issuer.number(id)).collect();
+    let id = |number: &str| -> String {
+        if filed.contains(number) { issuer.id(number).into() } else { number.to_owned() }
+    };
     let mut linker = Linker::new(None);
     for source in sources {
         add_source(source, job, &mut linker)
@@ -37,10 +43,10 @@ pub(super) fn read(
     let (index, _) = linker.finish(None);
     let mut links = Vec::new();
     for patient in filed.iter().map(|number| index.resolve(number)).collect::<BTreeSet<_>>() {
-        // Consents name no issuer, so a value that several patients have links nobody.
+        // A value that several patients have links nobody.
         let aliases = index.aliases(patient).filter(|alias| index.resolve(alias) == patient);
         links.extend(aliases.map(|alias| Link {
-            numbers: [patient.to_owned(), alias.to_owned()],
+            numbers: [id(patient), id(alias)],
             is_merge: filed.contains(alias),
         }));
     }

@@ -14,7 +14,9 @@ use medveil_schema::table_name;
 use medveil_table::{Filter, Job};
 
 use super::demographics::{ByNumber, Columns, fhir_patients, is_about_others};
-use crate::common_model::PERSONS;
+use super::issuer::Declaration;
+use super::roster::{Roster, SeenColumns};
+use crate::common_model::{PERSONS, patient_numbers};
 use crate::reason::Reason;
 use crate::versions::unreadable;
 
@@ -28,11 +30,31 @@ pub(crate) struct MappedSource<'a> {
 }
 
 impl MappedSource<'_> {
-    /// Fills in the demographics of the mapped `patients`.
-    pub(super) fn read(&self, patients: &mut ByNumber<'_>, job: &Job<'_>) -> Result<(), Reason> {
+    /// The demographics of the mapped patients.
+    pub(crate) fn roster(
+        &self,
+        declaration: &Declaration,
+        job: &Job<'_>,
+    ) -> Result<Roster, Reason> {
+        let numbers = patient_numbers(self.tables)?;
+        let mut patients: ByNumber<'_> =
+            numbers.iter().flatten().map(|number| (number.as_str(), Default::default())).collect();
+        let mut seen = SeenColumns::default();
+        self.read(&mut patients, (declaration, &mut seen), job)?;
+        Roster::new(patients, declaration).with_columns(seen, declaration)
+    }
+
+    fn read(
+        &self,
+        patients: &mut ByNumber<'_>,
+        (declaration, seen): (&Declaration, &mut SeenColumns),
+        job: &Job<'_>,
+    ) -> Result<(), Reason> {
         // The first name and birth date count, so those that the steward has mapped come first.
         for persons in list(&self.tables.join(PERSONS))? {
-            read_table(&persons, medveil_omop::PERSON_ID, patients, job).map_err(unreadable)?;
+            let unseen = (&Declaration::default(), &mut SeenColumns::default());
+            read_table((&persons, medveil_omop::PERSON_ID), patients, unseen, job)
+                .map_err(unreadable)?;
         }
         for (patient, number) in &self.mapped.other_numbers.pairs {
             if let Some(known) = patients.get_mut(&*identity(patient)) {
@@ -48,7 +70,8 @@ impl MappedSource<'_> {
             } else if file.format == Format::Hl7 {
                 read_messages(file, patients).map_err(fault)?;
             } else if let Some(column) = self.patient_column(file, job) {
-                read_table(file, &column, patients, job).map_err(unreadable)?;
+                read_table((file, &column), patients, (declaration, seen), job)
+                    .map_err(unreadable)?;
             }
         }
         Ok(())
@@ -71,16 +94,17 @@ fn list(path: &Path) -> Result<Vec<Source>, Reason> {
 }
 
 fn read_table(
-    file: &Source,
-    patient: &str,
+    (file, patient): (&Source, &str),
     patients: &mut ByNumber<'_>,
+    (declaration, seen): (&Declaration, &mut SeenColumns),
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let no_cells = |_: &str, _: &[ColumnFinding]| (Vec::new(), Filter::default());
     let findings = file.select(&no_cells, job)?.0.findings;
     let kinds = findings.iter().map(|finding| (finding.name.as_str(), finding.kind));
-    let columns = Columns::new(kinds, Some(patient));
-    if !columns.can_identify() && columns.birth.is_none() {
+    let columns = Columns::new(kinds, Some(patient), declaration);
+    columns.note_in(seen);
+    if columns.is_empty() {
         return Ok(());
     }
     file.read_rows(job, &mut |row| {

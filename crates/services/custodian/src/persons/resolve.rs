@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use super::demographics::Likeness;
 use super::index::Entry;
 use crate::store::{Store, StoreError};
 
 /// An identity number that more people have is a filler, and no evidence.
-const MAX_SHARERS: usize = 8;
+pub(super) const MAX_SHARERS: usize = 8;
 
 /// The record numbers of one person.
 #[derive(Default)]
@@ -18,6 +19,8 @@ pub(crate) struct Person {
 
 #[derive(Clone, Copy)]
 enum Match {
+    /// A steward or a registration system has said so.
+    Merged,
     Certain,
     Possible,
 }
@@ -30,25 +33,54 @@ impl Store {
     ) -> Result<Person, StoreError> {
         let mut person = Person { numbers: numbers.into_iter().collect(), ..Person::default() };
         let mut pending = Vec::from_iter(person.numbers.iter().cloned());
-        let mut births = BTreeSet::new();
+        let (mut births, mut strangers) = (BTreeSet::new(), BTreeSet::new());
+        for number in &person.numbers {
+            strangers.extend(self.split_from(number)?);
+        }
         while let Some(number) = pending.pop() {
             let entries = self.entries(&number)?;
             births.extend(entries.iter().filter_map(|entry| entry.birth));
-            let mut matches = self.match_links(&number, &births)?;
+            let linked =
+                self.column_links(&number)?.into_iter().map(|other| (other, Match::Certain));
+            let renamed = self.renamed(&number)?.into_iter().map(|other| (other, Match::Possible));
+            let mut matches = Vec::from_iter(linked.chain(renamed));
+            matches.extend(self.match_links(&number, &births)?);
             for entry in &entries {
                 matches.extend(match_identity(entry, &self.with_same_identity(entry)?));
                 matches.extend(self.match_namesakes(entry)?);
             }
             for (other, found) in matches {
-                match found {
-                    Match::Certain if person.numbers.insert(other.clone()) => pending.push(other),
-                    Match::Certain => {}
-                    Match::Possible => _ = person.possible.insert(other),
+                if person.numbers.contains(&other) || strangers.contains(&other) {
+                    continue;
+                }
+                // Otherwise one refusal would spread from stranger to stranger.
+                let is_certain = match found {
+                    Match::Merged => true,
+                    Match::Certain => {
+                        !self.has_two_owners(&number)? && !self.has_two_owners(&other)?
+                    }
+                    Match::Possible => false,
+                };
+                if is_certain {
+                    strangers.extend(self.split_from(&other)?);
+                    person.numbers.insert(other.clone());
+                    pending.push(other);
+                } else {
+                    person.possible.insert(other);
                 }
             }
         }
         person.possible.retain(|number| !person.numbers.contains(number));
+        person.possible.retain(|number| !strangers.contains(number));
         Ok(person)
+    }
+
+    /// Whether two datasets give an id to different people.
+    fn has_two_owners(&self, id: &str) -> Result<bool, StoreError> {
+        let owners = self.demographics(id)?;
+        let mut pairs =
+            owners.values().flat_map(|one| owners.values().map(move |other| (one, other)));
+        Ok(pairs.any(|(one, other)| matches!(one.compare(other), Likeness::Strangers { .. })))
     }
 
     /// A merge holds whatever the records say. A further identifier must fit the birth date.
@@ -60,8 +92,13 @@ impl Store {
         let mut matches = Vec::new();
         for (other, is_merge) in self.linked_numbers(number)? {
             let mut theirs = self.entries(&other)?.into_iter().filter_map(|entry| entry.birth);
-            let fits = is_merge || births.is_empty() || theirs.all(|day| births.contains(&day));
-            matches.push((other, if fits { Match::Certain } else { Match::Possible }));
+            let fits = births.is_empty() || theirs.all(|day| births.contains(&day));
+            let found = match (is_merge, fits) {
+                (true, _) => Match::Merged,
+                (false, true) => Match::Certain,
+                (false, false) => Match::Possible,
+            };
+            matches.push((other, found));
         }
         Ok(matches)
     }

@@ -132,9 +132,9 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let has_criteria = selection.is_some_and(Selection::depends_on_values);
         // Under criteria, a wait would tell that a held patient meets them.
         if !selection.is_some_and(Selection::has_criteria) {
-            self.check_holds(grant, tip, &selected)?;
+            self.check_holds(dataset, grant, tip, &selected)?;
         }
-        let selected = self.unheld(grant, tip, selected)?;
+        let selected = self.unheld(dataset, grant, tip, selected)?;
         let release = ReleaseId::derive(request, dataset);
         let earlier = self.store.given(dataset.0, grant.request.organisation, release)?;
         self.check_columns(&draft, &earlier)?;
@@ -143,7 +143,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let size = blurred(selected.len() as u64, least, &seed);
         let least = u64::from(least);
         // INVARIANT: from here on, only `size` depends on who meets the criteria.
-        let mut members = self.unheld(grant, tip, &selected | &excluded)?;
+        let mut members = self.unheld(dataset, grant, tip, &selected | &excluded)?;
         if has_criteria {
             let order = key.prf(&["committee-sample", &id.to_string()]);
             members = sample(members, size.unwrap_or(0), &order);

@@ -139,7 +139,7 @@ pub fn preview_selection(
     if previews.is_empty() { Err(PreviewError::Datasets) } else { Ok(previews) }
 }
 
-/// Visits the patient of every record in the latest copies of the `owner`'s datasets. Returns
+/// Visits the ids of all patients in the latest copies of the `owner`'s datasets. Returns
 /// `false` if a dataset is not registered yet or cannot be read.
 ///
 /// # Errors
@@ -154,7 +154,7 @@ pub fn visit_patients(
     for (id, (settings, _)) in &custodian.datasets {
         let version = custodian.store.versions(settings.label)?.last().map_or(0, |last| last.0);
         let dataset = custodian.open_version(*id, version);
-        match dataset.and_then(|dataset| Ok(custodian.patients_of(*id, &dataset)?)) {
+        match dataset.and_then(|dataset| custodian.patients_of(*id, &dataset)) {
             Ok(patients) => patients.iter().flatten().flatten().for_each(|id| visit(id)),
             Err(JobError::Reason(_)) => return Ok(false),
             Err(JobError::Error(error)) => return Err(error),
@@ -280,7 +280,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let (request, source) = (NO_REQUEST, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;
-        self.check_holds(grant, tip, &members)?;
+        self.check_holds(id, grant, tip, &members)?;
         let (added, removed) = self.differences(request, 1, id, grant, &mut members)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));
         if patients < least {

@@ -107,7 +107,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let (dataset_version, source) = self.current(id)?;
         require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
         let all = RecordPatients::read(&source, &self.dataset(id)?.0.patient)?.distinct();
-        let mut members = self.consenting(&all, grant, tip)?;
+        let mut members = self.consenting(id, &all, grant, tip)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));
         *consenting = Some(patients);
         let everybody = all.into_iter().flatten().flatten();

@@ -15,7 +15,7 @@ use medveil_ledger::state::project::Deliveries;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::terms::OnWithdrawal;
-use medveil_ledger::{ObjectRef, Outcome, ReleaseId, Versioned};
+use medveil_ledger::{DatasetId, ObjectRef, Outcome, ReleaseId, Versioned};
 
 use super::withdrawn::History;
 use crate::custodian::Custodian;
@@ -58,6 +58,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let Some(posted) = self.undestroyed(id)? else { continue };
             let next = late.iter().find(|job| (job.id, job.version) == (id.0, posted.version + 1));
             let is_lost = known < posted.version;
+            if self.has_unnamed_deletions(id, posted.version)? {
+                self.destroy_if_long_untold(id, posted.version)?;
+                continue;
+            }
             if next.is_none() && !is_lost {
                 continue;
             }
@@ -83,6 +87,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
+    /// Whether a deletion is ordered and not attested, and a restore has lost whom it concerns.
+    fn has_unnamed_deletions(&self, id: ReleaseId, version: u64) -> Result<bool, CustodianError> {
+        let deliveries = latest::<Deliveries>(&self.ledger, &id)?;
+        Ok(deliveries.is_some_and(|found| !found.value.deletions.is_empty())
+            && self.lost_releases()?.contains(&id)
+            && History::new(&self.store.db, id).withdrawn(version)?.is_none())
+    }
+
     fn tell_leavers(
         &mut self,
         posted: &Versioned<Release>,
@@ -90,7 +102,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         next: &Job,
     ) -> Result<(), CustodianError> {
         let (id, version) = (ReleaseId(next.id), posted.version);
-        self.note_leavers((id, version), grant)?;
+        self.note_leavers(posted.value.dataset, (id, version), grant)?;
         let patients = History::new(&self.store.db, id).unordered_leavers(version)?;
         if patients == 0 {
             return Ok(());
@@ -118,6 +130,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Stores the patients of a version who are known to consent no longer.
     fn note_leavers(
         &mut self,
+        dataset: DatasetId,
         (id, version): (ReleaseId, u64),
         grant: &Grant,
     ) -> Result<(), CustodianError> {
@@ -130,12 +143,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
         let members = self.store.members(id, version)?;
         let rows = [Vec::from_iter(members.iter().cloned().map(Some))];
-        let leavers: BTreeSet<String> = match self.consenting(&rows, grant, self.ledger.tip()?) {
-            Ok(admitted) => &members - &admitted,
-            // The node is degraded, and the next turn tries again.
-            Err(JobError::Reason(_)) => return Ok(()),
-            Err(JobError::Error(error)) => return Err(error),
-        };
+        let leavers: BTreeSet<String> =
+            match self.consenting(dataset, &rows, grant, self.ledger.tip()?) {
+                Ok(admitted) => &members - &admitted,
+                // The node is degraded, and the next turn tries again.
+                Err(JobError::Reason(_)) => return Ok(()),
+                Err(JobError::Error(error)) => return Err(error),
+            };
         History::new(&self.store.db, id).add_leavers(version, &leavers)?;
         self.stops.examined.insert(id, now);
         Ok(())

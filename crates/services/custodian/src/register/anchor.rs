@@ -207,7 +207,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let hospital = self.ledger.organisation();
         let is_due = self.store.due_anchor(&self.ledger, hospital)?.is_some();
         self.recovery.lost_changes = self.store.lost_changes()?;
-        let must_suspend = self.recovery.lacks_decisions && !self.recovery.lost_changes.is_empty();
+        // An incomplete register rejects new refusals too, which then become holds.
+        let must_suspend = self.recovery.lacks_decisions
+            && self.store.holds()?.iter().any(|hold| !hold.is_from_review());
         if !is_due && !must_suspend {
             return Ok(());
         }
@@ -233,14 +235,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The batch that suspends all posted releases; `None` if one has done so since the loss.
+    /// The batch that suspends all posted releases; `None` if one has done so since the last anchor.
     ///
     /// An incomplete register can neither make a batch nor rebuild the releases since the backup.
     /// So this one repeats the root and the counts that the ledger has.
     fn suspension_without_register(&self) -> Result<Option<ConsentRecord>, LedgerError> {
         let (hospital, everything) = (self.ledger.organisation(), Purpose::NoRestriction);
         let coverage: Coverage = read(&self.ledger, &key::coverage(&hospital, everything))?;
-        if self.recovery.lost_changes.iter().all(|lost| lost.height < coverage.denied_at) {
+        let anchor = latest::<TrailEntry>(&self.ledger, &anchor_log(&self.ledger, hospital))?;
+        if anchor.is_none_or(|anchor| anchor.height < coverage.denied_at) {
             return Ok(None);
         }
         let Some(posted) = self.posted_register()? else { return Ok(None) };

@@ -1,9 +1,11 @@
-//! The register's SQLite file. Decisions are only ever added, so every past batch can be read.
+//! The register's SQLite file. A retracted decision is kept apart, so every past batch can be read.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use medveil_errors::message;
 use medveil_ledger::action::ConsentRecord;
+use medveil_ledger::vocabulary::Effect;
 use medveil_ledger::{Canonical, Digest};
 use medveil_protocol::register::RecordedDecision;
 use medveil_protocol::register::tree::{self, RegisterLeaf, Tree};
@@ -27,6 +29,20 @@ const TABLES: &str = "
     CREATE TABLE batch (number INTEGER PRIMARY KEY, action BLOB NOT NULL);
 ";
 
+/// These tables are added to older files, whose readers ignore them.
+const LATER_TABLES: &str = "
+    -- The decisions that the custodian has copied from a form under the id `source`.
+    CREATE TABLE IF NOT EXISTS copied (
+        patient TEXT NOT NULL, body BLOB NOT NULL, source TEXT NOT NULL, PRIMARY KEY (patient, body)
+    ) WITHOUT ROWID;
+    CREATE INDEX IF NOT EXISTS copied_source ON copied (source);
+    -- Rows of `decision` that are not in the register from the batch `until` on.
+    CREATE TABLE IF NOT EXISTS retracted (
+        key BLOB NOT NULL, body BLOB NOT NULL, patient TEXT NOT NULL, batch INTEGER NOT NULL,
+        until INTEGER NOT NULL, source TEXT, PRIMARY KEY (key, body, until)
+    ) WITHOUT ROWID;
+";
+
 pub(super) struct Database {
     pub(super) sql: Connection,
     secret: Zeroizing<[u8; 32]>,
@@ -38,6 +54,32 @@ pub(super) struct Person {
     pub(super) id: String,
     pub(super) decisions: Vec<RecordedDecision>,
     pub(super) batches: Vec<u64>,
+}
+
+/// A decision that stands under another id than that on its form.
+pub(super) struct CopiedDecision {
+    pub(super) patient: String,
+    pub(super) decision: RecordedDecision,
+    pub(super) source: String,
+}
+
+/// The ids on the recorded consents and on the recorded refusals, in a custodian's folder.
+pub(crate) fn deciders(
+    folder: &Path,
+) -> Result<(BTreeSet<String>, BTreeSet<String>), RegisterError> {
+    let (mut consenting, mut refusing) = (BTreeSet::new(), BTreeSet::new());
+    if let Some(database) = Database::open(folder)? {
+        let sql = "SELECT patient, body FROM decision EXCEPT SELECT patient, body FROM copied";
+        let mut statement = database.sql.prepare(sql)?;
+        let mut rows = statement.query([])?;
+        while let Some(row) = rows.next()? {
+            match decode::<RecordedDecision>(row, 1)?.kind.effect() {
+                Effect::Permit => consenting.insert(row.get(0)?),
+                Effect::Deny => refusing.insert(row.get(0)?),
+            };
+        }
+    }
+    Ok((consenting, refusing))
 }
 
 impl Database {
@@ -69,6 +111,7 @@ impl Database {
                 message!("consent.format", "unknown register format", "未知的登记簿格式"),
             ));
         }
+        sql.execute_batch(LATER_TABLES)?;
         let secret =
             Zeroizing::new(sql.query_row("SELECT bytes FROM secret", [], |row| row.get(0))?);
         Ok(Self { sql, secret })
@@ -98,7 +141,9 @@ impl Database {
         last[..2].copy_from_slice(&bucket.to_be_bytes());
         let mut statement = self.sql.prepare_cached(
             "SELECT key, body, patient, batch FROM decision
-             WHERE key BETWEEN ?1 AND ?2 AND batch <= ?3 ORDER BY key, body",
+             WHERE key BETWEEN ?1 AND ?2 AND batch <= ?3
+             UNION ALL SELECT key, body, patient, batch FROM retracted
+             WHERE key BETWEEN ?1 AND ?2 AND batch <= ?3 AND until > ?3 ORDER BY key, body",
         )?;
         let mut rows = statement.query(params![&last[..2], last, integer(batch)])?;
         let mut people: Vec<Person> = Vec::new();
@@ -147,6 +192,46 @@ impl Database {
         Ok(people.find(|person| person.key == key).map(|own| own.decisions).unwrap_or_default())
     }
 
+    /// Those of a patient's [decisions](Self::decisions) that are no copies.
+    pub(super) fn forms(&self, id: &str, batch: u64) -> rusqlite::Result<Vec<RecordedDecision>> {
+        let (mut forms, copies) = (self.decisions(id, batch)?, self.copies(id)?);
+        forms.retain(|form| copies.iter().all(|copy| copy.decision != *form));
+        Ok(forms)
+    }
+
+    /// The decisions that were copied to a patient.
+    pub(super) fn copies(&self, id: &str) -> rusqlite::Result<Vec<CopiedDecision>> {
+        self.select_copies("WHERE patient = ?1", [id])
+    }
+
+    /// The decisions that were copied from the forms under an id.
+    pub(super) fn copies_from(&self, id: &str) -> rusqlite::Result<Vec<CopiedDecision>> {
+        self.select_copies("WHERE source = ?1", [id])
+    }
+
+    pub(super) fn copied_consents(&self) -> rusqlite::Result<Vec<CopiedDecision>> {
+        let mut copies = self.select_copies("", [])?;
+        copies.retain(|copy| copy.decision.kind.effect() == Effect::Permit);
+        Ok(copies)
+    }
+
+    fn select_copies(
+        &self,
+        filter: &str,
+        values: impl rusqlite::Params,
+    ) -> rusqlite::Result<Vec<CopiedDecision>> {
+        let sql = format!("SELECT patient, body, source FROM copied {filter}");
+        let mut statement = self.sql.prepare_cached(&sql)?;
+        let rows = statement.query_map(values, |row| {
+            Ok(CopiedDecision {
+                patient: row.get(0)?,
+                decision: decode(row, 1)?,
+                source: row.get(2)?,
+            })
+        })?;
+        rows.collect()
+    }
+
     pub(super) fn leaves(&self, people: &[Person]) -> Vec<RegisterLeaf> {
         let leaf = |person: &Person| {
             RegisterLeaf::new(person.key, self.blind(person.key), &person.id, &person.decisions)
@@ -166,6 +251,11 @@ impl Database {
             Ok((bucket, tree::bucket_hash(&self.leaves(&self.bucket(bucket, batch)?))))
         })?;
         hashes.collect()
+    }
+
+    /// The buckets that have ever had a patient.
+    pub(super) fn bucket_numbers(&self) -> rusqlite::Result<BTreeSet<u16>> {
+        self.sql.prepare("SELECT number FROM bucket")?.query_map([], |row| row.get(0))?.collect()
     }
 
     pub(super) fn root(&self, batch: u64) -> rusqlite::Result<Digest> {

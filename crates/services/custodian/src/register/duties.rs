@@ -16,7 +16,7 @@ use crate::error::{CustodianError, JobError};
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, LedgerError, latest};
 use crate::reason::Reason;
-use crate::store::StoreError;
+use crate::store::{Store, StoreError, Tie};
 use crate::vault::Vault;
 
 /// The number of blocks before a refused batch is posted again.
@@ -95,10 +95,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         .map_err(hold)?;
         Ok(forms)
     }
+}
 
-    /// The ids, in normal form, of the patients who have a handle.
+impl Store {
+    /// The ids, in normal form, for which the signed consents of a handle count.
     pub(crate) fn tied_patients(&self) -> Result<HashSet<String>, StoreError> {
-        Ok(self.store.ties()?.iter().map(|tie| identity(&tie.patient).into_owned()).collect())
+        Ok(self.admitting_ties()?.iter().map(|tie| identity(&tie.patient).into_owned()).collect())
+    }
+
+    /// All ties. A patient without one has that of an id in their declared columns.
+    pub(crate) fn admitting_ties(&self) -> Result<Vec<Tie>, StoreError> {
+        let (mut ties, mut linked) = (self.ties()?, Vec::new());
+        let mut tied: HashSet<String> =
+            ties.iter().map(|tie| identity(&tie.patient).into()).collect();
+        for tie in &ties {
+            for patient in self.heirs(&tie.patient)? {
+                if tied.insert(patient.clone()) {
+                    linked.push(Tie { patient, ..tie.clone() });
+                }
+            }
+        }
+        ties.append(&mut linked);
+        Ok(ties)
+    }
+
+    /// The one of [`Self::admitting_ties`] that a patient has.
+    pub(crate) fn admitting_tie(&self, patient: &str) -> Result<Option<Tie>, StoreError> {
+        for id in std::iter::once(patient.to_owned()).chain(self.declared_ids(patient)?) {
+            if let Some((tie, _)) = self.tie(&id)?
+                && (id == patient || self.heirs(&id)?.iter().any(|heir| heir == patient))
+            {
+                return Ok(Some(tie));
+            }
+        }
+        Ok(None)
     }
 }
 

@@ -46,7 +46,7 @@ pub struct Hold {
     pub row: Option<usize>,
     /// The field that is at fault, or the sheet or column that was skipped.
     pub field: Option<String>,
-    /// The words in a skipped part that may be ids.
+    /// The words in a skipped part that may be ids, or the ids that two datasets share.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub possible_ids: BTreeSet<String>,
     /// The id under which the refusal was given, if `patient` may be the same person.
@@ -55,6 +55,9 @@ pub struct Hold {
     /// The changes that a restore has lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost_changes: Vec<LostChange>,
+    /// The labels of the datasets whose numbers are in doubt.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub datasets: Vec<String>,
 }
 
 /// The reason for a [`Hold`].
@@ -82,6 +85,12 @@ pub enum HoldCause {
     PossibleDuplicate,
     /// The database is older than the ledger, and lacks holds or decisions about them.
     LostChanges,
+    /// Two datasets share numbers, and nothing shows that they mean the same people.
+    SharedNumbers,
+    /// The records under one id disagree in name, birth date or identity number.
+    ConflictingRecords,
+    /// Some refusers may be in a dataset, and nothing there can be compared with them.
+    UnsearchableDataset,
 }
 
 impl Hold {
@@ -100,12 +109,24 @@ impl Hold {
             possible_ids: BTreeSet::new(),
             refuser: None,
             lost_changes: Vec::new(),
+            datasets: Vec::new(),
         }
     }
 
     /// Whether the custodian's review raises and ends it, and not an import.
     pub fn is_from_review(&self) -> bool {
-        matches!(self.cause, HoldCause::UnknownPatient | HoldCause::PossibleDuplicate)
+        use HoldCause::{
+            ConflictingRecords, PossibleDuplicate, SharedNumbers, UnknownPatient,
+            UnsearchableDataset,
+        };
+        matches!(
+            self.cause,
+            UnknownPatient
+                | PossibleDuplicate
+                | SharedNumbers
+                | ConflictingRecords
+                | UnsearchableDataset
+        )
     }
 
     /// Whether it has this id in any spelling, as its patient or in a skipped part.
@@ -115,11 +136,8 @@ impl Hold {
 
     /// Whether a dismissal lasts. A failed import must hold releases each time that it fails.
     fn stays_dismissed(&self) -> bool {
-        use HoldCause::{PossibleDuplicate, SkippedPart, SkippedRow, UnknownPatient, UnknownStudy};
-        matches!(
-            self.cause,
-            UnknownPatient | UnknownStudy | SkippedRow | SkippedPart | PossibleDuplicate
-        )
+        use HoldCause::{SkippedPart, SkippedRow, UnknownStudy};
+        self.is_from_review() || matches!(self.cause, UnknownStudy | SkippedRow | SkippedPart)
     }
 }
 
@@ -137,7 +155,8 @@ impl Store {
     pub(crate) fn strangers(&self) -> Result<BTreeSet<[String; 2]>, StoreError> {
         let dismissed = self.select_holds(true)?.into_iter();
         let pairs = dismissed.filter_map(|hold| hold.patient.zip(hold.refuser));
-        Ok(pairs.flat_map(|(one, other)| [[one.clone(), other.clone()], [other, one]]).collect())
+        let pairs = pairs.flat_map(|(one, other)| [[one.clone(), other.clone()], [other, one]]);
+        Ok(pairs.chain(self.splits()?).collect())
     }
 
     /// Confirms that a possible duplicate is the person who refused. The custodian then applies the
@@ -187,6 +206,17 @@ impl Store {
     #[doc(hidden)]
     pub fn assign_refusals(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
         self.change_holds(|_| self.add_spelling(typed, patient))
+    }
+
+    /// Whether a dataset has or had an id, or a steward has assigned its refusals.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn knows_id(&self, id: &str) -> Result<bool, StoreError> {
+        Ok(self.has_had_records(id)?
+            || !self.column_links(id)?.is_empty()
+            || !self.assigned(id)?.is_empty())
     }
 
     /// Marks a consent as an addition to the patient's broader ones. Call it before recording it.
@@ -247,7 +277,7 @@ impl Store {
     }
 
     /// The ids of the holds that stay dismissed.
-    pub(super) fn dismissed_holds(&self) -> Result<HashSet<String>, StoreError> {
+    pub(crate) fn dismissed_holds(&self) -> Result<HashSet<String>, StoreError> {
         let mut statement = self.db.prepare("SELECT id FROM hold WHERE dismissed")?;
         Ok(statement.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?)
     }
@@ -267,7 +297,7 @@ impl Store {
     }
 
     /// The patients for whom the refusals under another id count.
-    pub(super) fn assigned(&self, typed: &str) -> Result<BTreeSet<String>, StoreError> {
+    pub(crate) fn assigned(&self, typed: &str) -> Result<BTreeSet<String>, StoreError> {
         let mut query = self.db.prepare_cached("SELECT patient FROM spelling WHERE typed = ?1")?;
         Ok(query.query_map([typed], |row| row.get(0))?.collect::<Result<_, _>>()?)
     }
@@ -312,7 +342,7 @@ impl Store {
     }
 
     /// Stores a steward's decision, with its anchor.
-    fn change_holds(
+    pub(crate) fn change_holds(
         &self,
         change: impl FnOnce(&rusqlite::Connection) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {

@@ -16,6 +16,7 @@ use super::{
     Batch, Defaults, Fields, Hold, HoldCause, Origin, Recorder, RegisterError, Row, SkippedPart,
     Spellings, Summary, read_file,
 };
+use crate::persons::Issuer;
 use crate::store::Store;
 
 /// The index of a file in an import, and the number of a row in it. Row 0 is the whole file.
@@ -70,6 +71,8 @@ pub struct Import<'a> {
     names: &'a Names,
     /// Whether narrower consents add to the patients' broader ones instead of replacing them.
     pub keeps_broader: bool,
+    /// The issuer of the numbers in the rows.
+    pub issuer: Issuer,
     files: Vec<Option<String>>,
     pages: Pages,
     rows: Vec<ValidRow>,
@@ -121,6 +124,7 @@ impl<'a> Import<'a> {
             defaults,
             names,
             keeps_broader: false,
+            issuer: Issuer::default(),
             files: Vec::new(),
             pages: Pages::default(),
             rows: Vec::new(),
@@ -252,7 +256,7 @@ impl<'a> Import<'a> {
             let hold = Hold {
                 file: Some(file),
                 field: sheet.map(str::to_owned),
-                possible_ids: std::mem::take(&mut part.ids),
+                possible_ids: part.ids.iter().map(|id| loose(&self.id(id)).into_owned()).collect(),
                 ..Hold::new(HoldCause::SkippedPart, None, &subject)
             };
             part.is_suspect &= !dismissed.contains(&hold.id);
@@ -263,6 +267,15 @@ impl<'a> Import<'a> {
         parts.retain(|(_, hold)| !self.reads_sheet_of(hold));
         self.parts = parts;
         Ok(())
+    }
+
+    /// The id of a number in a row, which may name its issuer itself. It is empty if the number is.
+    fn id(&self, number: &str) -> String {
+        let number = identity(number);
+        if number.is_empty() || self.issuer.number(&number).is_some() {
+            return number.into_owned();
+        }
+        self.issuer.id(&number).into_owned()
     }
 
     fn paths(&self) -> impl Iterator<Item = &Path> {
@@ -281,7 +294,12 @@ impl<'a> Import<'a> {
     }
 
     fn add(&mut self, file: usize, origin: Origin<'_>, row: Row) -> Result<(), RegisterError> {
-        let place = (file, origin.number);
+        let (place, patient) = ((file, origin.number), self.id(origin.patient));
+        let origin = Origin { patient: &patient, ..origin };
+        let row = match row {
+            Row::Valid(number, decision) => Row::Valid(self.id(&number), decision),
+            invalid => invalid,
+        };
         let date = origin.date_ms.map(|date_ms| date_ms.to_string()).unwrap_or_default();
         if origin.limits_collection && matches!(row, Row::Valid(..)) {
             self.note(Issue::CollectionLimits, place);
@@ -310,7 +328,7 @@ impl<'a> Import<'a> {
         }
         // A row without a patient is held as unreadable.
         for (patient, note) in origin.possible_refusals.iter().filter(|(id, _)| !id.is_empty()) {
-            let (patient, subject) = (identity(patient), format!("{}:{}", note.column, note.text));
+            let (patient, subject) = (self.id(patient), format!("{}:{}", note.column, note.text));
             let hold =
                 self.hold(HoldCause::SkippedPart, place, &patient, Some(note.column), &subject);
             let consent = match row {

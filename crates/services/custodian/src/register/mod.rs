@@ -13,6 +13,7 @@
 //! cannot match to a patient, becomes a hold, which stops the releases that it may concern.
 
 mod anchor;
+mod copies;
 mod database;
 mod duties;
 mod fhir;
@@ -20,8 +21,10 @@ mod holds;
 mod import;
 mod narrowing;
 mod notes;
+mod number_holds;
 mod openings;
 mod pages;
+mod reach;
 mod recorder;
 mod refusers;
 mod review;
@@ -36,6 +39,7 @@ use std::path::Path;
 #[doc(hidden)]
 pub use anchor::LostChange;
 pub(crate) use anchor::TABLES as ANCHOR_TABLES;
+pub(crate) use database::deciders;
 pub(crate) use holds::TABLES;
 #[doc(hidden)]
 pub use holds::{Hold, HoldCause};
@@ -44,6 +48,7 @@ pub use import::{Findings, Import, Issue, Issues, Names};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_run::DatasetError;
 use medveil_table::Job;
+pub(crate) use number_holds::shared_numbers_hold;
 pub(crate) use openings::OpenedRegister;
 use pages::Pages;
 pub use recorder::{Batch, Recorder, Summary};
@@ -54,6 +59,7 @@ pub use row::{Defaults, Fields, Row};
 pub use skipped::SkippedPart;
 #[doc(hidden)]
 pub use spelling::Spellings;
+pub(crate) use spelling::loose;
 pub use table::patient_ids;
 pub use view::{View, patient_with_handle};
 

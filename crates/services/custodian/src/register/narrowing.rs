@@ -14,17 +14,18 @@ use crate::ledger::{Ledger, latest};
 use crate::vault::Vault;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// The decisions that end such consents, each with the number under which it belongs.
+    /// The decisions that end such consents, each with the number under which it belongs, and
+    /// that of the narrower form.
     pub(super) fn narrow_across_numbers(
         &self,
         id: String,
         database: &Database,
         batch: u64,
-    ) -> Result<Vec<(String, RecordedDecision)>, RegisterError> {
+    ) -> Result<Vec<(String, RecordedDecision, String)>, RegisterError> {
         let numbers = Vec::from_iter(self.store.person([id])?.numbers);
         let (mut forms, mut owners) = (Vec::new(), Vec::new());
         for (owner, number) in (0..).zip(&numbers) {
-            forms.extend(database.decisions(number, batch)?);
+            forms.extend(database.forms(number, batch)?);
             owners.resize(forms.len(), owner);
         }
         let owner = |form: usize| &numbers[owners[form] as usize];
@@ -47,7 +48,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             if owner(later) != number && !self.store.keeps_broader(owner(later), &forms[later])? {
                 let mut earlier = forms[later].clone();
                 earlier.provision = provision;
-                endings.push((number.clone(), forms[later].supersede(&earlier)));
+                endings.push((
+                    number.clone(),
+                    forms[later].supersede(&earlier),
+                    owner(later).clone(),
+                ));
             }
         }
         Ok(endings)

@@ -15,6 +15,7 @@ use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, at, version};
+use crate::persons::Issuer;
 use crate::vault::Vault;
 
 /// Entries by patient and batch, each with its index key. The release's own batch has all opened
@@ -36,12 +37,13 @@ impl OpenedRegister {
     /// All decisions of a patient after a batch; `None` without a valid proof.
     pub(crate) fn proven(
         &self,
-        patient: &str,
+        (issuer, patient): (Issuer, &str),
         posted: &Versioned<Register>,
     ) -> Option<&[RecordedDecision]> {
         let (index_key, entry) = self.0.get(&(patient.to_owned(), posted.version))?;
-        let is_valid = entry.patient == patient
-            && entry.key == tree::key(*index_key, patient)
+        let id = issuer.id(patient);
+        let is_valid = entry.patient == id
+            && entry.key == tree::key(*index_key, &id)
             && entry.root(tree::index_digest(*index_key)) == Some(posted.value.root);
         is_valid.then_some(&entry.decisions)
     }
@@ -55,7 +57,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         id: ReleaseId,
         posted: &Versioned<Release>,
         challenged_at: u64,
-        patients: &BTreeSet<&str>,
+        (issuer, patients): (Issuer, &BTreeSet<&str>),
     ) -> Result<OpenedRegister, JobError> {
         let mut opened = OpenedRegister::default();
         let mode = self.grant_of(posted)?.map(|grant| grant.terms.consent);
@@ -83,7 +85,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(error) => return Err(hold(error).into()),
             };
             for patient in patients {
-                let (entry, _) = view.entry(patient).map_err(hold)?;
+                let (entry, _) = view.entry(&issuer.id(patient)).map_err(hold)?;
                 if present.get(patient) == Some(&entry.decisions) {
                     continue;
                 }

@@ -106,7 +106,18 @@ impl<'a> Recorder<'a> {
         let Some(pending) = self.pending()? else { return Ok(()) };
         let kept = self.database.last_batch(pending.batch - 1)?.map_or(0, |last| last.batch);
         let write = self.database.sql.unchecked_transaction()?;
-        write.execute("DELETE FROM decision WHERE batch > ?1", [integer(kept)])?;
+        for sql in [
+            "DELETE FROM copied
+             WHERE (patient, body) IN (SELECT patient, body FROM decision WHERE batch > ?1)",
+            "DELETE FROM decision WHERE batch > ?1",
+            "DELETE FROM retracted WHERE batch > ?1",
+            "REPLACE INTO decision SELECT key, body, patient, batch FROM retracted WHERE until > ?1",
+            "REPLACE INTO copied
+             SELECT patient, body, source FROM retracted WHERE until > ?1 AND source NOT NULL",
+            "DELETE FROM retracted WHERE until > ?1",
+        ] {
+            write.execute(sql, [integer(kept)])?;
+        }
         write.execute("DELETE FROM batch WHERE number > ?1", [integer(kept)])?;
         let changed: Vec<u16> = write
             .prepare("SELECT number FROM bucket WHERE batch > ?1")?
@@ -196,6 +207,94 @@ impl Batch<'_> {
         patient: &str,
         decision: &RecordedDecision,
     ) -> Result<bool, RegisterError> {
+        let is_new = self.insert_row(patient, decision)?;
+        if !is_new {
+            // The patient has signed what was only a copy, so no split takes it back.
+            self.forget_source(patient, decision)?;
+        }
+        Ok(is_new)
+    }
+
+    /// Adds a decision that follows from a form under the id `source`, unless the register has it.
+    pub(super) fn add_copy(
+        &mut self,
+        patient: &str,
+        decision: &RecordedDecision,
+        source: &str,
+    ) -> Result<(), RegisterError> {
+        if self.insert_row(patient, decision)? {
+            let mut note =
+                self.transaction.prepare_cached("REPLACE INTO copied VALUES (?1, ?2, ?3)")?;
+            note.execute(params![patient, decision.encode(), source])?;
+        }
+        Ok(())
+    }
+
+    /// Takes back a copy, unless the patient has signed the same meanwhile.
+    pub(super) fn retract_copy(
+        &mut self,
+        patient: &str,
+        decision: &RecordedDecision,
+    ) -> Result<(), RegisterError> {
+        if self.recorder.database.copies(patient)?.iter().any(|copy| copy.decision == *decision) {
+            self.retract(patient, decision)?;
+        }
+        Ok(())
+    }
+
+    /// Takes back the consents that were recorded under the wrong id, with their copies. Returns
+    /// their number. Refusals are never taken back.
+    ///
+    /// # Errors
+    /// [`RegisterError`] if the database cannot be written.
+    #[doc(hidden)]
+    pub fn retract_consents(&mut self, patient: &str) -> Result<usize, RegisterError> {
+        let database = &self.recorder.database;
+        let mut consents = database.forms(patient, u64::MAX)?;
+        consents.retain(|form| form.kind.effect() == Effect::Permit);
+        for copy in database.copies_from(patient)? {
+            if consents.contains(&copy.decision) {
+                self.retract(&copy.patient, &copy.decision)?;
+            }
+        }
+        consents.iter().try_for_each(|consent| self.retract(patient, consent))?;
+        Ok(consents.len())
+    }
+
+    fn retract(&mut self, patient: &str, decision: &RecordedDecision) -> Result<(), RegisterError> {
+        let (key, body) = (tree::key(self.index_key, patient), decision.encode());
+        let sql = "REPLACE INTO retracted
+                   SELECT key, body, patient, batch, ?3, source
+                   FROM decision LEFT JOIN copied USING (patient, body) WHERE key = ?1 AND body = ?2";
+        self.transaction.execute(sql, params![key.0, body, integer(self.action.batch)])?;
+        let sql = "DELETE FROM decision WHERE key = ?1 AND body = ?2";
+        self.transaction.execute(sql, params![key.0, body])?;
+        self.forget_source(patient, decision)?;
+        self.buckets.insert(tree::bucket_number(key));
+        if decision.provision.effect == Effect::Permit {
+            for purpose in decision.provision.purposes.iter().copied() {
+                self.action
+                    .permits
+                    .entry(purpose)
+                    .and_modify(|count| *count = count.saturating_sub(1));
+                // Releases may rest on it.
+                self.suspend(purpose);
+            }
+        }
+        Ok(())
+    }
+
+    fn forget_source(&self, patient: &str, decision: &RecordedDecision) -> rusqlite::Result<()> {
+        let sql = "DELETE FROM copied WHERE patient = ?1 AND body = ?2";
+        self.transaction.prepare_cached(sql)?.execute(params![patient, decision.encode()])?;
+        Ok(())
+    }
+
+    fn insert_row(
+        &mut self,
+        patient: &str,
+        decision: &RecordedDecision,
+    ) -> Result<bool, RegisterError> {
         let key = tree::key(self.index_key, patient);
         let added = self
             .transaction
@@ -237,7 +336,7 @@ impl Batch<'_> {
         let ahead = posted
             .filter(|posted| (posted.version, posted.value.root) != (summary.batch, action.root));
         // A new root must not hide damage to earlier decisions.
-        let suspects = if accept_loss { (0..=u16::MAX).collect() } else { buckets.clone() };
+        let suspects = if accept_loss { database.bucket_numbers()? } else { buckets.clone() };
         action.after_loss = summary.batch > 0 && database.root(summary.batch)? != action.root;
         for bucket in suspects {
             if !database.is_intact(bucket, summary.batch)? {
@@ -249,6 +348,7 @@ impl Batch<'_> {
             return Err(RegisterError::Incomplete { batch: summary.batch });
         }
         if buckets.is_empty() && action.denied.is_empty() && !action.after_loss && ahead.is_none() {
+            transaction.commit()?;
             return Ok(summary);
         }
         for bucket in buckets {

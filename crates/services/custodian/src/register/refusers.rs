@@ -65,6 +65,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<BTreeSet<String>, CustodianError> {
         let mut ids = self.store.assigned(typed)?;
         ids.extend(spellings.patient(typed).into_iter().map(str::to_owned));
+        for stranger in self.store.split_from(typed)? {
+            ids.remove(&stranger);
+        }
         Ok(ids)
     }
 

@@ -2,8 +2,9 @@
 //!
 //! Auditors and proofs match ids exactly, and know only the decisions of the register. So the
 //! review writes its conclusions there, in a batch of its own: a copy of each refusal under every
-//! id of its person, and the end of each consent that a narrower form has replaced.
+//! id of its person, a copy of each consent where a declared column has its id, and the end of each consent that a narrower form has replaced.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use medveil_deid_core::cell::identity;
@@ -12,10 +13,13 @@ use medveil_ledger::state::key;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::{Effect, Provision, Purpose};
-use medveil_ledger::{Canonical as _, ReleaseId};
-use medveil_protocol::register::{RecordedDecision, narrowings};
+use medveil_ledger::{Canonical as _, DatasetId, ReleaseId};
+use medveil_protocol::register::narrowings;
 
+use super::copies::{Amendments, Splits};
 use super::database::{Database, Person};
+use super::number_holds::Unsearchable;
+use super::reach::Reach;
 use super::refusers::{Refuser, Refusers};
 use super::{Batch, Hold, HoldCause, Recorder, RegisterError, Spellings};
 use crate::custodian::Custodian;
@@ -24,6 +28,7 @@ use crate::error::{CustodianError, JobError};
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, LedgerError, Prefetched, Reader as _, Tip};
+use crate::persons::{Comparison, Declaration, DeclaredLinks, Gap};
 use crate::reason::Reason;
 use crate::recovery::has_denial;
 use crate::store::Tie;
@@ -42,8 +47,11 @@ pub(crate) struct Review {
     has_gaps: bool,
     /// The numbers whose person may have another.
     duplicates: HashSet<String>,
-    /// The decisions that the register still lacks.
-    additions: Vec<(String, RecordedDecision)>,
+    /// The links of declared columns for which consents were copied; `None` before the first time.
+    links: Option<DeclaredLinks>,
+    /// The comparison of the datasets, with the state for which it was made.
+    comparison: Option<(IndexState, Comparison)>,
+    amendments: Amendments,
     holds: Vec<Reach>,
     /// Whether one of `holds` concerns each posted version of a release.
     held: HashMap<(ReleaseId, u64), bool>,
@@ -64,17 +72,16 @@ pub(crate) struct Review {
 struct Inputs {
     /// The height of the hospital's last denial or withdrawal.
     refused_at: u64,
-    dataset_versions: Vec<Option<u64>>,
-    hold_revision: u64,
+    index: IndexState,
     unlinked_denials: usize,
 }
 
-/// The releases that a hold stops.
-struct Reach {
-    /// Those with one of these patients. Empty if it may be about anybody.
-    patients: BTreeSet<String>,
-    /// Those for a use that one of these denies. Empty if it may deny any.
-    refusals: Vec<Provision>,
+/// Everything on which the comparison of the datasets depends.
+#[derive(Clone, PartialEq, Eq)]
+struct IndexState {
+    /// The latest version and the declaration of each dataset.
+    datasets: Vec<(Option<u64>, Option<Declaration>)>,
+    hold_revision: u64,
 }
 
 /// The refusals that a steward must look at. An empty list may deny any use.
@@ -84,6 +91,7 @@ struct Unresolved {
     unknown: BTreeMap<String, Vec<Provision>>,
     /// By the number that may be a refuser's, and the refuser's id.
     duplicates: BTreeMap<[String; 2], Vec<Provision>>,
+    unsearchable: Unsearchable,
 }
 
 /// A handle that has denied or withdrawn something.
@@ -96,27 +104,33 @@ struct SignedRefusal<'a> {
     refusals: Vec<Provision>,
 }
 
-impl Reach {
-    fn may_deny(&self, rule: &Eligibility<'_>) -> bool {
-        self.refusals.is_empty() || self.refusals.iter().any(|refusal| rule.is_denied_by(refusal))
+impl Unresolved {
+    fn add_gap(&mut self, gap: &Gap<'_>, refuser: &str, refusals: &[Provision]) {
+        let refuser = gap.lies_with_refuser.then(|| refuser.to_owned());
+        add_refusals(self.unsearchable.entry((gap.label.to_owned(), refuser)), refusals);
+    }
+
+    fn add_duplicate(&mut self, number: &str, refuser: &str, refusals: &[Provision]) {
+        add_refusals(self.duplicates.entry([number.to_owned(), refuser.to_owned()]), refusals);
     }
 }
 
-impl Unresolved {
-    fn add_duplicate(&mut self, number: &str, refuser: &str, refusals: &[Provision]) {
-        (self.duplicates.entry([number.to_owned(), refuser.to_owned()]))
-            .and_modify(|known| match known.is_empty() || refusals.is_empty() {
-                true => known.clear(),
-                false => known.extend_from_slice(refusals),
-            })
-            .or_insert_with(|| refusals.to_vec());
-    }
+/// Adds refusals to a list. An empty one may deny any use, and so absorbs the other.
+fn add_refusals<K: Ord>(list: Entry<'_, K, Vec<Provision>>, refusals: &[Provision]) {
+    list.and_modify(|known| {
+        if known.is_empty() || refusals.is_empty() {
+            known.clear();
+        } else if !refusals.iter().all(|refusal| known.contains(refusal)) {
+            known.extend_from_slice(refusals);
+        }
+    })
+    .or_insert_with(|| refusals.to_vec());
 }
 
 impl Review {
     /// Has the next review match all ids again.
     pub(crate) fn invalidate(&mut self) {
-        self.matched = None;
+        (self.matched, self.comparison) = (None, None);
     }
 
     /// The number of holds.
@@ -168,6 +182,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Fails if an unresolved refusal may forbid the use of one of these patients' data.
     pub(crate) fn check_holds(
         &self,
+        dataset: DatasetId,
         grant: &Grant,
         tip: Tip,
         members: &BTreeSet<String>,
@@ -183,8 +198,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if !self.store.lost_changes()?.is_empty() {
             return held("custodian.unresolved_refusals");
         }
-        let awaits_batch = self.review.additions.iter().any(|(id, _)| members.contains(id));
-        if awaits_batch || self.is_stopped(grant, tip, members, true) {
+        let issuer = self.store.issuer(dataset)?;
+        let mut pending = self.review.amendments.patients().filter_map(|id| issuer.number(id));
+        let awaits_batch = pending.any(|number| members.contains(number));
+        if awaits_batch || self.is_stopped((dataset, members), grant, tip, true)? {
             return held("custodian.unresolved_refusals");
         }
         Ok(())
@@ -194,17 +211,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// be about anybody: otherwise the failure would tell whether a held patient is among them.
     pub(crate) fn unheld(
         &self,
+        dataset: DatasetId,
         grant: &Grant,
         tip: Tip,
         mut members: BTreeSet<String>,
     ) -> Result<BTreeSet<String>, JobError> {
-        self.check_holds(grant, tip, &BTreeSet::new())?;
+        self.check_holds(dataset, grant, tip, &BTreeSet::new())?;
         if !matches!(grant.terms.consent, ConsentMode::Waiver { .. }) {
             let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
-            let holds = self.review.holds.iter().filter(|hold| hold.may_deny(&rule));
-            let pending = self.review.additions.iter().map(|(id, _)| id);
-            for id in holds.flat_map(|hold| &hold.patients).chain(pending) {
-                members.remove(id);
+            let holds = self.review.holds.iter().filter(|hold| hold.may_deny(dataset, &rule));
+            let held =
+                holds.flat_map(|hold| &hold.patients).chain(self.review.amendments.patients());
+            let issuer = self.store.issuer(dataset)?;
+            for number in held.filter_map(|id| issuer.number(id)) {
+                members.remove(number);
             }
         }
         Ok(members)
@@ -214,6 +234,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// suspended, only ended, so a hold must name them.
     pub(crate) fn holds_posted(
         &mut self,
+        dataset: DatasetId,
         (release, version): (ReleaseId, u64),
         grant: &Grant,
     ) -> Result<bool, CustodianError> {
@@ -226,7 +247,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let (members, tip) = (self.store.members(release, version)?, self.ledger.tip()?);
         let is_cohort = grant.request.ask.subject == Subject::Cohort;
-        let is_held = self.is_stopped(grant, tip, &members, is_cohort);
+        let is_held = self.is_stopped((dataset, &members), grant, tip, is_cohort)?;
         self.review.held.insert((release, version), is_held);
         Ok(is_held)
     }
@@ -252,46 +273,60 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// `by_anybody` tells whether holds count whose patient is unknown.
     fn is_stopped(
         &self,
+        (dataset, members): (DatasetId, &BTreeSet<String>),
         grant: &Grant,
         tip: Tip,
-        members: &BTreeSet<String>,
         by_anybody: bool,
-    ) -> bool {
+    ) -> Result<bool, CustodianError> {
         // Treatment that a patient has signed for does not wait for the form of an unknown person.
         let ask = &grant.request.ask;
         let is_own_care = grant.terms.consent == ConsentMode::Required
             && ask.subject != Subject::Cohort
             && ask.purposes.iter().all(|purpose| purpose.is_within(Purpose::ClinicalCare));
         let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
-        self.review.holds.iter().any(|hold @ Reach { patients, .. }| {
-            (patients.is_empty() && by_anybody && !is_own_care || !patients.is_disjoint(members))
-                && hold.may_deny(&rule)
-        })
+        let issuer = self.store.issuer(dataset)?;
+        Ok(self.review.holds.iter().any(|hold| {
+            let mut numbers = hold.patients.iter().filter_map(|id| issuer.number(id));
+            let is_about_anybody = hold.patients.is_empty() && by_anybody && !is_own_care;
+            (is_about_anybody || numbers.any(|number| members.contains(number)))
+                && hold.may_deny(dataset, &rule)
+        }))
     }
 
     fn try_review(&mut self) -> Result<(), RegisterError> {
         // Read first, so that a change during the review causes another one.
         let inputs = self.review_inputs()?;
         let database = Database::open(&self.settings.folder)?;
-        let is_indexed = self.review.matched.as_ref() == Some(&inputs) || self.update_index()?;
+        let is_indexed = self.review.matched.as_ref() == Some(&inputs)
+            || self.update_index(database.as_ref())?;
         if let Some(database) = &database {
             self.read_new_forms(database)?;
         }
         if self.review.matched.as_ref() != Some(&inputs) {
-            self.match_ids(database.as_ref())?;
+            let comparison = match self.review.comparison.take() {
+                Some((state, comparison)) if state == inputs.index => comparison,
+                _ => self.compare_datasets()?,
+            };
+            self.match_ids(database.as_ref(), &comparison)?;
+            // A dataset that could not be indexed is compared when it has been.
+            self.review.comparison = is_indexed.then(|| (inputs.index.clone(), comparison));
             self.review.has_gaps |= !is_indexed;
             self.review.matched = Some(inputs);
         }
-        database.map_or(Ok(()), |database| self.record_additions(&database))
+        database.map_or(Ok(()), |database| self.record_amendments(&database))
     }
 
     /// Brings the patient index up to date. Returns whether it is complete.
-    fn update_index(&mut self) -> Result<bool, CustodianError> {
+    fn update_index(&mut self, database: Option<&Database>) -> Result<bool, RegisterError> {
         let is_complete = self.review.is_read_only || self.index_persons()?;
-        let duplicates = self.store.duplicate_records()?;
-        if duplicates != self.review.duplicates {
-            // Forms that were read as two people's may narrow each other.
+        let (duplicates, links) = (self.store.duplicate_records()?, self.store.declared_links()?);
+        if duplicates != self.review.duplicates || self.review.links.as_ref() != Some(&links) {
+            if let Some(database) = database {
+                self.review.amendments.retract_unlinked(database, &links)?;
+            }
+            // Forms that were read as two people's may narrow each other, or count for both.
             (self.review.duplicates, self.review.batch) = (duplicates, 0);
+            self.review.links = Some(links);
             self.review.doubtful.clear();
             self.review.checked.clear();
         }
@@ -309,14 +344,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 .map_err(|error| LedgerError(format!("no coverage: {error}")))?;
             refused_at = refused_at.max(coverage.denied_at).max(coverage.withdrawn_at);
         }
-        let mut dataset_versions = Vec::new();
+        let mut datasets = Vec::new();
         for (settings, _) in self.datasets.values() {
-            dataset_versions.push(self.store.versions(settings.label)?.last().map(|last| last.0));
+            let version = self.store.versions(settings.label)?.last().map(|last| last.0);
+            datasets.push((version, Declaration::read(&self.settings.plans, settings.label).ok()));
         }
         Ok(Inputs {
             refused_at,
-            dataset_versions,
-            hold_revision: self.store.hold_revision()?,
+            index: IndexState { datasets, hold_revision: self.store.hold_revision()? },
             unlinked_denials: self.recovery.denials.len(),
         })
     }
@@ -327,21 +362,25 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let batch = database.last_batch(posted)?.map_or(0, |last| last.batch);
         if batch < self.review.batch {
             // The register was restored from a backup.
-            let duplicates = std::mem::take(&mut self.review.duplicates);
-            self.review = Review { duplicates, ..Review::default() };
+            self.review = Review { is_read_only: self.review.is_read_only, ..Review::default() };
+            self.update_index(Some(database))?;
         }
         if batch == self.review.batch {
             return Ok(());
         }
-        let tied = self.tied_patients()?;
+        let tied = self.store.tied_patients()?;
         let (review, mut narrowed) = (&mut self.review, Vec::new());
-        let mut duplicates = Vec::new();
+        let (mut duplicates, mut changed) = (Vec::new(), Vec::new());
+        let has_links = review.links.as_ref().is_some_and(|links| !links.is_empty());
         database.changed(review.batch, batch, |Person { id, decisions, batches, .. }| {
             for (later, earlier) in narrowings(&decisions, &batches) {
                 narrowed.push((id.clone(), decisions[later].clone(), decisions[earlier].clone()));
             }
             if review.duplicates.contains(&id) {
                 duplicates.push(id.clone());
+            }
+            if has_links {
+                changed.push(id.clone());
             }
             if tied.contains(&id) {
                 review.doubtful.push(id.clone());
@@ -353,19 +392,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         })?;
         for (id, later, earlier) in narrowed {
             if !self.store.keeps_broader(&id, &later)? {
-                self.review.additions.push((id, later.supersede(&earlier)));
+                self.review.amendments.add(&id, later.supersede(&earlier), &id);
+            }
+        }
+        for id in changed {
+            let Review { links, amendments, is_read_only, .. } = &mut self.review;
+            if let Some(patients) = links.as_ref().and_then(|links| links.get(&id)) {
+                amendments.copy_consents(
+                    (&self.store, database),
+                    (&id, batch),
+                    patients,
+                    *is_read_only,
+                )?;
+            }
+            // Forms under a dataset's own number may narrow those under its declared ids.
+            if !self.store.declared_ids(&id)?.is_empty() && !database.forms(&id, batch)?.is_empty()
+            {
+                duplicates.push(id);
             }
         }
         for id in duplicates {
-            let endings = self.narrow_across_numbers(id, database, batch)?;
-            self.review.additions.extend(endings);
+            for (patient, ending, source) in self.narrow_across_numbers(id, database, batch)? {
+                self.review.amendments.add(&patient, ending, &source);
+            }
         }
         self.review.batch = batch;
         Ok(())
     }
 
     /// Finds the person of every refusal, and updates the holds.
-    fn match_ids(&mut self, database: Option<&Database>) -> Result<(), RegisterError> {
+    fn match_ids(
+        &mut self,
+        database: Option<&Database>,
+        comparison: &Comparison,
+    ) -> Result<(), RegisterError> {
         let stored = self.store.holds()?;
         let mut ties = self.store.ties()?;
         ties.extend(self.store.extra_ties()?);
@@ -387,11 +447,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let mut unresolved = Unresolved::default();
         if let Some(database) = database {
-            self.match_forms(database, &refusers, &mut unresolved)?;
+            self.match_forms(database, (&refusers, comparison), &mut unresolved)?;
         }
-        self.match_handles(&signed, &refusers, &mut unresolved)?;
+        self.match_handles(&signed, (&refusers, comparison), &mut unresolved)?;
+        // A row that is not recorded yet may be a refusal, and must be looked up like one.
+        let rows = stored.iter().filter(|hold| !hold.is_from_review());
+        for typed in rows.filter_map(|hold| hold.patient.as_ref()) {
+            let ids = refusers[typed].person.numbers.iter().chain([typed]).map(String::as_str);
+            for gap in comparison.unsearchable(&self.store, ids)? {
+                unresolved.add_gap(&gap, typed, &[]);
+            }
+        }
         self.review.has_gaps = !spellings.is_complete();
-        let raised = self.raise_holds(unresolved, &refusers, &spellings)?;
+        let raised = self.raise_holds(unresolved, (&refusers, comparison), &spellings)?;
         Ok(self.update_holds(stored, raised, &refusers)?)
     }
 
@@ -415,24 +483,45 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     fn match_forms(
         &mut self,
         database: &Database,
-        refusers: &Refusers,
+        (refusers, comparison): (&Refusers, &Comparison),
         unresolved: &mut Unresolved,
     ) -> Result<(), RegisterError> {
         let (now_ms, batch) = (self.ledger.tip()?.time_ms, self.review.batch);
+        let splits = Splits::read(&self.store)?;
+        self.review.amendments.retract_split((database, batch), &splits)?;
         for typed in &self.review.refusers {
             let Refuser { person, is_found } = &refusers[typed];
             let others = || person.numbers.iter().filter(|id| *id != typed);
-            if *is_found && others().next().is_none() && person.possible.is_empty() {
+            let ids = others().chain([typed]).map(String::as_str);
+            let unsearchable = comparison.unsearchable(&self.store, ids)?;
+            if *is_found
+                && others().chain(&person.possible).next().is_none()
+                && unsearchable.is_empty()
+            {
                 continue;
             }
-            let all = database.decisions(typed, batch)?;
+            let (mut all, copies) = (database.decisions(typed, batch)?, database.copies(typed)?);
+            all.retain(|decision| !self.review.amendments.retracts(typed, decision));
+            // INVARIANT: wherever the consents under an id count, so do its refusals.
+            let declared = self.store.declared_patients(typed)?;
             let refusals = all.iter().filter(|decision| decision.kind.effect() == Effect::Deny);
             for refusal in refusals.filter(|refusal| refusal.is_in_force(&all, now_ms)) {
                 let provision = &refusal.provision;
                 if !is_found {
                     unresolved.unknown.entry(typed.clone()).or_default().push(provision.clone());
                 }
-                self.review.additions.extend(others().map(|id| (id.clone(), refusal.clone())));
+                let copy = copies.iter().find(|copy| copy.decision == *refusal);
+                let source = copy.map_or(typed, |copy| &copy.source);
+                for id in others() {
+                    if !splits.separate(source, id)? {
+                        self.review.amendments.add(id, refusal.clone(), source);
+                    } else if declared.contains(id) {
+                        self.review.amendments.add(id, refusal.clone(), typed);
+                    }
+                }
+                for gap in &unsearchable {
+                    unresolved.add_gap(gap, typed, std::slice::from_ref(provision));
+                }
                 for number in &person.possible {
                     if !database.decisions(number, batch)?.contains(refusal) {
                         unresolved.add_duplicate(number, typed, std::slice::from_ref(provision));
@@ -447,7 +536,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     fn match_handles(
         &mut self,
         signed: &[SignedRefusal<'_>],
-        refusers: &Refusers,
+        (refusers, comparison): (&Refusers, &Comparison),
         unresolved: &mut Unresolved,
     ) -> Result<(), CustodianError> {
         let (has_register, mut aliases) = (self.posted_register()?.is_some(), Vec::new());
@@ -461,6 +550,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             for number in &person.possible {
                 unresolved.add_duplicate(number, id, refusals);
             }
+            let ids = person.numbers.iter().chain([id]).map(String::as_str);
+            for gap in comparison.unsearchable(&self.store, ids)? {
+                unresolved.add_gap(&gap, id, refusals);
+            }
         }
         if !self.review.is_read_only {
             self.store.add_spellings(&aliases)?;
@@ -473,15 +566,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     fn raise_holds(
         &self,
         unresolved: Unresolved,
-        refusers: &Refusers,
+        (refusers, comparison): (&Refusers, &Comparison),
         spellings: &Spellings,
     ) -> Result<Vec<(Hold, Reach)>, CustodianError> {
         let (dismissed, strangers) = (self.store.dismissed_holds()?, self.store.strangers()?);
-        let mut raised = Vec::new();
+        let mut raised = self.hold_shared_numbers(comparison, &dismissed)?;
+        raised.extend(self.hold_unsearchable(unresolved.unsearchable, &dismissed)?);
         for (typed, refusals) in unresolved.unknown {
             let hold = Hold::new(HoldCause::UnknownPatient, Some(&typed), "");
             if !dismissed.contains(&hold.id) {
-                raised.push((hold, Reach { patients: BTreeSet::new(), refusals }));
+                raised.push((hold, Reach::new(BTreeSet::new(), refusals)));
             }
         }
         for ([number, typed], refusals) in unresolved.duplicates {
@@ -491,7 +585,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             let hold = Hold::new(HoldCause::PossibleDuplicate, Some(&number), &typed);
             let patients = self.record_numbers(self.store.person([number])?.numbers, spellings)?;
-            raised.push((Hold { refuser: Some(typed), ..hold }, Reach { patients, refusals }));
+            raised.push((Hold { refuser: Some(typed), ..hold }, Reach::new(patients, refusals)));
         }
         Ok(raised)
     }
@@ -507,13 +601,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             stored.into_iter().partition(Hold::is_from_review);
         let mut ended: BTreeSet<&str> = earlier.iter().map(|hold| hold.id.as_str()).collect();
         let (mut added, mut reaches): (Vec<_>, Vec<_>) = raised.into_iter().unzip();
-        added.retain(|hold| !ended.remove(hold.id.as_str()));
+        // A hold that names other ids than before is stored again.
+        let unchanged: HashMap<&str, &Hold> =
+            earlier.iter().map(|it| (it.id.as_str(), it)).collect();
+        added.retain(|hold| {
+            unchanged.get(hold.id.as_str()) != Some(&hold) || !ended.remove(hold.id.as_str())
+        });
         for hold in &of_rows {
             let patients = match hold.patient.as_ref().map(|typed| &refusers[typed]) {
                 Some(Refuser { person, is_found: true }) => &person.numbers | &person.possible,
                 _ => BTreeSet::new(),
             };
-            reaches.push(Reach { patients, refusals: Vec::new() });
+            reaches.push(Reach::new(patients, Vec::new()));
         }
         if !self.review.is_read_only {
             self.store.replace_holds(&Vec::from_iter(ended), &added)?;
@@ -523,24 +622,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Stores and posts the decisions that the register lacks.
-    fn record_additions(&mut self, database: &Database) -> Result<(), RegisterError> {
-        let mut lacking = Vec::new();
-        for (id, decision) in &self.review.additions {
-            if !database.decisions(id, self.review.batch)?.contains(decision) {
-                lacking.push((id.clone(), decision.clone()));
-            }
-        }
-        self.review.additions = lacking;
-        if self.review.additions.is_empty() || self.review.is_read_only {
+    /// Stores and posts the changes that the register lacks.
+    fn record_amendments(&mut self, database: &Database) -> Result<(), RegisterError> {
+        self.review.amendments.drop_done(database, self.review.batch)?;
+        if self.review.amendments.is_empty() || self.review.is_read_only {
             return Ok(());
         }
-        let additions = &self.review.additions;
-        let add = |batch: &mut Batch<'_>| {
-            additions.iter().try_for_each(|(id, decision)| batch.add(id, decision))
-        };
-        if self.post_batch(add)? {
-            self.review.additions.clear();
+        if self.post_batch(|batch| self.review.amendments.write(batch))? {
+            self.review.amendments = Amendments::default();
         }
         Ok(())
     }

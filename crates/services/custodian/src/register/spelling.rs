@@ -96,7 +96,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         for (id, (settings, _)) in &self.datasets {
             let version = self.store.versions(settings.label)?.last().map_or(0, |last| last.0);
             let dataset = self.open_version(*id, version);
-            match dataset.and_then(|dataset| Ok(self.patients_of(*id, &dataset)?)) {
+            match dataset.and_then(|dataset| self.patients_of(*id, &dataset)) {
                 Ok(tables) => tables.iter().for_each(|rows| {
                     spellings.add_table(rows.iter().flatten().map(String::as_str));
                 }),
@@ -109,7 +109,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 /// The form that all spellings of an id share.
-pub(super) fn loose(id: &str) -> Cow<'_, str> {
+pub(crate) fn loose(id: &str) -> Cow<'_, str> {
+    if let Some((issuer, number)) = id.split_once(':') {
+        return Cow::Owned(format!("{}:{}", loose_number(issuer), loose_number(number)));
+    }
+    loose_number(id)
+}
+
+fn loose_number(id: &str) -> Cow<'_, str> {
     let is_dropped = |letter: char| letter.is_whitespace() || letter == '-';
     if !id.starts_with('0')
         && !id.contains(|letter: char| is_dropped(letter) || letter.is_lowercase())
@@ -139,6 +146,12 @@ mod tests {
         assert_eq!(patient("004704", &[&["4704"]]), "4704");
         assert_eq!(patient("mz 73-001", &[&["MZ73001"]]), "MZ73001");
         assert_eq!(patient("004704", &[&["004704"], &["4704"]]), "004704 4704");
+    }
+
+    #[test]
+    fn a_number_is_looked_up_with_its_issuer() {
+        assert_eq!(patient("Checkups: 42", &[&["42"], &["checkups:0042"]]), "checkups:0042");
+        assert_eq!(patient("42", &[&["checkups:42"]]), "");
     }
 
     #[test]

@@ -217,7 +217,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.amend_for_selection(id, (dataset, dataset_version), &mut source, grant, selection)?;
         let source = &source;
         let draft = Draft { request: id, dataset, version: 1, source, grant, selection, tip };
-        let exact = self.unheld(grant, tip, self.members(&draft)?.selected)?.len();
+        let exact = self.unheld(draft.dataset, grant, tip, self.members(&draft)?.selected)?.len();
         // Only this check of a release may precede approval: the others depend on patients' data.
         let release = ReleaseId::derive(id, dataset);
         self.check_columns(&draft, &self.store.given(dataset.0, request.organisation, release)?)?;

@@ -118,7 +118,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn members(&self, draft: &Draft<'_>) -> Result<Members, Stop> {
         let Draft { source, grant, version, .. } = *draft;
         let patients = RecordPatients::read(source, &self.dataset(draft.dataset)?.0.patient)?;
-        let mut candidates = self.consenting(&patients.distinct(), grant, draft.tip)?;
+        let mut candidates =
+            self.consenting(draft.dataset, &patients.distinct(), grant, draft.tip)?;
         let Some(selection) = draft.selection else {
             return Ok(Members { selected: candidates, excluded: BTreeSet::new() });
         };

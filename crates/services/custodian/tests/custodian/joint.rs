@@ -311,6 +311,11 @@ fn a_refusal_by_a_patient_of_another_dataset_does_not_restart_a_job() {
     let other = study.folder(2).join("other");
     std::fs::create_dir(&other).unwrap();
     std::fs::write(other.join("visits.csv"), tumours::table([(900, "P0200".to_owned())])).unwrap();
+    let numbers = study.folder(2).join("plans/numbers");
+    std::fs::create_dir_all(&numbers).unwrap();
+    for label in ["tumours.toml", "other.toml"] {
+        std::fs::write(numbers.join(label), "issuer = 'hospital'").unwrap();
+    }
     study.start(2);
     study.submit(BY_SEX);
     study.until(|job| job.round == 2);

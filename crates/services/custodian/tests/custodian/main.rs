@@ -34,6 +34,7 @@ mod linkage;
 mod messages;
 mod models;
 mod notes;
+mod numbers;
 mod one_engine;
 mod pacs;
 mod partitions;

@@ -23,7 +23,7 @@ use super::evidence;
 use super::labels::Label as _;
 use super::output::{self, get};
 use super::references::{IdOrLabel, Recipient, recipients};
-use super::register::{extract, holds, import, verify};
+use super::register::{extract, holds, import, persons, verify};
 use crate::command::text_file;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -95,6 +95,21 @@ pub enum ConsentCommand {
                             hospital-1\
                             \n  medveil consent resolve --all-unknown --dismiss --dir hospital-1")]
     Resolve(Box<holds::ResolveArgs>),
+    /// State that two ids are one person's, so that refusals count for both (hospital)
+    #[command(
+        after_help = "Example:\n  medveil consent merge P0042 checkups:1017 --dir hospital-1"
+    )]
+    Merge(Box<persons::PairArgs>),
+    /// State that two ids are two people's, and undo their merge (hospital)
+    #[command(after_help = "Example:\n  medveil consent split P0042 P0043 --dir hospital-1")]
+    Split(Box<persons::PairArgs>),
+    /// Take back the consents that were recorded under a wrong number (hospital)
+    #[command(
+        after_help = "Example:\n  medveil consent retract --record P0042 --dir hospital-1\n\n\
+                            Refusals stay. If the patient has changed their mind, record a \
+                            withdrawal instead."
+    )]
+    Retract(Box<import::RetractArgs>),
     /// Export recorded decisions with proofs, for a patient or an auditor (hospital)
     #[command(after_help = "Example:\n  medveil consent extract --record P0042 --dir hospital-1 \
                             --out proof.json")]
@@ -286,6 +301,9 @@ pub fn run(args: &ConsentArgs, console: &Console) -> Result<(), Failure> {
         ConsentCommand::Record(args) => import::record(args, console),
         ConsentCommand::Holds(args) => holds::list(args, console),
         ConsentCommand::Resolve(args) => holds::resolve(args, console),
+        ConsentCommand::Merge(args) => persons::merge(args, console),
+        ConsentCommand::Split(args) => persons::split(args, console),
+        ConsentCommand::Retract(args) => import::retract(args, console),
         ConsentCommand::Extract(args) => extract::extract(args, console),
         ConsentCommand::Verify(args) => verify::verify(args, console),
         ConsentCommand::Withdraw { consent, common } => {

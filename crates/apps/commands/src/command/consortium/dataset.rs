@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use super::arguments::ListArgs;
 use super::labels::Label as _;
 use super::references::IdOrLabel;
-use super::{catalogue, dataset_accept, dataset_add, output};
+use super::{catalogue, dataset_accept, dataset_add, dataset_numbers, output};
 use crate::args::RunArgs;
 use crate::command::{job, read_key, total_size};
 use crate::console::{Console, interruptible};
@@ -50,6 +50,11 @@ pub enum DatasetCommand {
                             An export waits if it is cut off or much smaller, or has a new column \
                             without a data class. Meanwhile, releases use the last good version.")]
     Accept(dataset_accept::AcceptArgs),
+    /// Show or state whose numbers a dataset has, and which decisions find its patients
+    #[command(after_help = "Examples:\n  medveil dataset numbers visits --dir hospital-1\
+                            \n  medveil dataset numbers omop --numbers \
+                            person_source_value=hospital --dir hospital-1")]
+    Numbers(Box<dataset_numbers::NumbersArgs>),
     /// Put the fingerprint of a dataset, or of its next version, on the ledger
     #[command(after_help = "Example:\
                             \n  medveil dataset register extract/ --label visits-2025 --key \
@@ -176,6 +181,7 @@ pub fn run(args: &DatasetArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
         DatasetCommand::Add(args) => dataset_add::run(args, console),
         DatasetCommand::Accept(args) => dataset_accept::run(args, console),
+        DatasetCommand::Numbers(args) => dataset_numbers::run(args, console),
         DatasetCommand::Register(args) => register(args, console),
         DatasetCommand::Describe(args) => catalogue::describe(args, console),
         DatasetCommand::Search(args) => catalogue::search(args, console),

@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_custodian::common_model::mapping_file;
-use medveil_custodian::source_check::{Contents, check, check_and_profile, registration};
-use medveil_custodian::{Place, PlanStore, Settings};
+use medveil_custodian::persons::{Declaration, Roster, Survey};
+use medveil_custodian::source_check::{Contents, check_numbers, registration};
+use medveil_custodian::{Place, PlanStore, Reason, Settings};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
 use medveil_ledger::vocabulary::DataClass;
@@ -19,7 +20,9 @@ use serde_json::json;
 
 use super::catalogue::{DescriptionArgs, Publication, redraft};
 use super::dataset::{HashesArg, parse_level};
+use super::dataset_numbers::{self, DeclarationArgs};
 use super::output;
+use super::register::failed;
 use crate::command::plan_file::load_plan;
 use crate::command::{key, omop, read_key, write_new};
 use crate::console::Console;
@@ -41,6 +44,8 @@ pub struct AddArgs {
     /// The column with the patient ids that consents use [default: inferred]
     #[arg(long, value_name = "COLUMN")]
     patient: Option<String>,
+    #[command(flatten)]
+    declaration: DeclarationArgs,
     /// Data classes of columns; the file replaces plans/classes/LABEL.toml
     #[arg(long, value_name = "FILE")]
     classes: Option<PathBuf>,
@@ -112,6 +117,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         let text = console.text("the node has this dataset already", "节点已有该数据集");
         return Err(Failure::Refused(format!("`{label}`: {text}")));
     }
+    let registered = settings.clone().within(&args.dir);
     let prepare = |description| Publication::new(description, owner, &args.node, console);
     let publication = args.texts.to_description().map(prepare).transpose()?;
     let mut entry = Entry::new(args, console)?;
@@ -131,9 +137,21 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     if let (Source::Path(path), None) = (&entry.path, &args.mapping) {
         crate::command::left_out::report_unregistered(std::slice::from_ref(path));
     }
-    let contents = check_source(args, &settings)?;
+    let before = Declaration::read(&settings.plans, label).map_err(source_refusal)?;
+    let mut declaration = args.declaration.change(before);
+    // A column with the hospital's numbers shows that the patient column has others.
+    if declaration.columns.values().any(|issuer| issuer.is_hospital()) {
+        declaration.issuer.get_or_insert(label.into());
+    }
+    let (contents, roster) = check_source(args, &settings, &declaration)?;
     if let Some(mapped) = &contents.mapped {
         mapped.balance.check_accepted().map_err(Failure::refusal)?;
+    }
+    let survey = Survey::new(&registered, (chain, owner), (label, &declaration, roster));
+    let survey = survey.map_err(failed)?;
+    // A steward who has stated the issuer gets holds instead.
+    if declaration.issuer.is_none() {
+        dataset_numbers::refuse_strangers(&survey)?;
     }
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
@@ -142,6 +160,9 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         }
         read_key(&dataset.key)?;
         copy_corrections(args, &settings.plans)?;
+        if declaration != Declaration::default() {
+            dataset_numbers::save(&declaration, &settings.plans, label)?;
+        }
         if let Some(plan) = &plan {
             let dataset = DatasetId::derive(chain, owner, label);
             PlanStore::new(&settings).settle(dataset, plan).map_err(Failure::unusable)?;
@@ -172,8 +193,16 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
         let classes: Vec<_> = DataClass::ALL.iter().map(|it| [it.name(), it.chinese()]).collect();
-        return console
-            .json(&json!({ "dataset": dataset, "contents": contents, "classes": classes }));
+        return console.json(&json!({
+            "dataset": dataset, "contents": contents, "classes": classes, "numbers": survey,
+        }));
+    }
+    // A first dataset with plain numbers has nothing to be compared with.
+    let is_plain = registered.datasets.is_empty() && declaration == Declaration::default();
+    if !is_plain || !survey.shared.is_empty() {
+        dataset_numbers::describe(&survey, label, console)
+            .iter()
+            .for_each(|it| console.wrapped(it));
     }
     match &contents.mapped {
         Some(mapped) => omop::report(mapped, console),
@@ -197,7 +226,11 @@ fn note_unconfirmed(export: Option<&Path>, dictionary: &Path, console: &Console)
 }
 
 /// Checks the only dataset in `settings`. Corrections are tried in a temporary folder.
-fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure> {
+fn check_source(
+    args: &AddArgs,
+    settings: &Settings,
+    declaration: &Declaration,
+) -> Result<(Contents, Roster), Failure> {
     let mut settings = settings.clone();
     let has_files = args.classes.is_some() || args.schema.is_some() || args.mapping.is_some();
     let trial = has_files.then(tempfile::tempdir);
@@ -206,9 +239,13 @@ fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure
         settings.plans = trial.path().into();
         copy_corrections(args, &settings.plans)?;
     }
-    let read = if args.texts.profile && !args.dry_run { check_and_profile } else { check };
-    read(&settings, &settings.datasets[0])
-        .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
+    let with_profile = args.texts.profile && !args.dry_run;
+    check_numbers(&settings, &settings.datasets[0], declaration, with_profile)
+        .map_err(source_refusal)
+}
+
+pub(super) fn source_refusal(reason: Reason) -> Failure {
+    Failure::Refused(format!("{reason} ({})", reason.name()))
 }
 
 /// Puts `--classes`, `--schema` and `--mapping` where the custodian reads them for every version.

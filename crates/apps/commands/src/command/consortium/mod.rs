@@ -33,6 +33,7 @@ mod custody;
 pub mod dataset;
 mod dataset_accept;
 mod dataset_add;
+mod dataset_numbers;
 pub mod destruction;
 mod documents;
 pub mod emergency;

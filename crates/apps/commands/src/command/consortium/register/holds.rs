@@ -30,7 +30,7 @@ pub struct HoldsArgs {
 
 /// `medveil consent resolve`.
 #[derive(Args, Debug)]
-#[command(group(ArgGroup::new("which").required(true).args(["holds", "all_unknown"])))]
+#[command(group(ArgGroup::new("which").required(true).args(["holds", "all_unknown", "all_conflicting"])))]
 #[command(group(ArgGroup::new("how").required(true).args(["record", "dismiss"])))]
 pub struct ResolveArgs {
     /// The holds, as `consent holds` lists them
@@ -39,6 +39,9 @@ pub struct ResolveArgs {
     /// Every refusal whose patient is in no dataset
     #[arg(long, conflicts_with = "record")]
     all_unknown: bool,
+    /// Every id whose records disagree
+    #[arg(long, conflicts_with = "record")]
+    all_conflicting: bool,
     /// Apply the refusal to the patient with this id in the hospital's datasets
     #[arg(long, value_name = "ID")]
     record: Option<String>,
@@ -70,6 +73,7 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
     for advice in holds.iter().filter_map(|hold| advice_on_loss(hold, console)) {
         console.print(format_args!("\n{advice}"))?;
     }
+    advise_on_numbers(&holds, console)?;
     if holds.iter().any(|hold| hold.refuser.is_some()) {
         console.print(console.text(
             "\nIf two numbers are one person's, resolve their hold with `--record` and its\n\
@@ -180,7 +184,9 @@ fn choose<'a>(args: &ResolveArgs, open: &'a [Hold]) -> Result<Vec<&'a Hold>, Fai
         )));
     }
     let is_chosen = |hold: &&Hold| {
-        args.holds.contains(&hold.id) || args.all_unknown && hold.cause == HoldCause::UnknownPatient
+        args.holds.contains(&hold.id)
+            || args.all_unknown && hold.cause == HoldCause::UnknownPatient
+            || args.all_conflicting && hold.cause == HoldCause::ConflictingRecords
     };
     Ok(open.iter().filter(is_chosen).collect())
 }
@@ -199,6 +205,13 @@ fn cause(hold: &Hold, console: &Console) -> String {
         HoldCause::NotImported => console.text("its import failed", "所在的导入未成功"),
         HoldCause::SkippedRow => console.text("skipped for its", "因该字段被跳过："),
         HoldCause::MissingPages => console.text("pages are missing", "缺少其余各页"),
+        HoldCause::SharedNumbers => {
+            console.text("may be other people's numbers", "编号可能属于不同的人")
+        }
+        HoldCause::ConflictingRecords => console.text("records disagree", "记录不一致"),
+        HoldCause::UnsearchableDataset => {
+            console.text("refusals cannot be looked up", "无法查找拒绝记录")
+        }
         HoldCause::SkippedPart => console.text("skipped part", "有内容被跳过"),
         HoldCause::LostChanges => console.text("lost in a restore", "恢复备份时有记录丢失"),
         _ => console.text("unreadable file", "文件无法读取"),
@@ -208,8 +221,44 @@ fn cause(hold: &Hold, console: &Console) -> String {
         .map_or_else(|| text.to_owned(), |field| format!("{text} `{}`", field.escape_debug()))
 }
 
-/// The file's name and the row.
+/// What to do about the holds on numbers.
+fn advise_on_numbers(holds: &[Hold], console: &Console) -> Result<(), Failure> {
+    let has = |cause| holds.iter().any(|hold| hold.cause == cause);
+    if has(HoldCause::SharedNumbers) {
+        console.print(console.text(
+            "\nIf a dataset numbers its patients by itself, name its system with `medveil dataset\n\
+             numbers LABEL --issuer NAME`. If the numbers mean the same people, use `--dismiss`.",
+            "\n数据集自行为患者编号的，请用 `medveil dataset numbers LABEL --issuer NAME` 为其系统命名；\n\
+             编号确指同一批人的，请用 `--dismiss`。",
+        ))?;
+    }
+    if has(HoldCause::ConflictingRecords) {
+        console.print(console.text(
+            "\nWhere records disagree, correct the source. If a consent under that id is another\n\
+             person's, run `medveil consent retract --record ID`. Then use `--dismiss`.",
+            "\n记录不一致的，请更正源数据。该编号下的同意属于他人的，请运行\n\
+             `medveil consent retract --record ID`，然后用 `--dismiss`。",
+        ))?;
+    }
+    if has(HoldCause::UnsearchableDataset) {
+        console.print(console.text(
+            "\nWhere refusals cannot be looked up, say whose numbers each dataset has: see `medveil\n\
+             dataset numbers --help`. Use `--dismiss` only if you record every refusal under that\n\
+             dataset's numbers too, now and in future. If the hold names a patient, look for them in\n\
+             that dataset, then use `medveil consent merge` or `--dismiss`.",
+            "\n无法查找拒绝记录的，请注明各数据集的编号机构：见 `medveil dataset numbers --help`。\n\
+             只有当每条拒绝或撤回现在和今后都会同时按该数据集的编号登记时，才可用 `--dismiss`。\n\
+             若该记录列出了患者，请在该数据集中查找此人，再用 `medveil consent merge` 或 `--dismiss`。",
+        ))?;
+    }
+    Ok(())
+}
+
+/// The datasets, or the file's name and the row.
 fn source(hold: &Hold) -> String {
+    if !hold.datasets.is_empty() {
+        return hold.datasets.join(", ");
+    }
     let name = hold.file.as_deref().and_then(|file| std::path::Path::new(file).file_name());
     let name = name.map_or_else(|| "-".into(), |name| name.to_string_lossy());
     hold.row.map_or_else(|| name.to_string(), |row| format!("{name}:{row}"))

@@ -1,6 +1,6 @@
 //! `medveil consent import` and `medveil consent record`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
@@ -8,6 +8,7 @@ use clap::Args;
 use medveil_client::ClientError;
 use medveil_custodian::Reader as _;
 use medveil_custodian::ledger::latest;
+use medveil_custodian::persons::{Declaration, Issuer};
 use medveil_custodian::register::{
     Defaults, Fields, Findings, Import, Issue, Issues, Names, Recorder, RegisterError, Summary,
 };
@@ -20,6 +21,7 @@ use medveil_ledger::state::patient::Patient;
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, paths};
 use serde::Serialize;
+use serde_json::json;
 
 use super::holds::advice_on_loss;
 use super::{Hospital, failed, note_unchecked_ids, some_rows};
@@ -92,8 +94,24 @@ pub struct RecordArgs {
     batch: BatchArgs,
 }
 
+/// `medveil consent retract`.
+#[derive(Args, Debug)]
+pub struct RetractArgs {
+    /// The id under which the consents were recorded
+    #[arg(long, value_name = "ID")]
+    record: String,
+    /// The member's folder
+    #[arg(long, value_name = "DIR")]
+    dir: PathBuf,
+    #[command(flatten)]
+    common: TransactionArgs,
+}
+
 #[derive(Args, Debug)]
 struct BatchArgs {
+    /// The system that has issued the patients' numbers [default: hospital]
+    #[arg(long, value_name = "NAME")]
+    issuer: Option<Issuer>,
     /// The form's version, for decisions without one
     #[arg(long, value_name = "VERSION")]
     form: Option<String>,
@@ -158,6 +176,32 @@ pub fn record(args: &RecordArgs, console: &Console) -> Result<(), Failure> {
     run(&args.batch, &[], &Confirmations::default(), console, |import| import.enter(&fields))
 }
 
+/// Takes back the consents under an id.
+pub fn retract(args: &RetractArgs, console: &Console) -> Result<(), Failure> {
+    let signer = Signer::new(&args.common.sign, console)?;
+    let hospital = Hospital::for_signer(&args.dir, &signer, console)?;
+    let recorder =
+        Recorder::open(&hospital.settings, &hospital.ledger, hospital.id).map_err(failed)?;
+    let mut batch = recorder.begin().map_err(failed)?;
+    let retracted = batch.retract_consents(&identity(&args.record)).map_err(failed)?;
+    if retracted == 0 {
+        return Err(Failure::refusal(message!(
+            "consent.input",
+            "no consent is recorded under this id",
+            "该编号下没有已登记的同意"
+        )));
+    }
+    let batch = batch.store(false).map_err(failed)?.batch;
+    let height = post(&recorder, &signer, console)?;
+    if args.common.json {
+        return console.json(&json!({ "retracted": retracted, "batch": batch, "height": height }));
+    }
+    console.print(console.say(
+        format!("{retracted} retracted; batch {batch}"),
+        format!("已撤销 {retracted} 条；第 {batch} 批"),
+    ))
+}
+
 fn run(
     args: &BatchArgs,
     files: &[PathBuf],
@@ -199,6 +243,7 @@ fn run(
     }
     let mut import = Import::begin(&recorder, &store, &defaults, &names).map_err(failed)?;
     import.keeps_broader = args.keep_broader;
+    import.issuer = args.issuer.unwrap_or_default();
     let read = read(&mut import);
     let skipped = import.skipped_parts().map(|part| part.describe());
     let skipped = Vec::from_iter(skipped.map(|it| it.in_language(console.language()).to_owned()));
@@ -240,6 +285,9 @@ fn run(
     anchor(&hospital, &store, &signer, console);
     drop(recorder);
     check_patients(&mut found, &hospital, &store, console)?;
+    if args.issuer.is_none() {
+        note_other_issuers(&found, &hospital, &store, console)?;
+    }
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
     Report { summary, height, issues, skipped, holds }.print(args.common.json, console)
 }
@@ -313,6 +361,38 @@ fn check_patients(
         let wallet = latest::<Patient>(&hospital.ledger, handle).map_err(Failure::unusable)?;
         Ok(wallet.is_some_and(|wallet| !wallet.value.open.is_empty()))
     })
+}
+
+/// Warns of numbers that another system has issued too, since the forms may be its patients'.
+fn note_other_issuers(
+    found: &Findings,
+    Hospital { settings, .. }: &Hospital,
+    store: &Store,
+    console: &Console,
+) -> Result<(), Failure> {
+    let declared = settings
+        .datasets
+        .iter()
+        .filter_map(|dataset| Declaration::read(&settings.plans, dataset.label).ok()?.issuer);
+    for issuer in declared.filter(|issuer| !issuer.is_hospital()).collect::<BTreeSet<_>>() {
+        let mut count = 0;
+        for number in found.patients().collect::<BTreeSet<_>>() {
+            count += usize::from(store.knows_id(&issuer.id(number)).map_err(Failure::unusable)?);
+        }
+        if count > 0 {
+            console.wrapped(console.say(
+                format!(
+                    "recorded under the hospital's numbers, but `{issuer}` has issued {count} of \
+                     them too. If the forms are its patients', record them with `--issuer {issuer}`"
+                ),
+                format!(
+                    "已按本院编号登记，但其中 {count} 个编号也被 `{issuer}` 使用。\
+                     若表单属于它的患者，请加 `--issuer {issuer}` 重新登记"
+                ),
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn findings(issues: Issues, files: &[PathBuf]) -> Vec<Finding<'_>> {

@@ -3,6 +3,7 @@
 pub mod extract;
 pub(super) mod holds;
 pub mod import;
+pub(super) mod persons;
 pub mod verify;
 
 use std::path::Path;
@@ -29,7 +30,7 @@ pub(super) struct Hospital {
 }
 
 impl Hospital {
-    fn open(dir: &Path, client: &Client, console: &Console) -> Result<Self, Failure> {
+    pub(super) fn open(dir: &Path, client: &Client, console: &Console) -> Result<Self, Failure> {
         let (folder, fail) = (Folder::new(dir), |refusal| unusable(&refusal, console));
         let ledger = HttpLedger::new(client.clone(), folder.genesis().map_err(fail)?.chain_id());
         // This also checks that the node is on the folder's chain.

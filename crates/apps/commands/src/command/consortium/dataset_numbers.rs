@@ -1,0 +1,220 @@
+//! `medveil dataset numbers`: whose numbers a dataset has, and which decisions find its patients.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use medveil_custodian::Reader as _;
+use medveil_custodian::persons::{
+    Declaration, Issuer, Numbering, SharedNumbers, Survey, may_have_issuer,
+};
+use medveil_custodian::source_check::check_numbers;
+use medveil_errors::message;
+use medveil_ledger::Slug;
+use medveil_node::Folder;
+
+use super::dataset_add::{require_owner, source_refusal};
+use super::register::{Hospital, failed};
+use crate::command::write_new;
+use crate::console::Console;
+use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+
+/// `medveil dataset numbers`.
+#[derive(Args, Debug)]
+pub struct NumbersArgs {
+    /// The dataset's label
+    label: Slug,
+    /// The folder of the running node
+    #[arg(long, value_name = "DIR")]
+    dir: PathBuf,
+    #[command(flatten)]
+    declaration: DeclarationArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+    /// Show the effect, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+#[derive(Args, Debug)]
+pub(super) struct DeclarationArgs {
+    /// Who issues the numbers in the patient column: `hospital`, or a name for another system
+    #[arg(long, value_name = "NAME")]
+    issuer: Option<Issuer>,
+    /// A further column with patients' numbers, such as person_source_value=hospital; repeatable
+    #[arg(long, value_name = "COLUMN=ISSUER", value_parser = parse_column)]
+    numbers: Vec<(String, Issuer)>,
+}
+
+impl DeclarationArgs {
+    /// A declaration with these changes.
+    pub(super) fn change(&self, mut declaration: Declaration) -> Declaration {
+        declaration.issuer = self.issuer.or(declaration.issuer);
+        if !self.numbers.is_empty() {
+            declaration.columns = self.numbers.iter().cloned().collect();
+        }
+        declaration
+    }
+}
+
+pub(super) fn run(args: &NumbersArgs, console: &Console) -> Result<(), Failure> {
+    let Hospital { id: owner, settings, ledger } =
+        Hospital::open(&args.dir, &args.node.client()?, console)?;
+    let label = args.label;
+    let Some(dataset) = settings.datasets.iter().find(|dataset| dataset.label == label) else {
+        let text = console.text("this node has no such dataset", "本节点没有该数据集");
+        return Err(Failure::unusable(format!("`{label}`: {text}")));
+    };
+    let before = Declaration::read(&settings.plans, label).map_err(source_refusal)?;
+    let declaration = args.declaration.change(before.clone());
+    let (_, roster) =
+        check_numbers(&settings, dataset, &declaration, false).map_err(source_refusal)?;
+    let survey = Survey::new(&settings, (ledger.chain(), owner), (label, &declaration, roster));
+    let survey = survey.map_err(failed)?;
+
+    if declaration != before && !args.dry_run {
+        require_owner(&Folder::new(&args.dir), console)?;
+        if !may_have_issuer(settings.clone(), &ledger, (owner, label), survey.issuer)
+            .map_err(Failure::unusable)?
+        {
+            return Err(Failure::refusal(message!(
+                "dataset.numbers",
+                "the releases of `{label}` rest on its present issuer; order their destruction \
+                 first, with `medveil destruction order release/ID --cause owner`",
+                "`{label}` 的发布依据的是现有编号机构；请先用 \
+                 `medveil destruction order release/ID --cause owner` 下令销毁这些发布"
+            )));
+        }
+        save(&declaration, &settings.plans, label)?;
+    }
+    if args.json {
+        return console.json(&survey);
+    }
+    describe(&survey, label, console).iter().try_for_each(|line| console.paragraph(line, 0))
+}
+
+/// Puts a declaration where the custodian reads it.
+pub(super) fn save(declaration: &Declaration, plans: &Path, label: Slug) -> Result<(), Failure> {
+    let file = Declaration::file(plans, label);
+    file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
+    write_new(&file, declaration.to_toml().as_bytes(), true, false)
+}
+
+/// Refuses a new dataset that evidently gives known numbers to other people. Once registered, it
+/// would also hold the releases of the other dataset.
+pub(super) fn refuse_strangers(survey: &Survey) -> Result<(), Failure> {
+    let Some(SharedNumbers { dataset, count, differing, .. }) =
+        survey.shared.iter().find(|shared| shared.is_independent)
+    else {
+        return Ok(());
+    };
+    let differing = if *differing > 0 { differing } else { count };
+    Err(Failure::refusal(message!(
+        "dataset.numbers",
+        "this dataset and `{dataset}` give the same numbers to different people ({differing} of \
+         {count}). If it numbers its patients by itself, name its system with `--issuer NAME`, \
+         also when you record its consents. Otherwise check `--patient` and `--numbers`",
+        "此数据集与 `{dataset}` 的相同编号属于不同的人（{count} 个中有 {differing} 个）。\
+         若它自行为患者编号，请用 `--issuer NAME` 为该系统命名，登记其知情同意时也须注明；\
+         否则请检查 `--patient` 和 `--numbers`"
+    )))
+}
+
+/// The findings of a survey, a paragraph each.
+pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<String> {
+    let Survey { issuer, consents, refusals, unsearchable, .. } = survey;
+    let mut lines = vec![console.say(
+        format!(
+            "Its numbers are issued by `{issuer}`. It has a patient for {} of {} numbers with a \
+             consent, and for {} of {} with a refusal.",
+            consents.found, consents.total, refusals.found, refusals.total
+        ),
+        format!(
+            "其患者编号由 `{issuer}` 编制。有同意记录的 {} 个编号中，{} 个在此找到患者；\
+             有拒绝或撤回记录的 {} 个编号中，{} 个在此找到患者。",
+            consents.total, consents.found, refusals.total, refusals.found
+        ),
+    )];
+    lines.extend(survey.shared.iter().map(|shared| describe_shared(shared, label, console)));
+    if *unsearchable > 0 {
+        lines.push(console.say(
+            format!(
+                "Refusals that cannot be looked up in it: {unsearchable}. It releases nothing under \
+                 opt-out until you settle that: see `medveil consent holds`. Under other contracts, \
+                 a patient's withdrawal counts here only if it names the number in this dataset."
+            ),
+            format!(
+                "无法在其中查找的拒绝或撤回：{unsearchable} 条。处理之前，它不会在 opt-out 合同下\
+                 发布数据：请运行 `medveil consent holds`。在其他合同下，撤回须注明患者在此数据集中\
+                 的编号才对其生效。"
+            ),
+        ));
+    }
+    lines.extend(survey.candidates.iter().map(|column| {
+        let column = column.escape_debug();
+        console.say(
+            format!(
+                "If `{column}` holds the hospital's numbers, say so with `--numbers \
+                 {column}=hospital`, and their consents count here."
+            ),
+            format!(
+                "若 `{column}` 是本院的患者编号，请用 `--numbers {column}=hospital` 注明，\
+                 这些编号下的同意即对此数据集生效。"
+            ),
+        )
+    }));
+    lines
+}
+
+fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> String {
+    let SharedNumbers { dataset, count, differing, .. } = shared;
+    let opening = if dataset == label.as_str() {
+        console.say(
+            format!("Numbers that two of its columns give to different patients: {count}."),
+            format!("其两列中分属不同患者的相同编号：{count} 个。"),
+        )
+    } else {
+        console.say(
+            format!("Numbers that it shares with `{dataset}`: {count}."),
+            format!("与 `{dataset}` 相同的编号：{count} 个。"),
+        )
+    };
+    let examples = console.list(&shared.examples, 5);
+    let finding = match shared.numbering {
+        _ if *differing > 0 => console.say(
+            format!(
+                " Names, births or identity numbers disagree for {differing}: {examples}. Their \
+                 releases wait: see `medveil consent holds`."
+            ),
+            format!(
+                "其中 {differing} 个的姓名、出生日期或身份证号不一致：{examples}。\
+                 涉及这些患者的发布暂停：请运行 `medveil consent holds`。"
+            ),
+        ),
+        Numbering::Same => console.text(" Their records agree.", "两处记录一致。").to_owned(),
+        Numbering::Presumed => console
+            .text(
+                " Nothing can be compared, and they count as the same people. If they are not, \
+                 name this system with `--issuer NAME`.",
+                "没有可比对的信息，现视为同一批人。若并非如此，请用 `--issuer NAME` 为此系统命名。",
+            )
+            .to_owned(),
+        Numbering::Unverified | Numbering::Contradicted => console
+            .text(
+                " Nothing shows that they mean the same people, so their releases wait. State the \
+                 issuer: `--issuer hospital`, or a name for another system.",
+                "没有信息表明它们是同一批人，涉及这些患者的发布暂停。请注明编号机构：\
+                 `--issuer hospital`，或为其他系统命名。",
+            )
+            .to_owned(),
+    };
+    opening + &finding
+}
+
+fn parse_column(text: &str) -> Result<(String, Issuer), String> {
+    let (column, issuer) = text.rsplit_once('=').ok_or("expected COLUMN=ISSUER")?;
+    Ok((column.to_owned(), issuer.parse().map_err(|error| format!("{error}"))?))
+}

@@ -1,0 +1,43 @@
+//! What a hold stops.
+
+use std::collections::BTreeSet;
+
+use medveil_ledger::DatasetId;
+use medveil_ledger::terms::ConsentMode;
+use medveil_ledger::vocabulary::Provision;
+
+use crate::eligibility::Eligibility;
+
+/// The releases that a hold stops.
+pub(super) struct Reach {
+    /// Those with one of these ids. Empty if it may be about anybody.
+    pub(super) patients: BTreeSet<String>,
+    /// Those for a use that one of these denies. Empty if it may deny any.
+    refusals: Vec<Provision>,
+    dataset: Option<DatasetReach>,
+}
+
+/// The only dataset that a hold concerns.
+#[derive(Clone, Copy)]
+pub(super) struct DatasetReach {
+    pub(super) id: DatasetId,
+    /// Whether it also stops the releases that rest on consents.
+    pub(super) is_opt_in_too: bool,
+}
+
+impl Reach {
+    pub(super) fn new(patients: BTreeSet<String>, refusals: Vec<Provision>) -> Self {
+        Self { patients, refusals, dataset: None }
+    }
+
+    pub(super) fn within(self, dataset: DatasetReach) -> Self {
+        Self { dataset: Some(dataset), ..self }
+    }
+
+    /// Whether it may forbid a use of a dataset, for the patients whom it concerns.
+    pub(super) fn may_deny(&self, dataset: DatasetId, rule: &Eligibility<'_>) -> bool {
+        let is_opt_out = rule.terms.consent == ConsentMode::OptOut;
+        self.dataset.is_none_or(|own| own.id == dataset && (is_opt_out || own.is_opt_in_too))
+            && (self.refusals.is_empty() || self.refusals.iter().any(|it| rule.is_denied_by(it)))
+    }
+}
