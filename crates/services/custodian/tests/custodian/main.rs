@@ -44,6 +44,7 @@ mod previews;
 mod profiles;
 mod projects;
 mod recoding;
+mod refusal_model;
 mod refusals;
 mod register;
 mod releases;
