@@ -13,6 +13,9 @@ use super::overlap::{Numbering, Overlap};
 use super::roster::Roster;
 use crate::store::{Store, StoreError};
 
+/// The most ids that stand as examples of a finding.
+pub(super) const EXAMPLES: usize = 10;
+
 /// A dataset in a comparison.
 pub(crate) struct Side {
     pub(crate) label: String,
@@ -32,8 +35,8 @@ pub(crate) struct Pair {
 pub(crate) struct Comparison {
     pub(crate) pairs: Vec<Pair>,
     series: Series,
-    /// For each dataset, the sets of clues that its patients have.
-    clues: BTreeMap<String, BTreeSet<BTreeSet<Clue>>>,
+    /// For each dataset, the sets of clues that its patients have, each with its first patients.
+    clues: BTreeMap<String, BTreeMap<BTreeSet<Clue>, Vec<String>>>,
 }
 
 /// A dataset in which a refuser is not found, and may be.
@@ -41,6 +44,8 @@ pub(crate) struct Gap<'a> {
     pub(crate) label: &'a str,
     /// Whether the dataset says who all its patients are, and only the refuser's records do not.
     pub(crate) lies_with_refuser: bool,
+    /// The first patients who cannot be compared with the refuser. Empty if none can.
+    pub(super) examples: Vec<&'a String>,
 }
 
 /// Something by which two records can be told to be one person's, or two people's.
@@ -107,9 +112,11 @@ impl Comparison {
             }
         }
         for side in sides {
-            let clues =
-                side.roster.patients.iter().map(|patient| comparison.clues(patient, side, sides));
-            let clues = clues.collect();
+            let mut clues = BTreeMap::<_, Vec<String>>::new();
+            for patient in &side.roster.patients {
+                let examples = clues.entry(comparison.clues(patient, side, sides)).or_default();
+                examples.extend((examples.len() < EXAMPLES).then(|| patient.0.clone()));
+            }
             comparison.clues.insert(side.label.clone(), clues);
         }
         comparison
@@ -135,16 +142,23 @@ impl Comparison {
         if found_in.is_empty() {
             return Ok(Vec::new());
         }
-        let unsearchable = self.clues.iter().filter(|(label, patients)| {
-            !found_in.contains(*label) && patients.iter().any(|theirs| theirs.is_disjoint(&clues))
-        });
         let names_somebody =
             |clues: &BTreeSet<Clue>| clues.iter().any(|clue| !matches!(clue, Clue::Number(_)));
-        let gaps = unsearchable.map(|(label, patients)| Gap {
-            label,
-            lies_with_refuser: !names_somebody(&clues) && patients.iter().all(names_somebody),
-        });
-        Ok(gaps.collect())
+        let mut gaps = Vec::new();
+        for (label, patients) in self.clues.iter().filter(|(it, _)| !found_in.contains(*it)) {
+            let (incomparable, comparable): (Vec<_>, Vec<_>) =
+                patients.iter().partition(|(theirs, _)| theirs.is_disjoint(&clues));
+            if incomparable.is_empty() {
+                continue;
+            }
+            let examples = incomparable.into_iter().flat_map(|(_, examples)| examples);
+            gaps.push(Gap {
+                label,
+                lies_with_refuser: !names_somebody(&clues) && patients.keys().all(names_somebody),
+                examples: if comparable.is_empty() { Vec::new() } else { examples.collect() },
+            });
+        }
+        Ok(gaps)
     }
 
     fn compare_own_columns(&mut self, side: &Side) {

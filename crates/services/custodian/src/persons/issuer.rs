@@ -104,6 +104,11 @@ impl Declaration {
         toml::to_string(self).expect("a declaration has only names")
     }
 
+    /// Whether one of the dataset's columns has this issuer's numbers.
+    pub fn names(&self, issuer: Issuer) -> bool {
+        self.own_issuer() == issuer || self.columns.values().any(|own| *own == issuer)
+    }
+
     pub(crate) fn own_issuer(&self) -> Issuer {
         self.issuer.unwrap_or_default()
     }

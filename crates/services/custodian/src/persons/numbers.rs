@@ -1,6 +1,7 @@
 //! The tables of issuers, of patients' further numbers, and of the steward's splits.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use medveil_deid_core::cell::identity;
 use medveil_ledger::{DatasetId, ReleaseId, Slug};
@@ -128,6 +129,28 @@ impl Store {
         self.select_ids(&sql, number)
     }
 
+    /// The patients who have this id and a further one, or have it in a further column.
+    pub(crate) fn column_owners(&self, id: &str) -> Result<Vec<String>, StoreError> {
+        let sql = format!(
+            "SELECT DISTINCT number FROM other_number
+             WHERE (number = ?1 OR other = ?1) AND trust <> {}",
+            Trust::Ambiguous as u8
+        );
+        self.select_ids(&sql, id)
+    }
+
+    /// A value that changes with the links of further columns. `None` if there are no links.
+    pub(crate) fn column_checksum(&self) -> Result<Option<u64>, StoreError> {
+        let sql = "SELECT number, other FROM other_number WHERE trust <> ?1";
+        let (mut query, mut hasher) = (self.db.prepare(sql)?, None::<DefaultHasher>);
+        let mut rows = query.query([Trust::Ambiguous as u8])?;
+        while let Some(row) = rows.next()? {
+            let link: [String; 2] = [row.get(0)?, row.get(1)?];
+            link.hash(hasher.get_or_insert_default());
+        }
+        Ok(hasher.map(|hasher| hasher.finish()))
+    }
+
     /// The patients in whose declared column an id stands.
     pub(crate) fn declared_patients(&self, other: &str) -> Result<Vec<String>, StoreError> {
         self.select_ids(&format!("SELECT DISTINCT number {} AND other = ?1", declared()), other)
@@ -188,6 +211,15 @@ impl Store {
     pub(super) fn has_ambiguous_ids(&self) -> Result<bool, StoreError> {
         let mut query = self.db.prepare("SELECT 1 FROM other_number WHERE trust = ?1")?;
         Ok(query.exists([Trust::Ambiguous as u8])?)
+    }
+
+    /// Whether a refusal under one id counts for the other.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn is_one_person(&self, one: &str, other: &str) -> Result<bool, StoreError> {
+        Ok(self.person([one.to_owned()])?.numbers.contains(other))
     }
 
     /// Notes a steward's decision that two ids belong to two people, whatever has joined them. The

@@ -1,33 +1,38 @@
 //! Tells the steward how a dataset's numbers meet the consent register and the other datasets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_ledger::{ChainId, OrganisationId, Slug};
 use serde::Serialize;
 
-use super::comparison::{Comparison, Pair, Side};
+use super::comparison::{Comparison, EXAMPLES, Pair, Side};
 use super::demographics::Trust;
 use super::issuer::{Declaration, Issuer};
 use super::overlap::Numbering;
 use super::roster::Roster;
 use crate::files::private_file;
-use crate::register::{RegisterError, deciders, loose, shared_numbers_hold};
+use crate::register::{RegisterError, deciders, loose, shared_numbers_hold, unsearchable_hold};
 use crate::settings::Settings;
 use crate::store::{Store, StoreError};
 
-/// The most ids that a survey names for one dataset.
-const EXAMPLES: usize = 10;
-
 /// What registering a dataset with a declaration means for consents and refusals.
-#[derive(Debug, Default, Serialize)]
+#[derive(Default, Serialize)]
 pub struct Survey {
     pub issuer: Issuer,
+    /// Whether the steward has named the issuer.
+    pub is_stated: bool,
+    /// The issuers of its further columns that no other dataset has, and that may be mistyped.
+    pub unknown_issuers: BTreeSet<Issuer>,
     /// The ids with a recorded consent or an online account.
     pub consents: Found,
     /// The ids with a recorded refusal.
     pub refusals: Found,
     /// The refusers who may be in the dataset, and cannot be looked for.
     pub unsearchable: usize,
+    /// Whether releases wait for them, because the steward has not dismissed their holds.
+    pub is_held: bool,
+    /// The first patients who cannot be compared with them, if the other patients can.
+    pub incomparable: BTreeSet<String>,
     pub shared: Vec<SharedNumbers>,
     /// The undeclared columns that seem to hold a number of the patient.
     pub candidates: Vec<String>,
@@ -69,6 +74,12 @@ impl Survey {
         let mut survey = Self { issuer: declaration.own_issuer(), candidates, ..Self::default() };
         let mut sides = super::sides(&store, settings)?;
         sides.retain(|side| side.label != label.as_str());
+        survey.is_stated = declaration.issuer.is_some();
+        survey.unknown_issuers = declaration.columns.values().copied().collect();
+        survey.unknown_issuers.retain(|issuer| {
+            let is_known = issuer.is_hospital() || *issuer == survey.issuer;
+            !is_known && !sides.iter().any(|side| side.declaration.names(*issuer))
+        });
         sides.push(Side { label: label.to_string(), declaration: declaration.clone(), roster });
 
         let dismissed = store.dismissed_holds()?;
@@ -84,13 +95,17 @@ impl Survey {
         survey.consents = Found { found, total: consenting.len() };
         survey.refusals.total = refusing.len();
         for id in refusing {
-            let numbers = store.person([id])?.numbers;
+            let numbers = store.person([id.clone()])?.numbers;
             if lookup.finds(&store, &numbers)? {
                 survey.refusals.found += 1;
                 continue;
             }
             let gaps = comparison.unsearchable(&store, numbers.iter().map(String::as_str))?;
-            survey.unsearchable += usize::from(gaps.iter().any(|gap| gap.label == label.as_str()));
+            let Some(gap) = gaps.iter().find(|gap| gap.label == label.as_str()) else { continue };
+            let hold = unsearchable_hold(gap.label, gap.lies_with_refuser.then_some(&id));
+            survey.unsearchable += 1;
+            survey.is_held |= !dismissed.contains(&hold.id);
+            survey.incomparable.extend(gap.examples.iter().copied().cloned());
         }
         Ok(survey)
     }
@@ -111,6 +126,12 @@ impl SharedNumbers {
     }
 }
 
+impl std::fmt::Debug for Survey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Survey").field("issuer", &self.issuer).finish_non_exhaustive()
+    }
+}
+
 impl std::fmt::Debug for SharedNumbers {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SharedNumbers").field("dataset", &self.dataset).finish_non_exhaustive()
@@ -122,9 +143,10 @@ impl std::fmt::Debug for SharedNumbers {
 struct Lookup<'a> {
     /// The ids under which a consent counts.
     admitting: BTreeSet<&'a str>,
-    /// Those under which a refusal does, in the form that all their spellings share.
-    excluding: BTreeSet<String>,
-    identities: BTreeSet<i64>,
+    /// The patients whom a refusal reaches, by its id in the form that all spellings share.
+    by_id: BTreeMap<String, Vec<&'a str>>,
+    /// The same by the hash of an identity number.
+    by_identity: BTreeMap<i64, Vec<&'a str>>,
 }
 
 impl<'a> Lookup<'a> {
@@ -132,10 +154,12 @@ impl<'a> Lookup<'a> {
         let mut lookup = Self::default();
         for (id, records) in &roster.patients {
             lookup.admitting.insert(id);
-            lookup.excluding.insert(loose(id).into_owned());
-            lookup.identities.extend(records.identities.iter().map(|(hash, _)| *hash));
+            lookup.by_id.entry(loose(id).into_owned()).or_default().push(id);
+            for (hash, _) in &records.identities {
+                lookup.by_identity.entry(*hash).or_default().push(id);
+            }
             for other in records.others.iter().filter(|other| other.trust != Trust::Ambiguous) {
-                lookup.excluding.insert(loose(&other.id).into_owned());
+                lookup.by_id.entry(loose(&other.id).into_owned()).or_default().push(id);
                 lookup.admitting.extend((other.trust == Trust::Declared).then_some(&*other.id));
             }
         }
@@ -144,15 +168,15 @@ impl<'a> Lookup<'a> {
 
     /// Whether a refusal of the person with these numbers reaches a patient.
     fn finds(&self, store: &Store, numbers: &BTreeSet<String>) -> Result<bool, StoreError> {
+        let (mut reached, mut strangers) = (Vec::<&str>::new(), BTreeSet::new());
         for number in numbers {
-            let known = store.demographics(number)?;
-            let mut identities = known.values().flat_map(|records| &records.identities);
-            if self.excluding.contains(&*loose(number))
-                || identities.any(|(hash, _)| self.identities.contains(hash))
-            {
-                return Ok(true);
+            reached.extend(self.by_id.get(&*loose(number)).into_iter().flatten());
+            for records in store.demographics(number)?.values() {
+                let known = records.identities.iter();
+                reached.extend(known.filter_map(|(hash, _)| self.by_identity.get(hash)).flatten());
             }
+            strangers.extend(store.split_from(number)?);
         }
-        Ok(false)
+        Ok(reached.iter().any(|patient| !strangers.contains(*patient)))
     }
 }

@@ -36,7 +36,8 @@ pub fn preview_terms(
     let tip = ledger.tip()?;
     let grant = widest_grant(ledger, owner, contract, terms, tip)?;
     let Some(grant) = grant.filter(|_| releases_cohorts(terms)) else { return Ok(Vec::new()) };
-    let (custodian, mut previews) = (read_only(settings, ledger, owner)?, Vec::new());
+    let (mut custodian, mut previews) = (read_only(settings, ledger, owner)?, Vec::new());
+    custodian.review_for_preview()?;
     for &id in terms.datasets.iter().filter(|id| custodian.datasets.contains_key(id)) {
         let mut patients = None;
         let tried = outcome(custodian.try_terms(id, &grant, tip, &mut patients))?;
@@ -110,6 +111,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let mut members = self.consenting(id, &all, grant, tip)?;
         let (patients, least) = (members.len() as u64, u64::from(grant.obligations.min_cohort));
         *consenting = Some(patients);
+        let held = self.check_holds(id, grant, tip, &members);
         let everybody = all.into_iter().flatten().flatten();
         if patients < least {
             members = everybody.collect();
@@ -120,6 +122,8 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let may_grow = members.len() as u64 >= least;
         let estimate =
             may_grow.then(|| self.trial(id, grant, None, cohort, members)).transpose()?;
+        // A plan that would fail matters more than a wait.
+        held?;
         let too_few = Reason::CohortSmall { patients, least };
         Ok(estimate.filter(|_| patients >= least).ok_or(too_few)?)
     }

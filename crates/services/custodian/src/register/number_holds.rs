@@ -22,6 +22,11 @@ pub(crate) fn shared_numbers_hold(labels: &[String; 2]) -> Hold {
     hold(HoldCause::SharedNumbers, None, labels)
 }
 
+/// The hold on a dataset in which refusals cannot be looked up, or only those of one `refuser`.
+pub(crate) fn unsearchable_hold(label: &str, refuser: Option<&str>) -> Hold {
+    hold(HoldCause::UnsearchableDataset, refuser, &[label.to_owned()])
+}
+
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The holds on ids that may stand for two people, except those that are `dismissed`.
     pub(super) fn hold_shared_numbers(
@@ -71,7 +76,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let Some((id, _)) = datasets.find(|(_, (it, _))| it.label.as_str() == label) else {
                 continue;
             };
-            let hold = hold(HoldCause::UnsearchableDataset, refuser.as_deref(), &[label]);
+            let hold = unsearchable_hold(&label, refuser.as_deref());
             if !dismissed.contains(&hold.id) {
                 // Under a declared issuer it is certain that a withdrawal would miss a consent.
                 let dataset =

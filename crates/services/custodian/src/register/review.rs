@@ -2,7 +2,8 @@
 //!
 //! Auditors and proofs match ids exactly, and know only the decisions of the register. So the
 //! review writes its conclusions there, in a batch of its own: a copy of each refusal under every
-//! id of its person, a copy of each consent where a declared column has its id, and the end of each consent that a narrower form has replaced.
+//! id of its person, a copy of each consent where a declared column has its id, and the end of each
+//! consent that a narrower form has replaced.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -49,6 +50,8 @@ pub(crate) struct Review {
     duplicates: HashSet<String>,
     /// The links of declared columns for which consents were copied; `None` before the first time.
     links: Option<DeclaredLinks>,
+    /// The checksum of the links in all further columns, when the forms were read.
+    columns: Option<u64>,
     /// The comparison of the datasets, with the state for which it was made.
     comparison: Option<(IndexState, Comparison)>,
     amendments: Amendments,
@@ -320,13 +323,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     fn update_index(&mut self, database: Option<&Database>) -> Result<bool, RegisterError> {
         let is_complete = self.review.is_read_only || self.index_persons()?;
         let (duplicates, links) = (self.store.duplicate_records()?, self.store.declared_links()?);
-        if duplicates != self.review.duplicates || self.review.links.as_ref() != Some(&links) {
+        let columns = self.store.column_checksum()?;
+        if duplicates != self.review.duplicates
+            || columns != self.review.columns
+            || self.review.links.as_ref() != Some(&links)
+        {
             if let Some(database) = database {
                 self.review.amendments.retract_unlinked(database, &links)?;
             }
             // Forms that were read as two people's may narrow each other, or count for both.
             (self.review.duplicates, self.review.batch) = (duplicates, 0);
-            self.review.links = Some(links);
+            (self.review.links, self.review.columns) = (Some(links), columns);
             self.review.doubtful.clear();
             self.review.checked.clear();
         }
@@ -371,7 +378,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let tied = self.store.tied_patients()?;
         let (review, mut narrowed) = (&mut self.review, Vec::new());
         let (mut duplicates, mut changed) = (Vec::new(), Vec::new());
-        let has_links = review.links.as_ref().is_some_and(|links| !links.is_empty());
         database.changed(review.batch, batch, |Person { id, decisions, batches, .. }| {
             for (later, earlier) in narrowings(&decisions, &batches) {
                 narrowed.push((id.clone(), decisions[later].clone(), decisions[earlier].clone()));
@@ -379,7 +385,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             if review.duplicates.contains(&id) {
                 duplicates.push(id.clone());
             }
-            if has_links {
+            if review.columns.is_some() {
                 changed.push(id.clone());
             }
             if tied.contains(&id) {
@@ -405,10 +411,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     *is_read_only,
                 )?;
             }
-            // Forms under a dataset's own number may narrow those under its declared ids.
-            if !self.store.declared_ids(&id)?.is_empty() && !database.forms(&id, batch)?.is_empty()
-            {
-                duplicates.push(id);
+            // Decisions under a dataset's own number, which are rare, meet those under its others.
+            for owner in self.store.column_owners(&id)? {
+                if tied.contains(&owner) || !database.forms(&owner, batch)?.is_empty() {
+                    duplicates.push(id);
+                    break;
+                }
             }
         }
         for id in duplicates {

@@ -159,6 +159,32 @@ fn a_dataset_without_names_releases_nothing_under_opt_out_until_its_numbers_are_
 }
 
 #[test]
+fn the_survey_names_the_patient_with_nothing_to_compare_and_knows_of_a_dismissal() {
+    let cells = |n| if n == 7 { "S007,,,".into() } else { person_row(&format!("S{n:03}"), n, n) };
+    let world = hospital(PEOPLE, cells);
+    admit(&world, patient);
+    record(&world, &row(&patient(7), "objection", 0));
+    let request = release(&world, ConsentMode::OptOut);
+    assert_eq!(causes(&world, request), [HoldCause::UnsearchableDataset]);
+    let found = survey(&world);
+    assert_eq!((found.incomparable, found.is_held), (["S007".to_owned()].into(), true));
+    let keeper = world.keeper();
+    keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
+    assert!(!survey(&world).is_held);
+}
+
+#[test]
+fn the_survey_does_not_count_a_refusal_across_a_split() {
+    let world = hospital(PEOPLE, |n| person_row(&format!("S{n:03}"), n, n));
+    admit(&world, patient);
+    record(&world, &row(&patient(7), "objection", 0));
+    world.keeper().turn().unwrap();
+    assert_eq!(survey(&world).refusals, Found { found: 1, total: 1 });
+    world.keeper().store().split_records("S007", &patient(7)).unwrap();
+    assert_eq!(survey(&world).refusals, Found { found: 0, total: 1 });
+}
+
+#[test]
 fn short_numbers_that_nothing_confirms_wait_for_the_steward() {
     let number = |number: u8| (100 + u32::from(number)).to_string();
     let world = hospital("patient_id", number);

@@ -19,6 +19,7 @@ use medveil_report::Statement;
 use crate::common::organisation;
 use crate::images::passes;
 use crate::latest_refusal::import;
+use crate::latest_refusal::{record, row};
 use crate::scene::{particulars, set};
 use crate::world::*;
 
@@ -60,6 +61,19 @@ fn every_template_agrees_with_its_plan() {
         };
         assert_eq!(preview.verdict, PreviewVerdict::Passes, "{template}: {preview:?}");
     }
+}
+
+#[test]
+fn a_preview_of_terms_says_that_a_held_release_would_wait() {
+    let world = clinic();
+    let template = Template::ClinicalResearch;
+    let mut particulars = particulars(&world.chain(), "hospital-1", [world.dataset]);
+    particulars.plan = digest(template.plan(NEWEST_RULES));
+    let mut terms = template.terms_for_own_plan(&particulars);
+    terms.consent = ConsentMode::OptOut;
+    assert_eq!(tried(&world, &terms).unwrap().verdict, PreviewVerdict::Passes);
+    record(&world, &row("P9999", "objection", 0));
+    assert_eq!(tried(&world, &terms).unwrap().verdict, PreviewVerdict::Waits);
 }
 
 #[test]

@@ -75,8 +75,7 @@ pub(super) fn run(args: &NumbersArgs, console: &Console) -> Result<(), Failure> 
     let survey = Survey::new(&settings, (ledger.chain(), owner), (label, &declaration, roster));
     let survey = survey.map_err(failed)?;
 
-    if declaration != before && !args.dry_run {
-        require_owner(&Folder::new(&args.dir), console)?;
+    if declaration != before {
         if !may_have_issuer(settings.clone(), &ledger, (owner, label), survey.issuer)
             .map_err(Failure::unusable)?
         {
@@ -88,7 +87,10 @@ pub(super) fn run(args: &NumbersArgs, console: &Console) -> Result<(), Failure> 
                  `medveil destruction order release/ID --cause owner` 下令销毁这些发布"
             )));
         }
-        save(&declaration, &settings.plans, label)?;
+        if !args.dry_run {
+            require_owner(&Folder::new(&args.dir), console)?;
+            save(&declaration, &settings.plans, label)?;
+        }
     }
     if args.json {
         return console.json(&survey);
@@ -125,34 +127,38 @@ pub(super) fn refuse_strangers(survey: &Survey) -> Result<(), Failure> {
 
 /// The findings of a survey, a paragraph each.
 pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<String> {
-    let Survey { issuer, consents, refusals, unsearchable, .. } = survey;
+    let Survey { issuer, consents, refusals, .. } = survey;
+    let numbers = if survey.is_stated {
+        console.say(
+            format!("Its numbers are issued by `{issuer}`."),
+            format!("其患者编号由 `{issuer}` 编制。"),
+        )
+    } else {
+        let en = "No issuer is stated, so its numbers count as the hospital's.";
+        console.text(en, "未注明编号机构，其患者编号视为本院编号。").to_owned()
+    };
     let mut lines = vec![console.say(
         format!(
-            "Its numbers are issued by `{issuer}`. It has a patient for {} of {} numbers with a \
-             consent, and for {} of {} with a refusal.",
+            "{numbers} It has a patient for {} of {} numbers with a consent, and for {} of {} with \
+             a refusal.",
             consents.found, consents.total, refusals.found, refusals.total
         ),
         format!(
-            "其患者编号由 `{issuer}` 编制。有同意记录的 {} 个编号中，{} 个在此找到患者；\
+            "{numbers}有同意记录的 {} 个编号中，{} 个在此找到患者；\
              有拒绝或撤回记录的 {} 个编号中，{} 个在此找到患者。",
             consents.total, consents.found, refusals.total, refusals.found
         ),
     )];
-    lines.extend(survey.shared.iter().map(|shared| describe_shared(shared, label, console)));
-    if *unsearchable > 0 {
-        lines.push(console.say(
-            format!(
-                "Refusals that cannot be looked up in it: {unsearchable}. It releases nothing under \
-                 opt-out until you settle that: see `medveil consent holds`. Under other contracts, \
-                 a patient's withdrawal counts here only if it names the number in this dataset."
-            ),
-            format!(
-                "无法在其中查找的拒绝或撤回：{unsearchable} 条。处理之前，它不会在 opt-out 合同下\
-                 发布数据：请运行 `medveil consent holds`。在其他合同下，撤回须注明患者在此数据集中\
-                 的编号才对其生效。"
-            ),
-        ));
-    }
+    lines.extend(survey.unknown_issuers.iter().map(|issuer| {
+        console.say(
+            format!("No other dataset has numbers of `{issuer}`. Check its spelling."),
+            format!("其他数据集均未使用 `{issuer}` 的编号，请检查拼写。"),
+        )
+    }));
+    lines.extend(
+        survey.shared.iter().map(|shared| describe_shared(shared, (label, survey), console)),
+    );
+    lines.extend((survey.unsearchable > 0).then(|| describe_unsearchable(survey, console)));
     lines.extend(survey.candidates.iter().map(|column| {
         let column = column.escape_debug();
         console.say(
@@ -169,7 +175,11 @@ pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<S
     lines
 }
 
-fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> String {
+fn describe_shared(
+    shared: &SharedNumbers,
+    (label, survey): (Slug, &Survey),
+    console: &Console,
+) -> String {
     let SharedNumbers { dataset, count, differing, .. } = shared;
     let opening = if dataset == label.as_str() {
         console.say(
@@ -182,7 +192,7 @@ fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> St
             format!("与 `{dataset}` 相同的编号：{count} 个。"),
         )
     };
-    let examples = console.list(&shared.examples, 5);
+    let examples = some_ids(&shared.examples, console);
     let finding = match shared.numbering {
         _ if *differing > 0 => console.say(
             format!(
@@ -195,6 +205,12 @@ fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> St
             ),
         ),
         Numbering::Same => console.text(" Their records agree.", "两处记录一致。").to_owned(),
+        Numbering::Presumed if survey.is_stated => console
+            .text(
+                " Nothing can be compared, so they count as the same people, as you have stated.",
+                "没有可比对的信息，按您注明的编号机构视为同一批人。",
+            )
+            .to_owned(),
         Numbering::Presumed => console
             .text(
                 " Nothing can be compared, and they count as the same people. If they are not, \
@@ -212,6 +228,47 @@ fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> St
             .to_owned(),
     };
     opening + &finding
+}
+
+/// What follows from the refusals that cannot be looked up.
+fn describe_unsearchable(survey: &Survey, console: &Console) -> String {
+    let count = survey.unsearchable;
+    let mut text = console.say(
+        format!("Refusals that cannot be looked up in it: {count}."),
+        format!("无法在其中查找的拒绝或撤回：{count} 条。"),
+    );
+    if !survey.incomparable.is_empty() {
+        let patients = some_ids(&survey.incomparable, console);
+        text += &console.say(
+            format!(" Only some patients have nothing to compare; check their rows: {patients}."),
+            format!("只有部分患者缺少可比对的信息，请核对其源数据：{patients}。"),
+        );
+    }
+    text + match (survey.is_held, survey.issuer.is_hospital()) {
+        (false, _) => console.text(
+            " You have dismissed that hold, so record each refusal under its numbers too.",
+            "您已解除该暂停，每条拒绝或撤回须同时按此数据集的编号登记。",
+        ),
+        (true, false) => console.text(
+            " Its releases wait until you settle that: see `medveil consent holds`.",
+            "处理之前，其发布暂停：请运行 `medveil consent holds`。",
+        ),
+        (true, true) => console.text(
+            " It releases nothing under opt-out until you settle that: see `medveil consent \
+             holds`. Under other contracts, a patient's withdrawal counts here only if it names \
+             the number in this dataset.",
+            "处理之前，它不会在 opt-out 合同下发布数据：请运行 `medveil consent holds`。\
+             在其他合同下，撤回须注明患者在此数据集中的编号才对其生效。",
+        ),
+    }
+}
+
+/// The first of some examples, which may themselves be the first of many.
+fn some_ids<'a>(ids: impl IntoIterator<Item = &'a String>, console: &Console) -> String {
+    let mut ids = ids.into_iter().map(|id| id.escape_debug().to_string());
+    let mut shown = Vec::from_iter(ids.by_ref().take(5));
+    shown.extend(ids.next().map(|_| "…".to_owned()));
+    shown.join(console.text(", ", "、"))
 }
 
 fn parse_column(text: &str) -> Result<(String, Issuer), String> {

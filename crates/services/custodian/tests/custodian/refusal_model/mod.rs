@@ -67,6 +67,7 @@ fn refusals_hold_through_known_routes() {
     let add = |system| AddDataset { system, is_declared: false };
     let request = |system, mode| Request { system, mode, destroys: false };
     let refuse = |person, form| Paper { person, form, at: Inpatients, is_at_desk: false };
+    let narrow = |person, at| Paper { person, form: Form::Narrower, at, is_at_desk: false };
     let fetched = [request(Inpatients, Mode::OptIn), Fetch(0)];
     let withdrawals = [3, 4].map(|person| refuse(person, Form::Withdrawal));
     let routes = [
@@ -82,6 +83,8 @@ fn refusals_hold_through_known_routes() {
         [&fetched[..], &[Backup, withdrawals[0], Restore, withdrawals[1]]].concat(),
         vec![WrongMerge(3, 4), WrongMerge(4, 5), withdrawals[0], UndoWrongMerges],
         vec![WrongMerge(3, 4), refuse(3, Form::Withdrawal), UndoWrongMerges],
+        vec![add(Warehouse), request(Inpatients, Mode::OptIn), narrow(3, Warehouse)],
+        vec![add(Warehouse), request(Warehouse, Mode::OptIn), narrow(5, Inpatients)],
         vec![refuse(3, Form::Withdrawal), Statistic { system: Inpatients, mode: Mode::OptIn }],
     ];
     let (mut failed, mut seen) = (Vec::new(), BTreeSet::new());

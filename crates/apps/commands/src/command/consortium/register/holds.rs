@@ -30,7 +30,9 @@ pub struct HoldsArgs {
 
 /// `medveil consent resolve`.
 #[derive(Args, Debug)]
-#[command(group(ArgGroup::new("which").required(true).args(["holds", "all_unknown", "all_conflicting"])))]
+#[command(group(
+    ArgGroup::new("which").required(true).args(["holds", "all_unknown", "all_conflicting"])
+))]
 #[command(group(ArgGroup::new("how").required(true).args(["record", "dismiss"])))]
 pub struct ResolveArgs {
     /// The holds, as `consent holds` lists them
@@ -82,6 +84,9 @@ pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
              确为两人的，请用 `--dismiss`，或更正源数据。",
         ))?;
     }
+    if holds.iter().all(|hold| !hold.datasets.is_empty()) {
+        return Ok(());
+    }
     console.print(console.text(
         "\nCorrect a faulty file and import it again. For an unknown patient, run\n\
          `medveil consent resolve HOLD --record ID`. If nobody is left to exclude, run\n\
@@ -128,8 +133,9 @@ pub fn resolve(args: &ResolveArgs, console: &Console) -> Result<(), Failure> {
             if chosen.iter().any(|hold| hold.cause != HoldCause::UnknownPatient) {
                 return Err(Failure::invalid(message!(
                     "consent.hold",
-                    "`--record` resolves only an unknown patient; import the corrected row instead",
-                    "`--record` 只用于查无此患者的记录；其他记录请更正后重新导入"
+                    "`--record` resolves only an unknown patient; `medveil consent holds` says \
+                     what to do about the others",
+                    "`--record` 只用于查无此患者的记录；其他记录请参见 `medveil consent holds`"
                 )));
             }
             let spellings = hospital.spellings([&*record])?;
@@ -227,28 +233,33 @@ fn advise_on_numbers(holds: &[Hold], console: &Console) -> Result<(), Failure> {
     if has(HoldCause::SharedNumbers) {
         console.print(console.text(
             "\nIf a dataset numbers its patients by itself, name its system with `medveil dataset\n\
-             numbers LABEL --issuer NAME`. If the numbers mean the same people, use `--dismiss`.",
-            "\n数据集自行为患者编号的，请用 `medveil dataset numbers LABEL --issuer NAME` 为其系统命名；\n\
-             编号确指同一批人的，请用 `--dismiss`。",
+             numbers LABEL --issuer NAME`. If the numbers mean the same people, run\n\
+             `medveil consent resolve HOLD --dismiss`.",
+            "\n数据集自行为患者编号的，请用 `medveil dataset numbers LABEL --issuer NAME`\n\
+             为其系统命名；编号确指同一批人的，请运行 `medveil consent resolve HOLD --dismiss`。",
         ))?;
     }
     if has(HoldCause::ConflictingRecords) {
         console.print(console.text(
             "\nWhere records disagree, correct the source. If a consent under that id is another\n\
-             person's, run `medveil consent retract --record ID`. Then use `--dismiss`.",
+             person's, run `medveil consent retract --record ID`. Then run\n\
+             `medveil consent resolve HOLD --dismiss`.",
             "\n记录不一致的，请更正源数据。该编号下的同意属于他人的，请运行\n\
-             `medveil consent retract --record ID`，然后用 `--dismiss`。",
+             `medveil consent retract --record ID`，然后运行\n\
+             `medveil consent resolve HOLD --dismiss`。",
         ))?;
     }
     if has(HoldCause::UnsearchableDataset) {
         console.print(console.text(
-            "\nWhere refusals cannot be looked up, say whose numbers each dataset has: see `medveil\n\
-             dataset numbers --help`. Use `--dismiss` only if you record every refusal under that\n\
-             dataset's numbers too, now and in future. If the hold names a patient, look for them in\n\
-             that dataset, then use `medveil consent merge` or `--dismiss`.",
-            "\n无法查找拒绝记录的，请注明各数据集的编号机构：见 `medveil dataset numbers --help`。\n\
-             只有当每条拒绝或撤回现在和今后都会同时按该数据集的编号登记时，才可用 `--dismiss`。\n\
-             若该记录列出了患者，请在该数据集中查找此人，再用 `medveil consent merge` 或 `--dismiss`。",
+            "\nWhere refusals cannot be looked up, run `medveil dataset numbers LABEL`. Correct\n\
+             the rows that it names, or say whose numbers each dataset has. Use\n\
+             `medveil consent resolve HOLD --dismiss` only if you record every refusal under\n\
+             that dataset's numbers too, now and in future. If the hold names a patient, look\n\
+             for them in that dataset, then use `medveil consent merge` or `--dismiss`.",
+            "\n无法查找拒绝记录的，请运行 `medveil dataset numbers LABEL`，更正它列出的记录，\n\
+             或注明各数据集的编号机构。只有当每条拒绝或撤回今后都会同时按该数据集的编号登记时，\n\
+             才可用 `medveil consent resolve HOLD --dismiss`。若该记录列出了患者，\n\
+             请在该数据集中查找此人，再用 `medveil consent merge` 或 `--dismiss`。",
         ))?;
     }
     Ok(())

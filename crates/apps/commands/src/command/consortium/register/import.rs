@@ -285,8 +285,9 @@ fn run(
     anchor(&hospital, &store, &signer, console);
     drop(recorder);
     check_patients(&mut found, &hospital, &store, console)?;
-    if args.issuer.is_none() {
-        note_other_issuers(&found, &hospital, &store, console)?;
+    match args.issuer {
+        Some(issuer) => note_unknown_issuer(issuer, &hospital, console),
+        None => note_other_issuers(&found, &hospital, &store, console)?,
     }
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
     Report { summary, height, issues, skipped, holds }.print(args.common.json, console)
@@ -361,6 +362,18 @@ fn check_patients(
         let wallet = latest::<Patient>(&hospital.ledger, handle).map_err(Failure::unusable)?;
         Ok(wallet.is_some_and(|wallet| !wallet.value.open.is_empty()))
     })
+}
+
+/// Warns of an issuer that no dataset has, since its name may be mistyped.
+fn note_unknown_issuer(issuer: Issuer, Hospital { settings, .. }: &Hospital, console: &Console) {
+    let labels = settings.datasets.iter().map(|dataset| dataset.label);
+    let mut declarations = labels.filter_map(|it| Declaration::read(&settings.plans, it).ok());
+    if !issuer.is_hospital() && !declarations.any(|declaration| declaration.names(issuer)) {
+        console.wrapped(console.say(
+            format!("no dataset has numbers of `{issuer}`; check the spelling of `--issuer`"),
+            format!("各数据集均未使用 `{issuer}` 的编号，请检查 `--issuer` 的拼写"),
+        ));
+    }
 }
 
 /// Warns of numbers that another system has issued too, since the forms may be its patients'.

@@ -48,13 +48,22 @@ pub fn merge(args: &PairArgs, console: &Console) -> Result<(), Failure> {
 /// Undoes whatever has joined two ids.
 pub fn split(args: &PairArgs, console: &Console) -> Result<(), Failure> {
     let (store, [one, other]) = open(args, console)?;
+    let was_joined = store.is_one_person(&one, &other).map_err(Failure::unusable)?;
     store.split_records(&one, &other).map_err(Failure::unusable)?;
     if args.json {
         return console.json(&json!({ "merged": false }));
     }
+    if !was_joined {
+        return console.print(console.text(
+            "these ids were not joined, and now stay apart",
+            "这两个编号原本未关联，今后也不会自动关联",
+        ));
+    }
     console.print(console.text(
-        "split: the node takes back the decisions that it copied from one id to the other",
-        "已拆分：节点将撤销此前在两个编号之间复制的决定",
+        "split: a refusal under one id no longer excludes the other, who may now be released.\n\
+         If they are one person after all, run `medveil consent merge` at once.",
+        "已拆分：一个编号下的拒绝或撤回不再排除另一个编号，其数据可能被发布。\n\
+         若两者实为同一人，请立即运行 `medveil consent merge`。",
     ))
 }
 
