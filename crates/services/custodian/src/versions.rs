@@ -105,7 +105,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // The mark makes a source that was listed before parts were joined count as changed.
         let mark = if listing.has_parts() { " joined" } else { "" };
         let mapping = common_model::load(&self.settings.plans, label)?;
-        // So does this one for a source that was mapped before its persons and numbers were indexed.
+        // So does this one for a source that was mapped before its numbers were indexed.
         let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " numbers");
         let stamps = corrections.stamp() + &mapped.unwrap_or_default();
         let listed = listing.to_text() + mark + &stamps;

@@ -59,7 +59,8 @@ reasons! {
         } = "custodian.release_lost",
             "posted releases cannot be rebuilt ({count}): the log says what is missing. One whose \
              patients are unknown is destroyed a week after a withdrawal",
-            "{count} 项已登记的发布无法重建：缺失的内容见日志。患者不明的发布将在有人撤回一周后被销毁";
+            "{count} 项已登记的发布无法重建：缺失的内容见日志。\
+             患者不明的发布将在有人撤回一周后被销毁";
     }
 }
 

@@ -259,7 +259,8 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
         title: look.say("Start the challenge", "发起质询"),
         words: html! {
             p .sentence {
-                bdi { (owner) } (look.say(" must disclose up to ", " 须提供至多 ")) (parts::number(rows))
+                bdi { (owner) } (look.say(" must disclose up to ", " 须提供至多 "))
+                (parts::number(rows))
                 (look.say(" rows to you. Your signature seeds the sample, so nobody can choose it.",
                           " 行记录。记录由您的签名随机抽取，事先无人能够预知或选择。"))
             }

@@ -130,7 +130,8 @@ async fn next_step(
                  逾期未取得的，应报告事件。"
             )) }
             pre { code {
-                "medveil audit notarise " (object) " --step destroy --reason legal --details-of FILE"
+                "medveil audit notarise " (object)
+                " --step destroy --reason legal --details-of FILE"
             } }
         });
     }

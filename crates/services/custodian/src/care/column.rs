@@ -14,8 +14,8 @@ use crate::classes::columns::{classify, is_personal};
 use crate::layout::SchemaFile;
 
 /// Words in the headers of names.
-pub(crate) const NAME: &str = "item test name description display title analyte drug medication allergen \
-                    substance 项目 名称 药品 过敏原";
+pub(crate) const NAME: &str = "item test name description display title analyte drug \
+                    medication allergen substance 项目 名称 药品 过敏原";
 
 /// A column of a table.
 pub(crate) struct Column {

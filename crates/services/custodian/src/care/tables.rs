@@ -115,8 +115,9 @@ impl Tables {
                 "Some records are only in the source's tables, below. Nobody has confirmed what \
                  their rows mean, so they are in no section and raise no alert. Read them for \
                  allergies, drugs and results. A row may have been cancelled or stopped.",
-                "部分记录仅见于下方的原始表格。各行的临床含义未经确认，因此未归入任何栏目，也不会触发\
-                 警示。请在表格中查看过敏史、用药和检验结果；其中可能有已作废或已停止的记录。",
+                "部分记录仅见于下方的原始表格。各行的临床含义未经确认，因此未归入任何栏目，\
+                 也不会触发警示。请在表格中查看过敏史、用药和检验结果；\
+                 其中可能有已作废或已停止的记录。",
             ));
         }
         self.name_withheld(&mut shown);

@@ -17,7 +17,7 @@ use crate::reason::Reason;
 /// Classes by column, resource type or segment. `*` stands for the file itself.
 type Section = BTreeMap<String, BTreeSet<DataClass>>;
 
-/// Sections by file, where `*` stands for every file, the confirmed schema, and the declared numbers.
+/// Sections by file, where `*` stands for every file, the confirmed schema, and the issuers.
 #[derive(Default)]
 pub(crate) struct Corrections(BTreeMap<String, Section>, ConfirmedSchema, Declaration);
 

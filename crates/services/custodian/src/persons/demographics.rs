@@ -326,7 +326,7 @@ impl<'a> Columns<'a> {
                 _ => {}
             }
         }
-        // Under any header, the only name beside a birth date or an identity number is the patient's.
+        // Under any header, the only name beside a birth date or identity number is the patient's.
         let describes_patients = found.birth.is_some() || !found.identities.is_empty();
         if found.name.is_empty() && other_names.len() == 1 && describes_patients {
             found.name = other_names;

@@ -235,7 +235,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The batch that suspends all posted releases; `None` if one has done so since the last anchor.
+    /// The batch that suspends all posted releases; `None` if one has since the last anchor.
     ///
     /// An incomplete register can neither make a batch nor rebuild the releases since the backup.
     /// So this one repeats the root and the counts that the ledger has.

@@ -111,7 +111,8 @@ impl<'a> Recorder<'a> {
              WHERE (patient, body) IN (SELECT patient, body FROM decision WHERE batch > ?1)",
             "DELETE FROM decision WHERE batch > ?1",
             "DELETE FROM retracted WHERE batch > ?1",
-            "REPLACE INTO decision SELECT key, body, patient, batch FROM retracted WHERE until > ?1",
+            "REPLACE INTO decision SELECT key, body, patient, batch FROM retracted
+             WHERE until > ?1",
             "REPLACE INTO copied
              SELECT patient, body, source FROM retracted WHERE until > ?1 AND source NOT NULL",
             "DELETE FROM retracted WHERE until > ?1",
@@ -159,8 +160,8 @@ impl<'a> Recorder<'a> {
         })
     }
 
-    /// Adds the next posted batches, as long as they have no decision. They only suspended releases,
-    /// so after a restore no import can repeat them.
+    /// Adds the next posted batches, as long as they have no decision. They only suspended
+    /// releases, so after a restore no import can repeat them.
     pub(super) fn adopt_suspensions(&self) -> Result<(), RegisterError> {
         let last = self.database.last_batch(u64::MAX)?;
         let mut batch = last.as_ref().map_or(0, |last| last.batch);
@@ -265,7 +266,8 @@ impl Batch<'_> {
         let (key, body) = (tree::key(self.index_key, patient), decision.encode());
         let sql = "REPLACE INTO retracted
                    SELECT key, body, patient, batch, ?3, source
-                   FROM decision LEFT JOIN copied USING (patient, body) WHERE key = ?1 AND body = ?2";
+                   FROM decision LEFT JOIN copied USING (patient, body)
+                   WHERE key = ?1 AND body = ?2";
         self.transaction.execute(sql, params![key.0, body, integer(self.action.batch)])?;
         let sql = "DELETE FROM decision WHERE key = ?1 AND body = ?2";
         self.transaction.execute(sql, params![key.0, body])?;

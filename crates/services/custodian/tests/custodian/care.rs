@@ -318,7 +318,8 @@ fn a_restricted_row_leaves_no_trace_and_takes_no_other_fact_with_it() {
          {first},HIV-1 RNA,52000,,\n{first},联系电话,6655443,,\n"
     );
     let problems = format!(
-        "patient_id,diagnosis_code,diagnosis\n{first},Z21.x00,无症状感染\n{first},J18.9,肺炎；梅毒\n"
+        "patient_id,diagnosis_code,diagnosis\n\
+         {first},Z21.x00,无症状感染\n{first},J18.9,肺炎；梅毒\n"
     );
     let orders = format!(
         "patient_id,drug_name,dose,allergy\n{first},efavirenz,600,sulfa\n{first},abacavir,300,\n"
