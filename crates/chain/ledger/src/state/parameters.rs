@@ -104,7 +104,7 @@ parameters! {
     rsa_passkeys, RsaPasskeys = 9, "rsa-passkeys", 0, 0, 1,
         "Whether passkeys may sign with RSA, as Windows Hello does: 1 yes, 0 no.";
     rules, Rules = 10, "rules", 1, 1, NEWEST_RULES,
-        "The edition of the rules: 1 is that of Medveil 0.1, 2 of 0.2, 3 and 4 of 0.3, and 5 of 0.4.";
+        "The edition of the rules: 1 is that of Medveil 0.1, 2 of 0.2, and 3 to 5 of 0.3.";
 }
 
 /// The newest edition of the rules that this program knows (TX-14).
