@@ -207,9 +207,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let hospital = self.ledger.organisation();
         let is_due = self.store.due_anchor(&self.ledger, hospital)?.is_some();
         self.recovery.lost_changes = self.store.lost_changes()?;
-        // An incomplete register rejects new refusals too, which then become holds.
-        let must_suspend = self.recovery.lacks_decisions
-            && self.store.holds()?.iter().any(|hold| !hold.is_from_review());
+        let must_suspend = self.recovery.lacks_decisions && (is_due || self.has_new_doubts()?);
         if !is_due && !must_suspend {
             return Ok(());
         }
@@ -233,6 +231,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         Ok(())
+    }
+
+    /// Whether something has happened that an incomplete register cannot apply. It rejects new
+    /// refusals, which then become holds, and a merge may extend a refusal that it has lost.
+    fn has_new_doubts(&self) -> Result<bool, CustodianError> {
+        let log = anchor_log(&self.ledger, self.ledger.organisation());
+        let changed_at = latest::<TrailEntry>(&self.ledger, &log)?.map(|anchor| anchor.height);
+        Ok(changed_at > self.posted_register()?.map(|batch| batch.height)
+            || self.store.holds()?.iter().any(|hold| !hold.is_from_review()))
     }
 
     /// The batch that suspends all posted releases; `None` if one has since the last anchor.

@@ -85,6 +85,7 @@ fn refusals_hold_through_known_routes() {
         vec![WrongMerge(3, 4), refuse(3, Form::Withdrawal), UndoWrongMerges],
         vec![add(Warehouse), request(Inpatients, Mode::OptIn), narrow(3, Warehouse)],
         vec![add(Warehouse), request(Warehouse, Mode::OptIn), narrow(5, Inpatients)],
+        [&fetched[..], &[Backup, refuse(STRAY_FILE_OF, Form::Objection), Restore, Merge]].concat(),
         vec![refuse(3, Form::Withdrawal), Statistic { system: Inpatients, mode: Mode::OptIn }],
     ];
     let (mut failed, mut seen) = (Vec::new(), BTreeSet::new());
