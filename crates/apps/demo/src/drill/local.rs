@@ -10,10 +10,10 @@ use medveil_commands::command::consortium::output::get;
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
 use medveil_incidents::{Case, Criterion, Emergency, Impact, Progress, Remedy, Step};
-use medveil_ledger::action::{ContractSetStanding, GovernanceVote};
+use medveil_ledger::action::{ContractSetStanding, DestructionAttest, GovernanceVote};
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::{Digest, ObjectRef};
-use medveil_protocol::ProposalRecord;
+use medveil_protocol::{Attestation, List, ProposalRecord};
 
 use super::Play;
 use super::scene::{MEMBERS, OWNER, RECIPIENT, REGULATOR, Stage, Used, name};
@@ -169,9 +169,24 @@ fn others_act(
                 ContractSetStanding { contract: planted.contract, standing: Standing::Closed };
             owner.act(close, console)?;
         }
+        (_, Remedy::Attest, _) if !has_recipient_attested(stage, case.object, console)? => {
+            let attest = DestructionAttest { object: case.object };
+            stage.administrator(RECIPIENT)?.act(attest, console)?;
+        }
         // Epochs and ceremonies count in blocks, and an idle chain makes few.
         (_, Remedy::Reshare, _) => drop(owner.act(note, console)?),
         _ => std::thread::sleep(Duration::from_millis(200)),
     }
     Ok(())
+}
+
+/// Whether a person of the recipient has attested a destruction. Its node speaks only for itself.
+fn has_recipient_attested(
+    stage: &Stage<'_>,
+    object: ObjectRef,
+    console: &Console,
+) -> Result<bool, Failure> {
+    let path = format!("/api/v1/destructions/{object}/attestations");
+    let all = get::<List<Attestation>>(stage.administrator(OWNER)?.client(), &path, console)?;
+    Ok(all.items.iter().any(|one| one.is_by_person_of(name(RECIPIENT))))
 }
