@@ -11,6 +11,7 @@
 //! | 3 | `infer` | the schema stage; safe file names and cells |
 //! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check; the measured risk |
 //! | 5 | `infer = { rules = 5 }` | the source dictionary; frozen labels; one rule for dates |
+//! | 6 | `infer = { rules = 6 }` | variables in the dictionary; no guess after it |
 
 use medveil_schema::Classifier;
 use serde::Deserialize;
@@ -28,7 +29,7 @@ pub(crate) const OLDEST: u32 = 2;
 pub(crate) const UNSTATED: u32 = 3;
 
 /// The version of the current built-in plans, of drafts and of scans.
-pub const NEWEST: u32 = 5;
+pub const NEWEST: u32 = 6;
 
 /// The behaviour of a run: the settings of each component, and the promises that span several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +47,10 @@ pub struct Rules {
     pub records: RecordRules,
     /// Whether a person confirms the source dictionary. Until then, a release is a draft.
     pub follows_dictionary: bool,
+    /// Whether the dictionary says where each variable is and what it means, so that no later
+    /// stage guesses.
+    #[doc(hidden)]
+    pub describes_variables: bool,
     /// Whether a patient keeps the same demographic labels in all deliveries of a study.
     pub freezes_labels: bool,
     /// Whether a date is shifted even if many patients share it.
@@ -168,7 +173,8 @@ impl Rules {
             classifier: match version {
                 ..=3 => Classifier::Version3,
                 4 => Classifier::Evidence,
-                5.. => Classifier::Dictionary,
+                5 => Classifier::Dictionary,
+                6.. => Classifier::Variables,
             },
             intake: match version {
                 ..=2 if is_other_engine => Intake::ByName,
@@ -194,6 +200,7 @@ impl Rules {
                 uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             },
             follows_dictionary: version >= 5,
+            describes_variables: version >= 6,
             freezes_labels: version >= 5,
             shifts_every_date: version >= 5,
             checks_release: version >= 4,
@@ -367,9 +374,9 @@ mod tests {
     fn renaming_a_plan_that_states_its_rules_changes_nothing() {
         let text = builtin::text("hipaa-limited-data-set").unwrap();
         let stated = rules(text);
-        assert_eq!((stated.version, stated.classifier), (NEWEST, Classifier::Dictionary));
+        assert_eq!((stated.version, stated.classifier), (NEWEST, Classifier::Variables));
         assert_eq!(rules(&text.replace("name = \"hipaa", "name = \"our")), stated);
-        assert_eq!(rules(&text.replace("\nversion = 5", "\nversion = 2")), stated);
+        assert_eq!(rules(&text.replace("\nversion = 6", "\nversion = 2")), stated);
     }
 
     #[test]
@@ -404,7 +411,7 @@ mod tests {
     fn unknown_versions_of_the_rules_are_refused() {
         let text = builtin::text("hipaa-safe-harbor").unwrap();
         for version in [OLDEST - 1, NEWEST + 1] {
-            let text = text.replace("rules = 5", &format!("rules = {version}"));
+            let text = text.replace("rules = 6", &format!("rules = {version}"));
             assert!(Plan::from_toml(&text).unwrap_err().message.contains("`rules` must be"));
         }
     }

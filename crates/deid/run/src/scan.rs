@@ -90,7 +90,7 @@ pub fn scan_extract(
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let mut samples = TableSamples::default();
     let inference =
-        tables.profile(medveil_schema::Classifier::Dictionary, &mut |file, profile| {
+        tables.profile(medveil_schema::Classifier::Variables, &mut |file, profile| {
             if !declared.tables().is_empty() {
                 samples.add(file, profile);
             }

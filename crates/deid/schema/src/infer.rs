@@ -19,15 +19,17 @@ use crate::{classifier, frozen, renamed};
 
 /// What decides the kinds and keys of columns. A plan's rules select it.
 #[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Classifier {
     /// That of rules 3. It is frozen, so that their releases can be repeated.
     #[default]
     Version3,
     /// That of rules 4. It is frozen too.
     Evidence,
-    /// That of rules 5, which drafts a source dictionary.
+    /// That of rules 5, which drafts a source dictionary. It is frozen too.
     Dictionary,
+    /// That of rules 6, which also drafts where variables are and what they are derived from.
+    Variables,
 }
 
 /// Collects tables, and infers their schema.
@@ -84,7 +86,7 @@ impl Inference {
             }
             verdict.column.label =
                 profile.labels.remove(&verdict.column.name).or(verdict.column.label);
-            if self.classifier == Classifier::Dictionary {
+            if self.classifier >= Classifier::Dictionary {
                 classifier::propose_date_marks(&mut verdict.column, &header, values);
             }
             let column = &verdict.column;
@@ -110,7 +112,7 @@ impl Inference {
             ..Table::default()
         };
         let mut items = profile.items.found;
-        items.retain(|item| !item.is_false_address || self.classifier != Classifier::Dictionary);
+        items.retain(|item| !item.is_false_address || self.classifier < Classifier::Dictionary);
         let (name, is_nameless) = (table_name(&table.file).to_owned(), false);
         self.tables.push(Draft {
             table,
@@ -175,7 +177,7 @@ impl Inference {
         if let Some(name) = patient.filter(|_| !tables.is_empty()) {
             name_patient(&mut tables, name)?;
         }
-        if self.classifier == Classifier::Dictionary {
+        if self.classifier >= Classifier::Dictionary {
             renamed::restore_names(&mut tables);
         }
         constraints::apply(&constraints, &mut tables);

@@ -48,6 +48,8 @@
 
 mod block_patients;
 mod classifier;
+#[doc(hidden)]
+pub mod clinical;
 mod common_dates;
 mod constraints;
 pub mod dates;
@@ -64,6 +66,8 @@ mod joins;
 mod journal;
 mod keys;
 mod lifespans;
+#[doc(hidden)]
+pub mod meaning;
 mod model;
 mod note_days;
 #[doc(hidden)]

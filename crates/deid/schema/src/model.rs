@@ -10,8 +10,10 @@ use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
+use crate::clinical::{ClinicalRole, VariableClass};
 use crate::evidence::Assessment;
 use crate::forms::Form;
+use crate::meaning::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
 
 /// The model of all tables of a run.
@@ -55,6 +57,10 @@ pub struct Table {
     /// How the extract writes dates such as `03/04/2024`, where the table leaves it open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date_order: Option<Order>,
+    /// What one row describes.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub row: Option<RowUnit>,
     /// Who has confirmed its patient and its joins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirmed_by: Option<String>,
@@ -82,6 +88,22 @@ pub struct Column {
     /// What it means in its table, beyond its kind.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub roles: BTreeSet<Role>,
+    /// Whether it is a fixed trait, or a state that changes.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stability: Option<Stability>,
+    /// The traits that can be computed back from it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub derived_from: Option<Derivation>,
+    /// The class of data by which grants and consents cover it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_class: Option<VariableClass>,
+    /// Its part in a clinical statement.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clinical_role: Option<ClinicalRole>,
     /// Columns with the same fact repeat each other in different tables.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -559,7 +581,7 @@ pub fn table_name(file: &str) -> &str {
     name.rsplit_once('.').map_or(name, |(stem, _)| stem)
 }
 
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 const PREAMBLE: &str = "\
 # A source dictionary. Confirm it with `medveil review`, and pass it to `deid --schema`.

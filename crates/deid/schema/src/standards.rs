@@ -50,7 +50,7 @@ impl Standard {
     pub(crate) fn column(&self, name: &str, classifier: Classifier) -> Option<Column> {
         let lower = name.trim().to_lowercase();
         let lists = |entry: &&Column| entry.name.split_whitespace().any(|p| fits(p, &lower));
-        let additions = self.additions.iter().filter(|_| classifier == Classifier::Dictionary);
+        let additions = self.additions.iter().filter(|_| classifier >= Classifier::Dictionary);
         let entry = self.columns.iter().chain(additions).find(lists)?.clone();
         let key = entry.key.as_deref().map(|key| compact(if key == "*" { name } else { key }));
         Some(Column { name: name.to_owned(), key, ..entry })

@@ -89,7 +89,7 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
     let mut verdicts = Vec::with_capacity(profiles.len());
     for (column, header) in profiles.iter().zip(&headers) {
         let mut verdict = weigh::by_name(column, header);
-        if classifier == Classifier::Dictionary {
+        if classifier >= Classifier::Dictionary {
             let candidate = readers::Candidate::bare(column, header);
             second_look::revise(&candidate, &mut verdict);
             day_counters::revise(&candidate, &mut verdict);
@@ -100,7 +100,7 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
         verdicts.push(verdict);
     }
     Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise(classifier);
-    if classifier == Classifier::Dictionary {
+    if classifier >= Classifier::Dictionary {
         name_parts::revise(profiles, &mut verdicts);
     }
     families::share_kinds(profiles, &headers, &mut verdicts);

@@ -61,7 +61,7 @@ impl Neighbours<'_> {
             }
         }
         self.births();
-        if classifier == Classifier::Dictionary {
+        if classifier >= Classifier::Dictionary {
             self.births_by_spread();
         }
         self.derived_columns();
