@@ -18,6 +18,7 @@ pub struct Extract {
     is_final: bool,
     index: Index,
     workbooks: BTreeSet<String>,
+    input_names: BTreeMap<String, String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
     withholds_comments: bool,
     omitted: Vec<(String, Message)>,
@@ -93,6 +94,18 @@ impl Extract {
     #[must_use]
     pub fn with_workbooks(self, workbooks: BTreeSet<String>) -> Extract {
         Extract { workbooks, ..self }
+    }
+
+    /// Gives the names that renamed files have in the input. They may be patients' numbers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_input_names(self, input_names: BTreeMap<String, String>) -> Extract {
+        Extract { input_names, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn input_name<'a>(&'a self, file: &'a str) -> &'a str {
+        self.input_names.get(file).map_or(file, String::as_str)
     }
 
     /// Names columns, by file, that are dropped whatever the plan says.

@@ -46,7 +46,8 @@ pub fn index_dataset(
     schema: &Schema,
     job: &Job<'_>,
 ) -> Result<Index, DatasetError> {
-    let sources = discover_plain(request.inputs)?.files;
+    let mut sources = discover_plain(request.inputs)?.files;
+    crate::source_dictionary::variables::follow_places(schema, &mut sources);
     let mut indexer =
         InputTables::of_run(request, &sources, job).index(schema, Some(request.plan))?;
     residual::collect(&sources, indexer.identifiers(), job)?;

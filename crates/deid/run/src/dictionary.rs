@@ -12,8 +12,9 @@ use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, LocalRecoding};
 use medveil_risk::Linker;
-use medveil_schema::{Schema, Table, ValueType};
-use medveil_words::Words;
+use medveil_schema::variables::Notation;
+use medveil_schema::{Column, Schema, Table, ValueType};
+use medveil_words::{Words, words};
 
 use crate::consequences::{self, ChangeNote};
 
@@ -94,7 +95,7 @@ impl<'a> LanguageEdition<'a> {
                 kind,
                 &(treatment(plan, done, language) + &coarser.unwrap_or_default()),
                 parent.map_or("", String::as_str),
-                column.label.as_deref().unwrap_or_default(),
+                &label(table, column, language),
             ];
             let _ = write!(text, "| {} |", cells.map(escaped).join(" | "));
             if let Some(ChangeNote { share, effects }) = changes.map(|all| &all[at]) {
@@ -151,6 +152,27 @@ fn introduction(table: &Table, language: Language) -> String {
     let is_typed = table.keep_types && table.columns.iter().any(|column| column.is_date());
     let types = if is_typed { TYPED.in_language(language) } else { "" };
     escaped(&describe_table(table, language)) + types
+}
+
+/// A column's label, and where the release has its values if not in a column of their own.
+fn label(table: &Table, column: &Column, language: Language) -> String {
+    let place = match (&column.place, &column.notation, table.date_with_part(column)) {
+        (Some(place), ..) if !table.is_appended(column) => {
+            let hosts = place.hosts().join(", ");
+            Some(words!("written in {hosts}", "写在 {hosts} 中"))
+        }
+        (.., Some(date)) => {
+            let name = &table.columns[date].name;
+            Some(words!("a part of {name}", "{name} 的一部分"))
+        }
+        (_, Some(Notation::Offset(year)), _) => {
+            Some(words!("counts from {year}", "自 {year} 年起算"))
+        }
+        _ => None,
+    };
+    let parts =
+        column.label.as_deref().into_iter().chain(place.iter().map(|it| it.in_language(language)));
+    Vec::from_iter(parts).join(SEPARATOR.in_language(language))
 }
 
 fn treatment(plan: &Plan, done: &RuleReceipt, language: Language) -> String {

@@ -25,6 +25,7 @@ use medveil_words::Words;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, documents};
 use crate::source::{Source, SourceError, Sources, bare, holds_data};
+use crate::source_dictionary::variables::{is_named_after_patient, reads_file_name};
 
 /// Renames the sources, except those whose names `is_fixed` accepts.
 pub(super) fn rename(
@@ -51,7 +52,9 @@ pub(super) fn rename(
             || source.container.is_some() && ends_in(bare(file).as_ref(), documents::EXTENSIONS);
         let known = bare(file).rsplit_once('.').filter(|_| has_extension);
         let stem = known.map_or(bare(file), |(stem, _)| stem);
-        if could_identify(stem, is_document(source)) && !is_in_plan(file, plan) {
+        if could_identify(stem, is_document(source)) && !is_in_plan(file, plan)
+            || is_variable(source, &pseudonym(stem, "file", &key), study)
+        {
             let added = known.is_none().then(|| documents::extension(source));
             let added = added.map(|extension| format!(".{extension}")).unwrap_or_default();
             *file = format!("{}{added}{}", pseudonym(stem, "file", &key), &file[stem.len()..]);
@@ -98,6 +101,19 @@ pub(super) fn rename_in_schema<'a>(
         }
     }
     Schema::new(tables)
+}
+
+/// Whether the dictionary makes a variable of a table's name. A receipt has only the new names.
+fn is_variable(source: &Source, pseudonym: &str, study: &Study) -> bool {
+    source.format.table().is_some()
+        && study.extract().is_some_and(|given| match given.is_final() {
+            true => given
+                .schema()
+                .tables()
+                .iter()
+                .any(|it| table_name(&it.file) == pseudonym && reads_file_name(it)),
+            false => is_named_after_patient(given.schema(), &source.name),
+        })
 }
 
 /// Whether a rule names the table, as in `table.column`. It would not match another name, and the

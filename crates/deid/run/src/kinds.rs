@@ -47,8 +47,10 @@ pub(super) fn fill_profile(
     profile: &mut Profile,
 ) -> Result<(), DatasetError> {
     let open_columns = profile.findings_mut().enumerate().filter(|(_, finding)| is_open(finding));
-    let columns: Vec<usize> =
-        open_columns.map(|(at, _)| at).filter(|_| !source.as_stored).collect();
+    let columns: Vec<usize> = open_columns
+        .map(|(at, _)| at)
+        .filter(|_| !source.as_stored || source.shape.is_some())
+        .collect();
     let mut samples = ColumnSamples::default();
     let mut add = |block: &dyn Cells| {
         profile.add(block);

@@ -7,6 +7,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::Message;
+use medveil_schema::locator::Purpose;
 use medveil_schema::{Join, Schema};
 use serde::Serialize;
 
@@ -17,6 +18,7 @@ use crate::formats::{Format, FormatError};
 use crate::schema::InputTables;
 use crate::source::{Hidden, Source};
 use crate::source_dictionary::FittedDictionary;
+use crate::source_dictionary::variables::{VariableSearch, with_places};
 use crate::withhold::{ScannedInputs, scan_readable};
 
 /// The findings in one file.
@@ -85,18 +87,27 @@ pub fn scan_extract(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<ExtractScan, DatasetError> {
-    let (mut files, inputs) = scan_readable(inputs, options, job)?;
+    let (mut files, mut inputs) = scan_readable(inputs, options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let mut samples = TableSamples::default();
-    let inference =
+    let mut inference =
         tables.profile(medveil_schema::Classifier::Variables, &mut |file, profile| {
             if !declared.tables().is_empty() {
                 samples.add(file, profile);
             }
         })?;
+    let search = VariableSearch {
+        purpose: Purpose::Scan,
+        plan: None,
+        given: declared.tables(),
+        remembered: &[],
+    };
+    search.run(&mut inputs.sources, &|source| source.job(job), &mut inference, &mut samples)?;
+    let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let fitted = FittedDictionary::new(None, (declared.tables(), &[]), &inputs.sources, &samples);
     let schema = tables.decide(inference, &fitted.declarations(false), None)?.with_proposed_roles();
+    let schema = with_places(&schema, &inputs.sources);
     let kinds = |file: &Scanned| file.columns.iter().map(|column| column.kind).collect();
     let detected_kinds = files.iter().map(kinds).collect();
     for file in &mut files {
@@ -105,9 +116,11 @@ pub fn scan_extract(
             detect::revise(finding, column.kind);
         }
     }
+    let mut schema = schema.with_proposed_meanings();
+    let mut index = tables.index(&schema, None)?.finish();
+    crate::meaning::complete(&mut schema, &mut index);
     let has_joins = schema.tables().len() > 1;
-    let joins =
-        if has_joins { tables.index(&schema, None)?.finish().joins().to_vec() } else { Vec::new() };
+    let joins = if has_joins { index.joins().to_vec() } else { Vec::new() };
     Ok(ExtractScan { files, schema, joins, inputs, detected_kinds })
 }
 

@@ -65,14 +65,7 @@ impl<'a> InputTables<'a> {
             if self.limits_size {
                 crate::limits::check_columns(source, job)?;
             }
-            let findings = crate::kinds::for_profile(source, job);
-            let Some(findings) = tolerate(source, findings)? else { continue };
-            let mut profile =
-                Profile::new(&source.name, findings).with_labels(source.labels().clone());
-            match source.spread() {
-                Some(spread) => spread.profile(&mut profile).map_err(cluster::failed)?,
-                None => crate::kinds::fill_profile(source, job, &mut profile)?,
-            }
+            let Some(profile) = profile(source, job)? else { continue };
             each(&source.name, &profile);
             inference.add(profile);
             inference.state_date_order(&source.name, job.hints.dates);
@@ -122,6 +115,7 @@ impl<'a> InputTables<'a> {
         let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
         let has_births = columns.any(|column| column.kind == Some(Kind::BirthDate));
         let mut indexer = Indexer::new(schema)
+            .with_survey(schema, plan.is_none_or(|plan| Rules::of_plan(plan).describes_variables))
             .with_records(plan.is_some_and(|plan| self.needs_records(schema, plan)))
             .with_implied_ages(has_ages && hides_oldest)
             .with_last_years(self.born_by.filter(|_| has_births))
@@ -154,6 +148,35 @@ impl<'a> InputTables<'a> {
     }
 }
 
+/// Samples the variables of one table; `None` if it is malformed.
+pub(super) fn profile(source: &Source, job: &Job<'_>) -> Result<Option<Profile>, DatasetError> {
+    let findings = crate::kinds::for_profile(source, job);
+    let Some(findings) = tolerate(source, findings)? else { return Ok(None) };
+    let variables = source.located.as_ref().filter(|_| source.shape.is_some());
+    let profile = match variables {
+        None => Profile::new(&source.name, findings),
+        Some(located) => {
+            // The detector has seen the file's cells, so its findings hold where those stay.
+            let mut profile = Profile::of_variables(&source.name, &located.table);
+            for (at, (new, old)) in profile.findings_mut().zip(findings).enumerate() {
+                if located.table.is_whole(at) {
+                    *new = old;
+                }
+            }
+            profile
+        }
+    };
+    let mut profile = profile.with_labels(source.labels().clone());
+    match (source.spread(), variables) {
+        (Some(spread), None) => spread.profile(&mut profile).map_err(cluster::failed)?,
+        (Some(spread), Some(located)) => {
+            spread.profile_variables(&located.table, &mut profile).map_err(cluster::failed)?;
+        }
+        (None, _) => crate::kinds::fill_profile(source, job, &mut profile)?,
+    }
+    Ok(Some(profile))
+}
+
 /// The longest shift in days, if the plan shifts dates and its rules remove the rounds of a survey.
 pub(super) fn shift_for_rounds(plan: &Plan) -> Option<i32> {
     let actions = plan.rules.iter().map(|rule| &rule.action);
@@ -179,6 +202,10 @@ pub(super) fn read_whole(
     each: &mut (dyn FnMut(&dyn Cells) + Send),
 ) -> Result<bool, DatasetError> {
     let (table, file) = (source.table()?, open(source)?);
+    let each = &mut |block: &dyn Cells| match &source.shape {
+        Some(shape) => each(&shape.read(block)),
+        None => each(block),
+    };
     let result = match &source.stored {
         Some(stored) => table.stored_cells(file, stored, each, job),
         None => table.cells(file, each, job),

@@ -14,6 +14,8 @@ use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_errors::{Coded, Message};
 use medveil_platform::paths::{self, TEMP_VARIABLE};
+use medveil_schema::locator::Located;
+use medveil_schema::variables::Shape;
 use medveil_sheets::{Fault, SheetError};
 use medveil_table::{
     CachedCsv, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableFormat,
@@ -62,6 +64,10 @@ pub struct Source {
     pub(super) cached: Option<Arc<CachedCsv>>,
     /// The records of a table, while a run passes over them.
     pub(super) stored: Option<Arc<StoredTable>>,
+    /// Where the variables of a table are, unless each is a plain column.
+    pub(super) located: Option<Arc<Located>>,
+    /// How the passes before the release read those variables.
+    pub(super) shape: Option<Arc<Shape>>,
     /// Whether it is a folder of parts, and a number that their names skip.
     pub(super) is_joined: bool,
     pub(super) missing_part: Option<u32>,
@@ -153,6 +159,8 @@ impl Source {
             binds_as_registered: false,
             cached: None,
             stored: None,
+            located: None,
+            shape: None,
             is_joined: false,
             missing_part: None,
             before_quoting: None,

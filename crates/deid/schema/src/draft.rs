@@ -113,6 +113,11 @@ impl Draft {
                 inferred.since.clone_from(&column.since);
                 inferred.items.extend(column.items.clone());
                 inferred.known_as = column.known_as;
+                inferred.notation.clone_from(&column.notation);
+                inferred.data_class.clone_from(&column.data_class);
+                inferred.clinical_role.clone_from(&column.clinical_role);
+                inferred.stability = column.stability;
+                inferred.derived_from.clone_from(&column.derived_from);
                 inferred.roles.clone_from(&column.roles);
                 inferred.required |= column.required;
                 inferred.shift_all |= column.shift_all;

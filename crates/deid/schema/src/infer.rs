@@ -11,10 +11,12 @@ use medveil_identifiers::pattern;
 use crate::constraints::{self, Constraints};
 use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
 use crate::keys::KeyValues;
+use crate::locator::{Clues, has_meaning, spelling};
 use crate::model::{Column, Schema, SchemaError, Table, ValueType, table_name};
 use crate::profile::Profile;
 use crate::redcap::Dictionary;
 use crate::standards::Standard;
+use crate::variables::{Notation, Place};
 use crate::{classifier, frozen, renamed};
 
 /// What decides the kinds and keys of columns. A plan's rules select it.
@@ -47,6 +49,10 @@ pub struct Inference {
     orders: Option<Orders>,
     /// The orders that the user states, by file.
     stated: BTreeMap<String, Order>,
+    /// The notation that each column shows, by file.
+    spellings: BTreeMap<String, Vec<Option<Notation>>>,
+    /// By file.
+    clues: BTreeMap<String, Clues>,
 }
 
 impl Inference {
@@ -80,9 +86,12 @@ impl Inference {
             // Sites put source keys into fields that are meant for codes.
             let has_ids = values.percent(|value| pattern::uuid(value.as_bytes())) >= 50;
             let known = known.filter(|known| !has_ids || is_record_number(known.kind));
-            let origin = if known.is_some() { Origin::Standard } else { Origin::Inferred };
+            let mut origin = if known.is_some() { Origin::Standard } else { Origin::Inferred };
             if let Some(known) = known {
                 verdict = Verdict::new(complete(known, verdict.column));
+            }
+            if let Some(entry) = profile.located.get(fields.len()) {
+                origin = follow_located(&profile, entry, &mut verdict).unwrap_or(origin);
             }
             verdict.column.label =
                 profile.labels.remove(&verdict.column.name).or(verdict.column.label);
@@ -102,6 +111,14 @@ impl Inference {
             let glimpse = weighs_evidence.then(|| values.glimpse());
             let values = KeyValues::new(values);
             fields.push(Field { values, verdict, header, origin, rows, glimpse });
+        }
+        let drafts_variables = self.classifier >= Classifier::Variables;
+        if drafts_variables {
+            self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
+        }
+        if profile.located.is_empty() {
+            let guesses = drafts_variables && standard.is_none() && profile.dictionary.is_none();
+            self.clues.insert(profile.file.clone(), Clues::new(profiles, &fields, guesses));
         }
         let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();
         self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));
@@ -124,6 +141,22 @@ impl Inference {
             items,
             stay,
         });
+    }
+
+    /// What the tables so far suggest about variables that are no columns, by file.
+    #[doc(hidden)]
+    pub fn take_clues(&mut self) -> BTreeMap<String, Clues> {
+        std::mem::take(&mut self.clues)
+    }
+
+    /// Like [`add`](Inference::add), in place of the earlier profile of the same file.
+    #[doc(hidden)]
+    pub fn replace(&mut self, profile: Profile) {
+        let earlier = self.tables.iter().position(|draft| draft.table.file == profile.file);
+        self.add(profile);
+        if let Some(at) = earlier {
+            self.tables.swap_remove(at);
+        }
     }
 
     /// Leaves out the table in a file.
@@ -152,7 +185,9 @@ impl Inference {
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
         let weighs_evidence = self.classifier != Classifier::Version3;
-        let Inference { mut tables, dictionaries, constraints, orders, stated, .. } = self;
+        let Inference {
+            mut tables, dictionaries, constraints, orders, stated, mut spellings, ..
+        } = self;
         // A schema may cover more than the input. But beside a table that it omits, that is a typo.
         let files: BTreeSet<&str> = tables.iter().map(|draft| draft.table.file.as_str()).collect();
         if let Some(extra) = declared.tables().iter().find(|table| !files.contains(&*table.file))
@@ -183,9 +218,19 @@ impl Inference {
         constraints::apply(&constraints, &mut tables);
         let mut assessments = Vec::new();
         if weighs_evidence {
+            if self.classifier >= Classifier::Variables {
+                classifier::adopt_shared_names(&mut tables);
+            }
             assessments = classifier::relate(&mut tables);
+            if self.classifier >= Classifier::Variables {
+                classifier::note_signs(&tables, &mut assessments);
+            }
         } else {
             frozen::relate(&mut tables);
+        }
+        for draft in &mut tables {
+            let shown = spellings.remove(&draft.table.file).unwrap_or_default();
+            spelling::complete(draft, shown);
         }
         let mut schema = Schema::new(tables.into_iter().map(Draft::into_table).collect());
         schema.assessments = assessments;
@@ -202,6 +247,30 @@ fn complete(known: Column, inferred: Column) -> Column {
     let value_type = if is_spelling { inferred.value_type } else { known.value_type };
     let of = inferred.of.filter(|_| value_type == inferred.value_type);
     Column { value_type, of, unit: known.unit.or(inferred.unit), ..known }
+}
+
+/// Gives a verdict what the locator has found. Returns its origin, if that settles its meaning.
+fn follow_located(profile: &Profile, entry: &Column, verdict: &mut Verdict) -> Option<Origin> {
+    if has_meaning(entry) {
+        *verdict = Verdict::new(entry.clone());
+        // Inference still has to find the column that a file's name refers to.
+        return Some(if entry.place == Some(Place::File) {
+            Origin::Inferred
+        } else {
+            Origin::Declared
+        });
+    }
+
+    // The classifier knew JSON fields by their own headers.
+    let column = &mut verdict.column;
+    for name in column.names_mut() {
+        if let Some(at) = profile.columns.iter().position(|it| it.finding.name == *name) {
+            name.clone_from(&profile.located[at].name);
+        }
+    }
+    column.name.clone_from(&entry.name);
+    column.place.clone_from(&entry.place);
+    None
 }
 
 fn name_patient(tables: &mut [Draft], name: &str) -> Result<(), SchemaError> {

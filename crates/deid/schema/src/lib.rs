@@ -32,12 +32,15 @@
 //! | module | job |
 //! |---|---|
 //! | `model` | the schema and its file |
+//! | `variables`, `locator` | variables that are no columns: reads and writes them; finds them |
 //! | `spelling`, `forms` | respelt headers and changed values in a later export |
 //! | `sample`, `profile` | bounded samples of a table |
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
 //! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
 //! | `roles`, `stay` | who could know a column, and what it means in its table |
+//! | `clinical` | its data classes and clinical roles |
+//! | `drafting` | the entry points of all guessing; drafts of classes and clinical roles |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
@@ -54,10 +57,13 @@ mod common_dates;
 mod constraints;
 pub mod dates;
 mod draft;
+#[doc(hidden)]
+pub mod drafting;
 mod evidence;
 mod forms;
 mod frozen;
 mod header;
+mod hosts;
 mod identifiers;
 mod index;
 mod infer;
@@ -66,6 +72,8 @@ mod joins;
 mod journal;
 mod keys;
 mod lifespans;
+#[doc(hidden)]
+pub mod locator;
 #[doc(hidden)]
 pub mod meaning;
 mod model;
@@ -86,6 +94,8 @@ mod spelling;
 mod standards;
 mod stay;
 mod text;
+#[doc(hidden)]
+pub mod variables;
 
 #[doc(hidden)]
 pub use common_dates::has_common_days;

@@ -10,11 +10,12 @@ use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
-use crate::clinical::{ClinicalRole, VariableClass};
+use crate::clinical::{ClinicalRoles, VariableClasses};
 use crate::evidence::Assessment;
 use crate::forms::Form;
 use crate::meaning::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
+use crate::variables::{Notation, Place};
 
 /// The model of all tables of a run.
 #[derive(Clone, Debug, Default, Eq)]
@@ -61,21 +62,33 @@ pub struct Table {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub row: Option<RowUnit>,
+    /// The classes of data that any of its rows reveals.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_class: Option<VariableClasses>,
     /// Who has confirmed its patient and its joins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirmed_by: Option<String>,
-    /// In the order of the file.
+    /// In the order of the file, and then the variables that are no columns of it.
     #[serde(default)]
     pub columns: Vec<Column>,
 }
 
-/// The model of one column.
+/// The entry of one variable: where it is and how it is written, and what it means.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Column {
-    /// The header.
+    /// The header, or any other name for a variable that is no column.
     pub name: String,
+    /// Where it is, if it is no column of the file.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub place: Option<Place>,
+    /// How its values are written, beyond their type.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notation: Option<Notation>,
     /// How its values are written.
     #[serde(rename = "type", default)]
     pub value_type: ValueType,
@@ -96,14 +109,14 @@ pub struct Column {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub derived_from: Option<Derivation>,
-    /// The class of data by which grants and consents cover it.
+    /// The classes of data that a grant needs for it, beside those of its table.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub data_class: Option<VariableClass>,
+    pub data_class: Option<VariableClasses>,
     /// Its part in a clinical statement.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub clinical_role: Option<ClinicalRole>,
+    pub clinical_role: Option<ClinicalRoles>,
     /// Columns with the same fact repeat each other in different tables.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -118,6 +131,10 @@ pub struct Column {
     /// Whether the other columns of its key reference this one.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub primary: bool,
+    /// Whether a person has said that it joins no other column. No join is then proposed.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub joins_nothing: bool,
     /// The pseudonym space of its key, if not that of its kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub space: Option<String>,

@@ -3,12 +3,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use medveil_detect::ColumnFinding;
+use medveil_detect::{ColumnFinding, Options, TableScanner};
 use medveil_identifiers::cell;
 
 use crate::items::Items;
+use crate::model::{Column, Table};
 use crate::redcap::Dictionary;
 use crate::sample::{Sample, hash};
+use crate::variables::Place;
 
 /// A block of rows as text.
 pub trait Cells {
@@ -43,6 +45,8 @@ pub struct Profile {
     pub(crate) dictionary: Option<Dictionary>,
     pub(crate) items: Items,
     pub(crate) labels: BTreeMap<String, String>,
+    /// What the locator knows of each column; empty in a first profile.
+    pub(crate) located: Vec<Column>,
     pub(crate) rows: usize,
     pub(crate) stride: usize,
 }
@@ -69,6 +73,7 @@ impl Profile {
             dictionary,
             items,
             labels: BTreeMap::new(),
+            located: Vec::new(),
             rows: 0,
             stride: 1,
         }
@@ -78,6 +83,14 @@ impl Profile {
     #[must_use]
     pub fn with_labels(self, labels: BTreeMap<String, String>) -> Profile {
         Profile { labels, ..self }
+    }
+
+    /// Starts on the [located](crate::locator::Located) variables of a table.
+    #[doc(hidden)]
+    pub fn of_variables(file: &str, table: &Table) -> Profile {
+        let names: Vec<&str> = table.columns.iter().map(own_header).collect();
+        let findings = TableScanner::new(&names, Options::default()).finish();
+        Profile { located: table.columns.clone(), ..Profile::new(file, findings) }
     }
 
     /// Adds the next block.
@@ -165,6 +178,16 @@ impl ColumnProfile {
     /// A hash of each sampled cell; `None` if it is missing.
     pub(crate) fn row_hashes(&self) -> Vec<Option<u64>> {
         self.cells.iter().map(|text| (!text.is_empty()).then(|| loose_hash(text))).collect()
+    }
+}
+
+/// The header by which a variable is judged. A JSON field has one of its own.
+fn own_header(entry: &Column) -> &str {
+    match &entry.place {
+        Some(Place::Json { pointer, .. }) => {
+            pointer.rsplit('/').find(|key| key.contains(char::is_alphabetic)).unwrap_or(&entry.name)
+        }
+        _ => &entry.name,
     }
 }
 

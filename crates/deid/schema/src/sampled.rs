@@ -19,7 +19,7 @@ pub struct SampledColumn<'a> {
 impl Profile {
     /// The samples of each column, in the order of the file.
     pub fn sampled_columns(&self) -> impl Iterator<Item = SampledColumn<'_>> {
-        self.columns.iter().map(|column| {
+        self.columns.iter().enumerate().map(|(at, column)| {
             let entries = column.values.entries.iter();
             let mut values: Vec<_> = entries
                 .filter(|(_, (text, _))| !text.is_empty())
@@ -27,7 +27,8 @@ impl Profile {
                 .collect();
             values.sort_unstable();
             let level = column.values.scale().trailing_zeros();
-            SampledColumn { name: &column.finding.name, cells: &column.cells, values, level }
+            let name = self.located.get(at).map_or(&column.finding.name, |entry| &entry.name);
+            SampledColumn { name, cells: &column.cells, values, level }
         })
     }
 }

@@ -46,7 +46,10 @@ pub(super) fn assess(
             [_, ""] if done.is_null_mark(binding, rows, r, c) => "",
             [raw, _] => raw,
         };
-        let released = |c: usize| compared[c].cell(r)[1];
+        let released = |c: usize| match compared[c].cell(r) {
+            ["", _] if binding.is_sparse(c) => "",
+            [_, released] => released,
+        };
         let released = (!done.dropped[r]).then_some(released);
         let person = people.get(r).copied().unwrap_or(NOBODY);
         part.row_of_classes(person, [before[r], after[r]], first_record + r as u64, raw, released);

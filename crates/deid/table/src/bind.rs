@@ -15,6 +15,7 @@ use medveil_deid_core::persons::SubjectColumn;
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
+use medveil_schema::meaning::RowUnit;
 use medveil_schema::{ColumnRoles, KnownAs, Role};
 
 use crate::fate::{BoundColumn, Fate};
@@ -246,10 +247,12 @@ impl Binding {
             date_orders: Vec::new(),
             rules,
         };
+        binding.bind_date_parts(study);
         binding.find_visits();
         binding.find_roles();
         if !is_reference && privacy.is_none_or(|privacy| privacy.quasi_identifiers.is_empty()) {
             binding.follow_stated_knowledge();
+            binding.leave_states_unrecoded(plan);
         }
         if is_local && !is_reference && rules.limits_measured_risk {
             binding.add_known_columns(Knowledge::assumed_by(plan));
@@ -269,7 +272,11 @@ impl Binding {
         self.visit = main.or_else(|| model?.episode());
         self.lists_visits = match (model, self.visit) {
             (Some(model), Some(at)) => model.table.columns[at].primary || model.is_only_table(),
-            (Some(model), None) => model.is_only_table(),
+            (Some(model), None) => match model.table.row.filter(|_| self.rules.describes_variables)
+            {
+                Some(RowUnit::Patient) | None => model.is_only_table(),
+                Some(row) => row == RowUnit::Visit,
+            },
             (None, visit) => visit.is_none(),
         };
     }
@@ -311,6 +318,17 @@ impl Binding {
                     }
         };
         self.set_known_columns((0..self.columns.len()).filter(is_known).collect());
+    }
+
+    /// A label would be frozen, so a state that changes gets none. The measured risk counts it.
+    fn leave_states_unrecoded(&mut self, plan: &Plan) {
+        if let Some(model) =
+            self.model.as_ref().filter(|_| crate::LocalRecoding::passes_states(plan))
+        {
+            let mut traits = self.known_columns.clone();
+            traits.retain(|at| !model.table.columns[*at].is_changing_state());
+            self.set_known_columns(traits);
+        }
     }
 
     fn set_known_columns(&mut self, columns: Vec<usize>) {

@@ -73,6 +73,7 @@ mod summary;
 mod survey;
 mod transformed;
 mod trial;
+mod variables;
 mod watch;
 
 pub use medveil_deid_core::csv::dialect::{Around, Dialect, Hints};

@@ -41,8 +41,10 @@ impl<'a, R: TableReader> BoundTable<'a, R> {
     ) -> Result<(), TableError> {
         let BoundTable { binding, reader, terms, job } = self;
         let binding = &*binding;
-        let work =
-            |block: ColumnBlock| work(binding, &block).map_err(|error| block.origin.locate(error));
+        let work = |block: ColumnBlock| {
+            let block = binding.read_variables(&block).unwrap_or(block);
+            work(binding, &block).map_err(|error| block.origin.locate(error))
+        };
         match stored.filter(|stored| stored.serves(job) && extent != ReadExtent::FirstBlock) {
             Some(stored) if stored.blocks().is_some() => {
                 replay(stored, extent, job, &work, &mut each)

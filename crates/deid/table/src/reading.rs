@@ -1,4 +1,5 @@
-//! Detects from the first records how each column writes its dates and numbers.
+//! How each column writes its dates and numbers. The source dictionary says so from rules 6 on.
+//! Without one, the first records decide.
 //!
 //! This includes the order of day and month, the decimal mark, and identifiers that a spreadsheet
 //! has rounded.
@@ -12,6 +13,8 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::rules::Rules;
 use medveil_identifiers::number::Mark;
+use medveil_schema::Column;
+use medveil_schema::variables::Notation;
 
 use crate::adapters::{DateAction, IdentifierAction, NumberAction, RoundedKey, is_exponent};
 use crate::bind::Binding;
@@ -25,6 +28,8 @@ pub(super) struct TableSpelling {
     columns: Vec<ColumnReading>,
     /// The common order of all dates with three numbers, if there are any and they have one.
     pub(super) dates: Order,
+    /// The order that the user states.
+    declared: Order,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -49,8 +54,37 @@ impl TableSpelling {
         delimiter: u8,
         declared: Order,
     ) -> TableSpelling {
-        let mut columns: Vec<ColumnReading> =
-            (0..columns).map(|column| ColumnReading::of(rows, column)).collect();
+        let columns = (0..columns).map(|column| ColumnReading::of(rows, column));
+        TableSpelling::settled(columns.collect(), delimiter, declared)
+    }
+
+    /// The notation of the binding's dictionary, if it has one. Only the check for rounded
+    /// identifiers then remains of the first records.
+    pub(super) fn following(&self, binding: &Binding, delimiter: u8) -> TableSpelling {
+        let entries = binding.model.as_ref().map_or(&[][..], |model| &model.table.columns);
+        let is_stated = |entry: &Column| {
+            binding.rules.describes_variables || entry.notation.is_some() || entry.place.is_some()
+        };
+        if !entries.iter().any(is_stated) {
+            return self.clone();
+        }
+        let columns = entries.iter().enumerate().map(|(at, entry)| {
+            let detected = self.columns.get(at).copied().unwrap_or(ColumnReading::UNKNOWN);
+            let unknown = ColumnReading { rounded: detected.rounded, ..ColumnReading::UNKNOWN };
+            match entry.notation {
+                Some(Notation::Order(order)) => ColumnReading {
+                    orders: Orders::declared(order).unwrap_or(Orders::ALL),
+                    ..unknown
+                },
+                Some(Notation::Decimal(mark)) => ColumnReading { mark, ..unknown },
+                _ if binding.rules.describes_variables => unknown,
+                _ => detected,
+            }
+        });
+        TableSpelling::settled(columns.collect(), delimiter, self.declared)
+    }
+
+    fn settled(mut columns: Vec<ColumnReading>, delimiter: u8, declared: Order) -> TableSpelling {
         // A single program wrote the file, so clear columns decide for unclear ones.
         let told = columns.iter().filter(|column| !column.orders.is_none());
         let common = told.fold(Orders::ALL, |all, column| all.and(column.orders));
@@ -82,7 +116,7 @@ impl TableSpelling {
             true => common.only().unwrap_or_default(),
             false => declared,
         };
-        TableSpelling { columns, dates }
+        TableSpelling { columns, dates, declared }
     }
 
     /// For a table whose columns have types. Only dates and numbers in text columns need to be
@@ -90,7 +124,7 @@ impl TableSpelling {
     pub(super) fn of_types(columns: usize, declared: Order) -> TableSpelling {
         let orders = Orders::declared(declared).unwrap_or(Orders::ALL);
         let column = ColumnReading { orders, mark: Mark::Point, grouped: false, rounded: false };
-        TableSpelling { columns: vec![column; columns], dates: declared }
+        TableSpelling { columns: vec![column; columns], dates: declared, declared }
     }
 
     /// Marks columns whose numbers were rounded before they came here.
@@ -180,6 +214,9 @@ impl TableSpelling {
 }
 
 impl ColumnReading {
+    const UNKNOWN: ColumnReading =
+        ColumnReading { orders: Orders::ALL, mark: Mark::Unknown, grouped: false, rounded: false };
+
     fn of(rows: &impl TextRows, column: usize) -> ColumnReading {
         let (mut orders, mut marks) = (Orders::ALL, [false; 2]);
         let (mut long, mut zeros, mut exponents) = (0u32, 0u32, 0u32);

@@ -138,11 +138,13 @@ impl<'a> BlockExecutor<'a> {
     /// dropped. `amend` makes the changes that only the format needs.
     pub(crate) fn apply(
         &self,
-        rows: &ColumnBlock,
+        source: &ColumnBlock,
         drops_empty: bool,
-        amend: impl FnOnce(&mut TransformedBlock),
+        amend: impl FnOnce(&ColumnBlock, &mut TransformedBlock),
     ) -> Result<(TransformedBlock, BlockFigures), TableError> {
         let (Terms { plan, keys, beside, .. }, binding) = (*self.terms, self.binding);
+        let variables = binding.read_variables(source);
+        let rows = variables.as_ref().unwrap_or(source);
         // Only a local recoding is ever tightened and written again.
         if let Some(cache) = rows.cache.as_ref().filter(|_| !plan.recodes_locally()) {
             cache.begin_last_pass();
@@ -157,18 +159,21 @@ impl<'a> BlockExecutor<'a> {
         if let Some(shared) = beside.alike {
             shared.apply(self.terms, binding, rows, first, &mut done);
         }
+        let before_recoding = done.counts.clone();
         if let Some(chosen) = self.chosen {
             chosen.apply(binding, rows, &mut done).map_err(|error| rows.origin.locate(error))?;
         }
         if let Some(journal) = self.terms.journal(first) {
             journal.frozen_labels(binding, rows, &mut done);
         }
-        amend(&mut done);
+        amend(rows, &mut done);
+        binding.recount_sparse(rows, &before_recoding, &mut done);
         done.count_null_marks(binding, rows);
         for (_, row) in done.refused.iter_mut().flatten() {
             *row = rows.origin.row_in_file(*row);
         }
         let figures = self.measure(rows, &records, &done);
+        binding.write_variables(source, rows, &mut done);
         Ok((done, figures))
     }
 

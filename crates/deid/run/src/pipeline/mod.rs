@@ -23,6 +23,7 @@ mod schema;
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
+use medveil_schema::locator::Purpose;
 
 use self::bound_plan::BoundPlan;
 use self::check::Check;
@@ -56,7 +57,7 @@ pub(crate) fn run(
 
 fn release(inputs: Inputs<'_>, folder: &Path) -> Result<RunOutcome, DatasetError> {
     let record = inputs.record;
-    let profile = Profile::new(inputs.storing_tables_in(folder)?)?;
+    let profile = Profile::new(inputs.storing_tables_in(folder)?, Purpose::Release)?;
     let schema = Schema::new(profile)?;
     let write =
         |rehearse| Release::write(Recoding::new(BoundPlan::new(&schema)?, rehearse)?, folder);
@@ -78,8 +79,9 @@ pub(crate) fn checked_schema(
     job: &Job<'_>,
 ) -> Result<(medveil_schema::Schema, CheckFindings), DatasetError> {
     let Profile { mut inputs, inference, samples } =
-        Profile::new(Inputs::new(request, sources, record, job)?)?;
-    let decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
+        Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Release)?;
+    let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
+    crate::meaning::survey(request, &inputs.sources.files, &mut decision.model, job)?;
     Ok((decision.model, decision.findings))
 }
 
@@ -91,6 +93,8 @@ pub(crate) fn propose(
     job: &Job<'_>,
 ) -> Result<(SchemaDecision, TableSamples), DatasetError> {
     let Profile { mut inputs, inference, samples } =
-        Profile::new(Inputs::new(request, sources, record, job)?)?;
-    Ok((schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?, samples))
+        Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Review)?;
+    let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?;
+    crate::meaning::survey(request, &inputs.sources.files, &mut decision.model, job)?;
+    Ok((decision, samples))
 }

@@ -1,12 +1,16 @@
 //! Stage 2: samples every table.
 
 use medveil_schema::Inference;
+use medveil_schema::locator::Purpose;
 
 use super::inputs::Inputs;
 use crate::check::TableSamples;
 use crate::error::DatasetError;
 use crate::kinds;
 use crate::schema::InputTables;
+use crate::source::Source;
+use crate::source_dictionary::variables::VariableSearch;
+use crate::terms::FileTerms;
 
 /// The inputs with the evidence about their columns.
 pub(super) struct Profile<'a> {
@@ -18,16 +22,31 @@ pub(super) struct Profile<'a> {
 }
 
 impl<'a> Profile<'a> {
-    pub(super) fn new(inputs: Inputs<'a>) -> Result<Self, DatasetError> {
+    pub(super) fn new(inputs: Inputs<'a>, purpose: Purpose) -> Result<Self, DatasetError> {
         let (request, job) = (inputs.request, inputs.job);
+        // A run that has withheld an unreadable file starts again, with the same sources.
+        for source in &mut inputs.sources.files {
+            source.located = None;
+            source.shape = None;
+        }
         kinds::settle(request, &mut inputs.sources.files, job)?;
         let is_given = request.study.extract().is_some_and(|given| given.is_final());
         let mut samples = TableSamples::default();
         let inference = if request.plan.infers_schema() && !is_given && !request.is_partial() {
             let tables = InputTables::of_run(request, &inputs.sources.files, job);
-            Some(tables.profile(request.rules().classifier, &mut |file, profile| {
-                samples.add(file, profile)
-            })?)
+            let mut inference = tables
+                .profile(request.rules().classifier, &mut |file, profile| {
+                    samples.add(file, profile)
+                })?;
+            let search = VariableSearch {
+                purpose,
+                plan: Some(request.plan),
+                given: request.study.extract().map(|it| it.schema().tables()).unwrap_or_default(),
+                remembered: inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
+            };
+            let own_job = |source: &Source| FileTerms::new(request, source, job).job(job);
+            search.run(&mut inputs.sources.files, &own_job, &mut inference, &mut samples)?;
+            Some(inference)
         } else {
             None
         };

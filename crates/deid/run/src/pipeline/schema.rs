@@ -20,7 +20,7 @@ use crate::packing::Packing;
 use crate::request::Request;
 use crate::schema::InputTables;
 use crate::source::{Source, Sources};
-use crate::source_dictionary::{self, FittedDictionary};
+use crate::source_dictionary::{self, FittedDictionary, variables};
 use crate::{cluster, identity, note_files, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
@@ -44,7 +44,9 @@ impl<'a> Schema<'a> {
         drop(samples);
         check::require_review(inputs.request, &findings)?;
         source_dictionary::require_confirmation(inputs.request, &model)?;
-        let extract = Arc::new(extract(&inputs, model, &findings)?);
+        variables::require_renamed(&model, &inputs.sources.files)?;
+        let (extract, conflicts) = extract(&inputs, model, &findings)?;
+        let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
         let (study, mut identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
@@ -58,6 +60,8 @@ impl<'a> Schema<'a> {
             text_names::rename(sources, request.plan, &study)?;
         }
         let linked = &Request { study: &study, ..*request };
+        identity_warnings.extend(conflicts);
+        identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
         Ok(Schema { request, study, sources, job, extract, identity_warnings, findings })
     }
@@ -96,6 +100,7 @@ pub(super) fn decide(
         let complete = given.filter(|given| request.plan.infers_schema() && given.is_final());
         let model = complete.map(|given| given.schema().clone()).unwrap_or_default();
         source_dictionary::withhold_as_recorded(request, &model, inputs.sources);
+        variables::follow_places(&model, &mut inputs.sources.files);
         return Ok(SchemaDecision { model, ..SchemaDecision::default() });
     };
     let dictionaries = (
@@ -121,34 +126,44 @@ pub(super) fn decide(
         let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
         check::inspect(request, sources, (declared, &inferred), samples, &recalled)
     };
+    model = variables::with_places(&model, sources);
     if request.rules().follows_dictionary {
         model =
             source_dictionary::confirm_standards(&model.with_proposed_roles(), samples, &findings);
     }
+    if request.rules().describes_variables {
+        model = model.with_proposed_meanings();
+    }
     if withholds {
         fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
     }
+    variables::follow_places(&model, &mut inputs.sources.files);
     Ok(SchemaDecision { model, findings, fitted })
 }
 
 fn extract(
     inputs: &Inputs<'_>,
-    model: Model,
+    mut model: Model,
     findings: &CheckFindings,
-) -> Result<Extract, DatasetError> {
+) -> Result<(Extract, Vec<Warning>), DatasetError> {
     let (request, sources) = (inputs.request, &inputs.sources.files);
     let tables = InputTables::of_run(request, sources, inputs.job);
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
     let questions = findings.open_questions().filter(|_| request.rules().checks_release);
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
-    let index = if request.plan.infers_schema() && is_whole {
+    let mut index = if request.plan.infers_schema() && is_whole {
         index(inputs, &tables, &model)?
     } else {
         let index = request.study.extract().map(|given| given.index().record_local());
         index.unwrap_or_default()
     };
+    let conflicts = crate::meaning::complete(&mut model, &mut index);
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
+    let renamed = sources
+        .iter()
+        .filter(|source| source.shape.is_some())
+        .filter_map(|source| Some((source.name.clone(), source.origin.clone()?)));
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
     waived.extend(request.rules().follows_dictionary.then(|| note_files::NOTE_FILES.to_owned()));
@@ -159,8 +174,9 @@ fn extract(
         .with_waived(waived)
         .with_open_questions(questions.or(given.open_questions()))
         .with_index(index)
+        .with_input_names(renamed.collect())
         .with_workbooks(sheets.map(|source| source.name.clone()).collect());
-    Ok(extract)
+    Ok((extract, conflicts))
 }
 
 /// Reads all rows for the patients, their identifiers and the joins.

@@ -13,6 +13,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
 use medveil_errors::io_error;
+use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
 use medveil_table::{Csv, Dialect, Hints, Protection, TableContext, TableFormat, Terms};
 use medveil_words::{Words, words};
@@ -45,7 +46,7 @@ impl ExamplePreview {
         let tables = InputTables::of_run(request, sources, job);
         let mut indexer = tables.index(model, Some(request.plan))?;
         indexer.identifiers().pack();
-        let extract = Extract::fixed(model.clone()).with_index(indexer.finish());
+        let extract = Extract::fixed(as_plain_columns(model)).with_index(indexer.finish());
         let study = request.study.clone().sharing_shifts(request.rules().shares_shifts);
         let file = request.plan.head.name.clone();
         let mut plan = Plan::from_json(&request.plan.to_json().to_string())
@@ -126,6 +127,16 @@ impl ExamplePreview {
         Csv.cells(output, &mut copy, job)?;
         Ok(released)
     }
+}
+
+/// The samples already have one column for each variable. Only ages still have their units.
+fn as_plain_columns(model: &Schema) -> Schema {
+    let mut tables = model.tables().to_vec();
+    for column in tables.iter_mut().flat_map(|table| &mut table.columns) {
+        column.place = None;
+        column.notation.take_if(|it| matches!(it, Notation::Offset(_) | Notation::Within(_)));
+    }
+    Schema::new(tables)
 }
 
 pub(super) fn to_csv<S: AsRef<str>>(rows: impl Iterator<Item = impl AsRef<[S]>>) -> Vec<u8> {

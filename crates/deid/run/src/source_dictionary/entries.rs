@@ -1,5 +1,6 @@
 //! Tells confirmed, guessed and blank entries of a dictionary apart.
 
+use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Table};
 
 /// What `confirmed_by` begins with, if no person has confirmed the entry.
@@ -26,6 +27,15 @@ pub(crate) fn blank(header: &str) -> Column {
     column
 }
 
+/// An entry that says where a variable is, and leaves its meaning to inference.
+pub(crate) fn unanswered(entry: &Column) -> Column {
+    let mut column = blank(&entry.name);
+    column.place.clone_from(&entry.place);
+    column.notation =
+        entry.notation.clone().filter(|it| !it.is_spelling() && !matches!(it, Notation::Units(_)));
+    column
+}
+
 pub(crate) fn is_blank(column: &Column) -> bool {
     *column == blank(&column.name)
 }
@@ -38,7 +48,12 @@ pub(crate) fn recover(schema: &[Table]) -> Vec<Table> {
         let is_closed = is_closed(table);
         table.columns.retain(|column| column.is_confirmed() || !column.remove || !is_closed);
         let is_guess = |it: &&mut Column| !it.is_confirmed() && !it.reviewed && it.key.is_none();
-        table.columns.iter_mut().filter(is_guess).for_each(|it| *it = blank(&it.name));
+        table.columns.iter_mut().filter(is_guess).for_each(|it| *it = unanswered(it));
+
+        // A receipt does not list the items that were study content.
+        for column in &mut table.columns {
+            column.notation.take_if(|notation| matches!(notation, Notation::Items(_)));
+        }
     }
     tables
 }

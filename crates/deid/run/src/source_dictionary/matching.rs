@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_schema::{Column, Table, header_key, match_headers, table_name, without_pseudonym};
 
 use super::entries::{has_confirmations, is_blank};
+use super::variables::reads_file_name;
 
 /// A table of an export.
 pub(super) struct ExportedTable<'a> {
     /// Its file in the input, and in the release.
     pub(super) files: [&'a str; 2],
+    /// Those of the file's own columns.
     pub(super) headers: Vec<&'a str>,
 }
 
@@ -20,12 +22,15 @@ pub(super) fn match_tables(known: &[Table], export: &[ExportedTable<'_>]) -> Vec
         known.iter().enumerate().map(|(at, table)| (table.file.as_str(), at)).collect();
     let keys = |headers: &[&str]| headers.iter().map(|header| header_key(header)).collect();
     let outlines: Vec<(String, BTreeSet<String>)> =
-        known.iter().map(|table| (series(&table.file), keys(&headers(table)))).collect();
+        known.iter().map(|table| (series(&table.file), keys(&file_headers(table)))).collect();
     let find = |table: &ExportedTable<'_>| {
         let (names, own) = (table.files.map(series), keys(&table.headers));
         let score = |at: usize| {
             let (entry, (name, old)) = (&known[at], &outlines[at]);
-            let (shared, is_named) = (old.intersection(&own).count(), names.contains(name));
+            let shared = old.intersection(&own).count();
+            let is_sibling =
+                folder(&entry.file) == folder(table.files[0]) && reads_file_name(entry);
+            let is_named = names.contains(name) || is_sibling;
             let is_renamed = has_confirmations(entry)
                 && !present.contains(entry.file.as_str())
                 && (*old == own || shared >= 4 && shared * 5 >= old.len().max(own.len()) * 4);
@@ -54,20 +59,29 @@ pub(crate) fn headers(table: &Table) -> Vec<&str> {
     table.columns.iter().map(|column| column.name.as_str()).collect()
 }
 
+/// The headers of the file's own columns, without the names of other variables.
+pub(super) fn file_headers(table: &Table) -> Vec<&str> {
+    let own = table.columns.iter().filter(|column| column.place.is_none());
+    own.map(|column| column.name.as_str()).collect()
+}
+
+pub(super) fn folder(file: &str) -> &str {
+    file.rsplit_once('/').map_or("", |(folder, _)| folder)
+}
+
 /// An entry with the file and the headers of the export. Its columns keep their order.
 pub(super) fn respell(entry: &Table, exported: &ExportedTable<'_>) -> Table {
     let mut table = entry.clone();
     exported.files[0].clone_into(&mut table.file);
-    let mut old: BTreeSet<&str> = headers(entry).into_iter().collect();
-    old.extend(entry.patient.iter().chain(&entry.through).map(String::as_str));
+    let mut old: BTreeSet<&str> = file_headers(entry).into_iter().collect();
+    if entry.link().is_none() {
+        old.extend(entry.patient.iter().chain(&entry.through).map(String::as_str));
+    }
     let old = Vec::from_iter(old);
     let found = old.iter().zip(match_headers(&old, &exported.headers));
     let new: BTreeMap<&str, &str> =
         found.filter_map(|(old, at)| Some((*old, exported.headers[at?]))).collect();
-    let columns =
-        table.columns.iter_mut().flat_map(|Column { name, of, at, since, unit, .. }| {
-            [of, at, since, unit].into_iter().flatten().chain([name])
-        });
+    let columns = table.columns.iter_mut().flat_map(Column::names_mut);
     for name in columns.chain(&mut table.patient).chain(&mut table.through) {
         if let Some(header) = new.get(name.as_str()) {
             (*header).clone_into(name);
@@ -81,13 +95,13 @@ pub(super) fn respell(entry: &Table, exported: &ExportedTable<'_>) -> Table {
 pub(crate) fn updated(dictionary: &[Table], newer: &[Table]) -> Vec<Table> {
     let export: Vec<_> = newer
         .iter()
-        .map(|table| ExportedTable { files: [&table.file; 2], headers: headers(table) })
+        .map(|table| ExportedTable { files: [&table.file; 2], headers: file_headers(table) })
         .collect();
     let matches = match_tables(dictionary, &export);
     let mut tables = newer.to_vec();
     for ((table, exported), at) in tables.iter_mut().zip(&export).zip(&matches) {
         let Some(old) = at.map(|at| respell(&dictionary[at], exported)) else { continue };
-        let present: BTreeSet<&str> = exported.headers.iter().copied().collect();
+        let present: BTreeSet<String> = table.columns.iter().map(|it| it.name.clone()).collect();
         let is_missing = |old: &Column| !present.contains(old.name.as_str()) && !is_blank(old);
         table.columns.extend(old.columns.into_iter().filter(is_missing));
     }

@@ -10,6 +10,7 @@
 mod entries;
 mod matching;
 mod standards;
+pub(crate) mod variables;
 mod withholding;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,11 +18,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
-use medveil_schema::{Schema, SchemaError, Table};
+use medveil_schema::locator::Located;
+use medveil_schema::variables::Notation;
+use medveil_schema::{Column, Form, Schema, SchemaError, Table};
 
 use self::entries::is_closed;
-pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, recover};
-use self::matching::{ExportedTable, match_tables, respell};
+pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, recover, unanswered};
+use self::matching::{ExportedTable, file_headers, match_tables, respell};
 pub(crate) use self::matching::{headers, series, updated};
 pub(crate) use self::standards::confirm_standards;
 pub(crate) use self::withholding::{list, require_confirmation, withhold_as_recorded};
@@ -68,11 +71,17 @@ impl FittedDictionary {
         }
         let export = sources.iter().map(|source| ExportedTable {
             files: [source.input_name(), &source.name],
-            headers: samples.headers(&source.name),
+            headers: match &source.located {
+                Some(located) => file_headers(&located.table),
+                None => samples.headers(&source.name),
+            },
         });
         let export: Vec<_> = export.filter(|table| !table.headers.is_empty()).collect();
+        let located =
+            sources.iter().filter_map(|it| Some((it.input_name(), it.located.as_deref()?)));
+        let located: BTreeMap<&str, &Located> = located.collect();
         let [mut own, mut earlier] = [given, remembered]
-            .map(|known| FittedDictionary::from_entries(plan, known, &export, samples));
+            .map(|known| FittedDictionary::from_entries(plan, known, &export, &located, samples));
         if is_confirmed {
             own.keep_removals(&earlier);
         } else {
@@ -106,9 +115,13 @@ impl FittedDictionary {
 
     /// What the study remembers, if anything is confirmed. The names of input files may identify.
     pub(crate) fn for_record(&self, sources: &[Source]) -> Vec<Table> {
-        let present = sources.iter().filter_map(|source| self.tables.get(source.input_name()));
+        let present = sources.iter().filter_map(|source| {
+            let mut table = self.tables.get(source.input_name())?.clone();
+            table.columns.extend(source.located.iter().flat_map(|it| &it.set_aside).cloned());
+            Some(table)
+        });
         let is_confirmed = self.tables.values().any(has_confirmations);
-        let present = Schema::new(present.filter(|_| is_confirmed).cloned().collect());
+        let present = Schema::new(present.filter(|_| is_confirmed).collect());
         rename_in_schema(&present, sources.iter()).tables().to_vec()
     }
 
@@ -116,13 +129,15 @@ impl FittedDictionary {
         plan: Option<&Plan>,
         known: &[Table],
         export: &[ExportedTable<'_>],
+        located: &BTreeMap<&str, &Located>,
         samples: &TableSamples,
     ) -> FittedDictionary {
         let (mut fitted, matches) = (FittedDictionary::default(), match_tables(known, export));
         let lists_all = known.iter().any(is_closed);
         for (exported, at) in export.iter().zip(&matches) {
             if let Some(at) = at {
-                fitted.add(plan, &known[*at], exported, samples);
+                let located = located.get(exported.files[0]).copied();
+                fitted.add(plan, &known[*at], exported, located, samples);
             } else if lists_all {
                 fitted.unseen_tables.insert(exported.files[0].to_owned(), DictionaryGap::New);
             }
@@ -144,12 +159,18 @@ impl FittedDictionary {
         plan: Option<&Plan>,
         entry: &Table,
         exported: &ExportedTable<'_>,
+        located: Option<&Located>,
         samples: &TableSamples,
     ) {
         let ([file, released], mut table) = (exported.files, respell(entry, exported));
-        let present: BTreeMap<&str, usize> = exported.headers.iter().copied().zip(0..).collect();
+        let present: BTreeMap<&str, usize> =
+            samples.headers(released).into_iter().zip(0..).collect();
+        let is_set_aside = |column: &Column| {
+            located.is_some_and(|it| it.set_aside.iter().any(|own| own.name == column.name))
+        };
         let is_gone = |name: &mut String| !present.contains_key(name.as_str());
         if !is_closed(entry) {
+            table.columns.retain(|column| !is_set_aside(column));
             table.columns.retain_mut(|column| !is_blank(column) || !is_gone(&mut column.name));
             self.tables.insert(file.to_owned(), table);
             return;
@@ -159,7 +180,8 @@ impl FittedDictionary {
         for (mut column, old) in std::mem::take(&mut table.columns).into_iter().zip(&entry.columns)
         {
             let Some((header, at)) = present.get_key_value(column.name.as_str()) else {
-                self.missing.extend(old.is_confirmed().then(|| table.qualify(&old.name)));
+                let is_missing = old.is_confirmed() && !is_set_aside(old);
+                self.missing.extend(is_missing.then(|| table.qualify(&old.name)));
                 continue;
             };
             // A rule that names the old spelling would no longer protect the column.
@@ -169,10 +191,14 @@ impl FittedDictionary {
                     < rule(released, header).unwrap_or(usize::MAX);
             let has_other_values = !column.forms.is_empty()
                 && column.kind.map(Kind::class) != Some(Class::DirectIdentifier)
-                && samples.forms(released, *at).departs_from(&column.forms);
+                && samples.forms(released, *at).departs_from(&expected_forms(&column));
             // Without the column that names their items, results cannot be screened.
             let loses_items = column.of.take_if(is_gone).is_some() && !column.is_date();
-            if !column.remove && (loses_rule || has_other_values || loses_items) {
+            let is_stranded = located.is_some_and(|it| it.stranded.contains(*header));
+            if is_stranded {
+                column.notation = None;
+            }
+            if !column.remove && (is_stranded || loses_rule || has_other_values || loses_items) {
                 unseen.insert(header, DictionaryGap::Changed);
                 continue;
             }
@@ -183,7 +209,9 @@ impl FittedDictionary {
         }
         let unseen = unseen.into_iter().map(|(header, why)| ((file.into(), header.into()), why));
         self.unseen_columns.extend(unseen);
-        let loses_patient = table.through.as_mut().or(table.patient.as_mut()).is_some_and(is_gone);
+        let loses_patient = table.through.as_mut().or(table.patient.as_mut()).is_some_and(|link| {
+            is_gone(link) || located.is_some_and(|it| it.stranded.contains(link))
+        });
         let is_another = table.columns.is_empty();
         self.tables.insert(file.to_owned(), table);
         if loses_patient || is_another {
@@ -253,4 +281,14 @@ impl FittedDictionary {
             self.unseen_tables.insert(file.to_owned(), DictionaryGap::Changed);
         }
     }
+}
+
+/// The forms that a confirmed column may have. New items are withheld one by one, so the spelling
+/// of their codes is no reason to withhold all.
+fn expected_forms(column: &Column) -> BTreeSet<Form> {
+    let mut forms = column.forms.clone();
+    if matches!(column.notation, Some(Notation::Items(_))) {
+        forms.extend([Form::Number, Form::Code, Form::Term]);
+    }
+    forms
 }

@@ -95,6 +95,7 @@ impl FittedDictionary {
             };
             for column in &mut tables[at].columns {
                 if self.unseen_tables.contains_key(file)
+                    || source.located.as_ref().is_some_and(|it| it.withheld.contains(&column.name))
                     || self.unseen_columns.contains_key(&(file.to_owned(), column.name.clone()))
                 {
                     let name = model.tables()[at].qualify(&column.name);

@@ -36,7 +36,7 @@ impl<'a> RecordWriter<'a> {
         done: &'a TransformedBlock,
         dialect: &'a Dialect,
     ) -> Self {
-        let released = || (0..binding.columns.len()).filter(|c| binding.columns[*c].released());
+        let released = || (0..binding.columns.len()).filter(|c| binding.is_written(*c));
         // An empty field that is alone in its record has quotes.
         let alone = released().count() == 1;
         let mut pieces = Vec::new();
@@ -45,7 +45,8 @@ impl<'a> RecordWriter<'a> {
                 (None, Some(RecordPiece::Kept(_, last))) if *last + 1 == c => *last = c,
                 (None, _) => pieces.push(RecordPiece::Kept(c, c)),
                 (Some(new), _)
-                    if binding.columns[c].level > 0 && binding.rules.hides_implied_values =>
+                    if binding.columns[c].level > 0 && binding.rules.hides_implied_values
+                        || binding.is_rewritten(c) =>
                 {
                     pieces.push(RecordPiece::Recoded(c, new));
                 }

@@ -78,7 +78,8 @@ pub(super) fn bind<R: Read>(
 ) -> Result<Binding, TableError> {
     let findings = detect_first(opened, terms.keys)?;
     let mut binding = terms.bind(findings)?;
-    opened.reading()?.wrap_actions(&mut binding, terms)?;
+    let delimiter = opened.dialect.delimiter;
+    opened.reading()?.following(&binding, delimiter).wrap_actions(&mut binding, terms)?;
     Ok(binding)
 }
 
@@ -93,7 +94,7 @@ pub(super) fn look(
     let binding = bind(&mut opened, terms)?;
     let Some(raw) = &opened.first else { return Ok(TableSummary::default()) };
     let block = Block::parse(raw, &opened.dialect, Some(opened.names.len()))?;
-    Ok(TableSummary::new(&binding, &block))
+    Ok(binding.summary(&block, opened.names.len()))
 }
 
 /// De-identifies one CSV file, and generalises it by the result of its [search]. A release that
@@ -205,12 +206,14 @@ fn new_header<R: Read>(
     let raw = RawBlock::of_record(header);
     let block = Block::parse(&raw, &opened.dialect, Some(opened.names.len()))?;
     let mut out = Vec::with_capacity(header.len());
-    let released = (0..binding.columns.len()).filter(|c| binding.columns[*c].released());
+    let released = (0..binding.columns.len()).filter(|c| binding.is_written(*c));
     for (i, c) in released.enumerate() {
         if i > 0 {
             out.push(opened.dialect.delimiter);
         }
-        match formulas::header(terms, block.text(0, c)) {
+        let appended = (c >= opened.names.len()).then(|| binding.columns[c].finding.name.clone());
+        let name = appended.as_deref().unwrap_or_else(|| block.text(0, c));
+        match formulas::header(terms, name).or(appended) {
             Some(name) => write_field(&name, &opened.dialect, false, &mut out),
             None => out.extend_from_slice(block.raw_field(0, c)),
         }
@@ -267,7 +270,7 @@ impl CsvCodec<'_> {
                 ColumnBlock::encode(block, self.names.len(), origin, leaves)
             }
         };
-        let escape_formulas = |done: &mut _| formulas::check(terms, binding, &columns, done);
+        let escape_formulas = |rows: &_, done: &mut _| formulas::check(terms, binding, rows, done);
         let (done, figures) = self.executor.apply(&columns, true, escape_formulas)?;
 
         let mut bytes = Vec::with_capacity(raw.bytes.len() + raw.bytes.len() / 2);

@@ -56,7 +56,10 @@ impl DemographicAnswers {
             let others =
                 item_columns.iter().copied().filter(|at| *at != position && Some(*at) != declared);
             let items = Vec::from_iter(declared.into_iter().chain(others).take(MAX_ITEM_COLUMNS));
+            // Confirmed items need no guess, but a code list may still name them in `items`.
             let holds_results = column.may_hold_results()
+                && column.place.is_none()
+                && !(table.has_confirmed_items(column) && column.items.is_empty())
                 && (column.of.is_some() || roles[position].has(Role::Results));
             (holds_results && !items.is_empty()).then(|| {
                 let has_lookup = items.iter().any(is_looked_up);

@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use medveil_deid_core::action::{Action, Change, ParameterError, REDACT, Site, Transform};
 use medveil_deid_core::code::calendar::Date;
-use medveil_deid_core::detect::{ColumnFinding, revise};
+use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner, revise};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
@@ -43,11 +43,14 @@ pub use self::keys::patient_pseudonyms;
 pub(super) use self::screen::CellScreen;
 use crate::block::ColumnBlock;
 use crate::fate::Fate;
+use crate::variables::Variables;
 
 /// A table's part of the schema, with its columns in the order of the file.
 pub(super) struct TableModel {
     pub(super) extract: Arc<Extract>,
     pub(super) table: Table,
+    /// `None` if each variable is a plain column.
+    pub(super) variables: Option<Variables>,
     /// The column that leads to the patient.
     pub(super) link: Option<usize>,
     answers: DemographicAnswers,
@@ -63,27 +66,35 @@ pub(super) struct TableModel {
 }
 
 impl TableModel {
-    /// The model of a file, if the run has one. It replaces the detected kinds.
+    /// The model of a file, if the run has one. It replaces the detected kinds, and adds a finding
+    /// for each variable that is no column.
     pub(super) fn find(
         plan: &Plan,
         study: &Study,
         file: &str,
-        findings: &mut [ColumnFinding],
+        findings: &mut Vec<ColumnFinding>,
     ) -> Result<Option<TableModel>, TableError> {
         let Some(extract) = study.extract() else { return Ok(None) };
         let Some(mut table) = extract.schema().table(file).cloned() else { return Ok(None) };
-        let column = |finding: &mut ColumnFinding| {
-            let column = table.columns[table.position(&finding.name)?].clone();
-            revise(finding, column.kind);
-            Some(column)
-        };
-        let columns: Option<Vec<Column>> = findings.iter_mut().map(column).collect();
+        let placed = table.columns.iter().filter(|column| column.place.is_some());
+        let names: Vec<&str> = placed.map(|column| column.name.as_str()).collect();
+        findings.extend(TableScanner::new(&names, Options::default()).finish());
+        let entries =
+            findings.iter().map(|it| Some(table.columns[table.position(&it.name)?].clone()));
+        let columns: Option<Vec<Column>> = entries.collect();
         table.columns = columns.ok_or_else(|| TableError::new(Trouble::Changed))?;
+        let mut needed = table.columns.iter().flat_map(Column::needed_columns);
+        if needed.any(|name| table.position(name).is_none()) {
+            return Err(TableError::new(Trouble::Changed));
+        }
+        let variables = Variables::new(plan, extract, &mut table);
+        findings.iter_mut().zip(&table.columns).for_each(|(it, column)| revise(it, column.kind));
         let link = table.link().and_then(|link| table.position(&link.name));
         Ok(Some(TableModel {
             extract: Arc::clone(extract),
             answers: DemographicAnswers::new(&table, extract.schema()),
             table,
+            variables,
             link,
             top_age: plan.top_implied_age(),
             year: study.day().year(),

@@ -97,7 +97,9 @@ impl CellScreen {
         let (column, identifiers) = (&model.table.columns[at], model.extract.index().identifiers());
         let items = column.of.as_ref().and_then(|items| model.table.position(items));
         let items = match items {
-            Some(names) if column.items.is_empty() => self.announcements(rows, names),
+            Some(names) if column.items.is_empty() && !model.table.has_confirmed_items(column) => {
+                self.announcements(rows, names)
+            }
             Some(codes) => {
                 rows.columns[codes].map(|code| column.items.get(&*identity(code)).copied())
             }

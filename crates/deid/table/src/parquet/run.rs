@@ -15,7 +15,7 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-use arrow_array::{Array, ArrayRef, BooleanArray, RecordBatch, StringArray};
+use arrow_array::{Array, ArrayRef, BooleanArray, RecordBatch, StringArray, new_null_array};
 use arrow_schema::{DataType, Field, SchemaRef};
 use arrow_select::filter::filter_record_batch;
 use arrow_select::zip::zip;
@@ -123,6 +123,7 @@ pub(super) fn bind(
     let dates = job.hints.with(terms.plan).dates;
     TableSpelling::of_types(binding.columns.len(), dates)
         .with_rounded(&source.rounded()?)
+        .following(&binding, b',')
         .wrap_actions(&mut binding, terms)?;
     Ok((binding, cut))
 }
@@ -139,7 +140,7 @@ pub(super) fn look(
         return Ok(TableSummary::default());
     };
     let text = BatchText::of_readable(&batch, job.max_record)?;
-    Ok(TableSummary::new(&binding, &text))
+    Ok(binding.summary(&text, text.columns.len()))
 }
 
 /// De-identifies one Parquet file, and generalises it by the result of its [search]. A release that
@@ -305,6 +306,12 @@ pub(super) fn released_schema(
         }
         match &column.fate {
             Fate::Drop => {}
+            _ if binding.receives_text(c) => {
+                fields.push(Field::new(field.name(), DataType::Utf8, true))
+            }
+            Fate::Keep if binding.is_rewritten(c) && column.level == 0 => {
+                fields.push(Field::new(field.name(), text::changed(of), true));
+            }
             Fate::Keep | Fate::Apply { output: Output::Same, .. } if binding.typed.contains(&c) => {
                 fields.push(Field::new(field.name(), text::changed(of), true));
             }
@@ -321,6 +328,9 @@ pub(super) fn released_schema(
                 fields.push(Field::new(field.name(), DataType::Utf8, true))
             }
         }
+    }
+    for c in (input.fields().len()..binding.columns.len()).filter(|c| binding.is_written(*c)) {
+        fields.push(Field::new(&binding.columns[c].finding.name, DataType::Utf8, true));
     }
     Ok(if values::is_by_value(input) { values::schema(fields) } else { schema(fields.into_iter()) })
 }
@@ -465,7 +475,7 @@ impl ParquetCodec<'_> {
             Some(stored) => stored.load_unchanged(&origin)?,
             None => ColumnBlock::encode(&text, text.columns.len(), origin, leaves),
         };
-        let (done, figures) = self.executor.apply(&columns, false, |_| ())?;
+        let (done, figures) = self.executor.apply(&columns, false, |_, _| ())?;
         Ok((self.encode(batch, &text, &done)?, figures))
     }
 
@@ -478,11 +488,13 @@ impl ParquetCodec<'_> {
         let mut arrays = Vec::with_capacity(self.released.fields().len());
         let write = if values::is_by_value(self.released) { values::write } else { text::write };
         let mut failure: Option<(usize, TableError)> = None;
+        let binding = self.executor.binding;
         for (c, column) in
-            self.executor.binding.columns.iter().enumerate().filter(|(_, column)| column.released())
+            binding.columns.iter().enumerate().filter(|(c, _)| binding.is_written(*c))
         {
-            let (old, to) =
-                (batch.records.column(c), self.released.field(arrays.len()).data_type());
+            let to = self.released.field(arrays.len()).data_type();
+            let old = batch.records.columns().get(c).cloned();
+            let old = &old.unwrap_or_else(|| new_null_array(to, text.rows));
             let array = match &done.columns[c] {
                 None => Ok(old.clone()),
                 Some(new) => changed(old, |row| text.text(row, c), new, to, write),

@@ -22,11 +22,11 @@ pub struct Table {
 }
 
 impl Table {
-    fn new(name: &'static str, rows: usize) -> Table {
+    pub fn new(name: &'static str, rows: usize) -> Table {
         Table { name, rows, columns: Vec::new() }
     }
 
-    fn with<T: ToString>(mut self, header: &'static str, cell: impl Fn(usize) -> T) -> Table {
+    pub fn with<T: ToString>(mut self, header: &'static str, cell: impl Fn(usize) -> T) -> Table {
         self.columns.push((header, (0..self.rows).map(|row| cell(row).to_string()).collect()));
         self
     }

@@ -1,8 +1,11 @@
 //! The schema stage on a cluster: profiles, the index, and the join from visits to patients.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::as_json;
 use medveil_deid_core::error::TableError;
+use medveil_schema::locator::Survey;
 use medveil_schema::parts::{IdentifierShard, Owners};
+use medveil_schema::variables::{AgeReading, Shape};
 use medveil_schema::{Cells, Identifiers, Indexer, Profile, Schema, Table};
 
 use super::exchange::{Exchange, MessageTopic, ONE, READ, Step, Tasks};
@@ -13,8 +16,17 @@ use crate::{Parquet, TableFormat};
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(super) enum SchemaCommand {
     Profile,
+    /// The same for the variables of a table.
+    ProfileVariables(
+        #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")] Table,
+    ),
+    Survey(Survey),
     Links(ShardedTable),
-    Join { file: String, key: String, is_final: bool },
+    Join {
+        file: String,
+        key: String,
+        is_final: bool,
+    },
     Index(ShardedTable, Vec<bool>),
     MergeIdentifiers,
     FindIdentifiers(Vec<String>),
@@ -28,6 +40,7 @@ pub(super) struct ShardedTable {
     shards: usize,
     finds_implied_ages: bool,
     collects_records: bool,
+    has_survey: bool,
 }
 
 #[doc(hidden)]
@@ -35,6 +48,21 @@ impl Spread {
     /// Adds all records to a new profile.
     pub fn profile(&self, profile: &mut Profile) -> Result<(), TableError> {
         self.each(&step(READ, SchemaCommand::Profile)?, |part| profile.absorb(part))
+    }
+
+    /// Adds all records to a new profile of a table's variables.
+    pub fn profile_variables(
+        &self,
+        table: &Table,
+        profile: &mut Profile,
+    ) -> Result<(), TableError> {
+        let command = SchemaCommand::ProfileVariables(table.clone());
+        self.each(&step(READ, command)?, |part| profile.absorb(part))
+    }
+
+    /// Adds all records to a new survey.
+    pub fn survey_items(&self, survey: &mut Survey) -> Result<(), TableError> {
+        self.each(&step(READ, SchemaCommand::Survey(survey.clone()))?, |part| survey.absorb(part))
     }
 
     /// Does what [`Indexer::add`] does, for all records.
@@ -47,6 +75,7 @@ impl Spread {
     ) -> Result<(), TableError> {
         let (shards, finds_implied_ages) = (self.shards(), indexer.finds_implied_ages());
         let collects_records = indexer.identifiers().records.is_some();
+        let has_survey = indexer.has_survey();
         let file = || table.file.clone();
         let target = || ShardedTable {
             schema: schema.to_toml(),
@@ -54,6 +83,7 @@ impl Spread {
             shards,
             finds_implied_ages,
             collects_records,
+            has_survey,
         };
         if table.through.is_some() {
             self.send(&step(READ, SchemaCommand::Links(target()))?)?;
@@ -111,6 +141,16 @@ impl SchemaCommand {
                 cells(task, &mut |block| profile.add(block))?;
                 encode(&profile.into_part())
             }
+            SchemaCommand::ProfileVariables(table) => {
+                let mut profile =
+                    Profile::of_variables("", &table).starting_at(task.first, task.total);
+                variables(task, &table, AgeReading::AsWritten, &mut |block| profile.add(block))?;
+                encode(&profile.into_part())
+            }
+            SchemaCommand::Survey(mut survey) => {
+                cells(task, &mut |block| survey.add(block))?;
+                encode(&survey)
+            }
             SchemaCommand::Links(target) => target.send_links(task).map(|()| Vec::new()),
             SchemaCommand::Join { file, key, is_final } => {
                 let to = if is_final {
@@ -148,7 +188,9 @@ impl ShardedTable {
         let schema = parse(&self.schema)?;
         let table = schema.table(&self.file).ok_or_else(incomplete)?;
         let mut shards = vec![Vec::new(); self.shards];
-        cells(task, &mut |block| Owners::collect_links(table, block, &mut shards))?;
+        variables(task, table, AgeReading::Exact, &mut |block| {
+            Owners::collect_links(table, block, &mut shards)
+        })?;
         for (shard, mut values) in shards.into_iter().enumerate() {
             values.sort_unstable();
             values.dedup();
@@ -166,9 +208,10 @@ impl ShardedTable {
         let table = schema.table(&self.file).ok_or_else(incomplete)?;
         let mut indexer = Indexer::new(&schema)
             .with_implied_ages(self.finds_implied_ages)
+            .with_survey(&schema, self.has_survey)
             .with_records(self.collects_records);
         task.each(MessageTopic::EarlyOwners(&self.file), |owners| indexer.add_owners(owners))?;
-        cells(task, &mut |block| indexer.add(table, kept, block))?;
+        variables(task, table, AgeReading::Exact, &mut |block| indexer.add(table, kept, block))?;
         if task.executor.is_some() {
             let owners = indexer.take_owners(table, self.shards);
             for (shard, part) in owners.iter().enumerate().filter(|(_, part)| !part.is_empty()) {
@@ -192,6 +235,18 @@ pub(super) fn identifiers(task: &PartitionTask<'_>) -> Result<Identifiers, Table
 
 pub(super) fn parse(schema: &str) -> Result<Schema, TableError> {
     Schema::from_toml(schema).map_err(|_| incomplete())
+}
+
+fn variables(
+    task: &PartitionTask<'_>,
+    table: &Table,
+    ages: AgeReading,
+    each: &mut (dyn FnMut(&dyn Cells) + Send),
+) -> Result<(), TableError> {
+    match Shape::new(table, &table.file, ages) {
+        Some(shape) => cells(task, &mut |block| each(&shape.read(block))),
+        None => cells(task, each),
+    }
 }
 
 fn cells(

@@ -1,0 +1,166 @@
+//! What the headers and samples of a table suggest about variables that are no columns.
+
+use medveil_detect::{holds_values, names_values};
+use medveil_identifiers::kind::{Class, Kind};
+
+use crate::draft::{Field, is_record_number};
+use crate::header::Header;
+use crate::model::{Column, Table};
+use crate::profile::ColumnProfile;
+use crate::roles::Role;
+use crate::text;
+use crate::variables::month_number;
+
+/// The clues of one table. They hold no values.
+#[derive(Clone, Default)]
+pub struct Clues {
+    pub headers: Vec<String>,
+    /// The columns that number patients or their records, with their positions.
+    pub numbers: Vec<(usize, Column)>,
+    /// The columns that may name items, the likeliest first.
+    pub(super) item_columns: Vec<usize>,
+    value_columns: Vec<usize>,
+    /// The columns of codes with a family, such as `AGE:77`.
+    family_columns: Vec<usize>,
+    /// Whether a release screens the values by the names of their items.
+    pub(super) has_screened_items: bool,
+    /// Each with its name, and the columns of its parts.
+    pub(super) dates: Vec<(String, Vec<usize>)>,
+    pub(super) json: Vec<usize>,
+    guesses: bool,
+}
+
+impl Clues {
+    /// Without `guesses`, only what the dictionary declares is found.
+    pub(crate) fn new(profiles: &[ColumnProfile], fields: &[Field], guesses: bool) -> Clues {
+        let headers = profiles.iter().map(|column| column.finding.name.clone()).collect();
+        let mut clues = Clues { headers, guesses, ..Clues::default() };
+        let mut ranked = Vec::new();
+        for (at, (values, field)) in profiles.iter().zip(fields).enumerate().filter(|_| guesses) {
+            let column = &field.verdict.column;
+            if values.percent(|text| text.starts_with("{\"") || text.starts_with("{ \"")) >= 50 {
+                clues.json.push(at);
+            } else if holds_results(column, &field.header) {
+                clues.value_columns.push(at);
+                clues.has_screened_items |= column.of.is_some();
+            } else if let Some(rank) = item_rank(column, &field.header, values) {
+                ranked.push((rank, at));
+                clues
+                    .family_columns
+                    .extend((values.percent(|it| it.contains(':')) >= 50).then_some(at));
+            }
+            clues.numbers.extend(is_record_number(column.kind).then(|| (at, column.clone())));
+            // A year that repeats a whole date already follows it.
+            clues.dates.extend(column.of.is_none().then(|| date_with_year(profiles, at)).flatten());
+        }
+        ranked.sort_unstable();
+        clues.item_columns = ranked.into_iter().map(|(_, at)| at).collect();
+        clues
+    }
+
+    /// Proposes nothing within the columns for which the plan has a rule of its own.
+    pub fn leave_alone(&mut self, has_rule: &dyn Fn(&str) -> bool) {
+        self.dates.retain(|(_, parts)| !parts.iter().any(|at| has_rule(&self.headers[*at])));
+        self.json.retain(|at| !has_rule(&self.headers[*at]));
+    }
+
+    /// The column of items and those of values. The dictionary's roles beat the headers.
+    pub(super) fn long_columns(&self, declared: &Table) -> Option<(usize, Vec<usize>)> {
+        let with_role = |role| {
+            let columns = declared.columns.iter().filter(move |it| it.roles.contains(&role));
+            columns.filter_map(|column| self.position(&column.name))
+        };
+        let item = with_role(Role::TestName).chain(self.item_columns.iter().copied()).next()?;
+        let mut values = self.value_columns.clone();
+        if values.is_empty() {
+            values.extend(with_role(Role::Results));
+        }
+        values.retain(|at| *at != item);
+        let is_long = !values.is_empty() || self.family_columns.contains(&item);
+        (is_long && self.guesses && !declared.reference).then_some((item, values))
+    }
+
+    pub(super) fn position(&self, name: &str) -> Option<usize> {
+        self.headers.iter().position(|header| header == name)
+    }
+}
+
+fn holds_results(column: &Column, header: &Header) -> bool {
+    let name = column.name.to_lowercase();
+    let is_named = holds_values(&column.name)
+        || header.has("value val nval tval result answer response orres stresn stresc")
+        || ["结果", "答案", "值"].iter().any(|end| name.ends_with(end));
+    is_named
+        && !is_about_result(&name)
+        && !header.ends("id no code name seq")
+        && !["orresu", "offset"].iter().any(|end| name.ends_with(end))
+}
+
+/// How surely a column names the items; the lowest rank is the best.
+fn item_rank(column: &Column, header: &Header, values: &ColumnProfile) -> Option<u8> {
+    let name = column.name.to_lowercase();
+    let cells: u64 = values.values.entries.values().map(|(_, count)| count).sum();
+    let distinct = values.values.entries.len() as u64;
+    if distinct < 2 || cells * 2 < distinct * 3 || column.is_date() || is_about_result(&name) {
+        return None;
+    }
+    let is_item = header.has(ITEM_WORDS) || ITEM_WORDS_ZH.iter().any(|word| name.contains(word));
+    if names_values(&column.name) {
+        Some(0)
+    } else if column.kind.map(Kind::class) == Some(Class::DirectIdentifier) {
+        // `test_id` numbers orders more often than tests.
+        is_item.then_some(3)
+    } else if is_item || name.ends_with("test") || name.ends_with("testcd") {
+        Some(1)
+    } else {
+        let is_test = header.has("test lab labname obs observation measurement result")
+            && (name.ends_with("name") || header.is_code());
+        (is_test || ["code", "description", "key", "label"].contains(&&*name)).then_some(2)
+    }
+}
+
+/// Whether a header names a property of a result, rather than its item or its value.
+fn is_about_result(name: &str) -> bool {
+    "unit uom flag status type date time range normal ref group 单位 参考 正常 标志 时间 日期 类型 危急"
+        .split(' ')
+        .any(|word| name.contains(word))
+}
+
+/// The date whose year stands in a column, if its month has a header of the same pattern.
+fn date_with_year(profiles: &[ColumnProfile], year: usize) -> Option<(String, Vec<usize>)> {
+    let header = profiles[year].finding.name.to_lowercase();
+    let (word, before, after) = YEARS
+        .iter()
+        .find_map(|word| header.rsplit_once(word).map(|(before, after)| (word, before, after)))?;
+    let sibling = |words: &[&str], fits: fn(&str) -> bool| {
+        profiles.iter().position(|other| {
+            let name = other.finding.name.to_lowercase();
+            let own = name.strip_prefix(before).and_then(|rest| rest.strip_suffix(after));
+            own.is_some_and(|own| words.contains(&own)) && other.percent(fits) >= 60
+        })
+    };
+    if profiles[year].percent(|text| is_between(text, 1880, 2100)) < 50 {
+        return None;
+    }
+    let month = sibling(&MONTHS, |text| month_number(text).is_some())?;
+    let day = sibling(&DAYS, |text| is_between(text, 1, 31));
+    let date = match *word {
+        "yob" => "birth_date",
+        "年份" | "年" => "日期",
+        _ => "date",
+    };
+    let name = [before, date, after].concat();
+    Some((name, [year, month].into_iter().chain(day).collect()))
+}
+
+fn is_between(cell: &str, low: u32, high: u32) -> bool {
+    let number = text::integer(cell.trim_end_matches(['年', '日'])).and_then(|it| it.parse().ok());
+    number.is_some_and(|number| (low..=high).contains(&number))
+}
+
+const ITEM_WORDS: &str = "item itemid concept question variable field attribute param analyte \
+    component loinc";
+const ITEM_WORDS_ZH: [&str; 5] = ["项目", "问题", "题目", "指标", "字段"];
+const YEARS: [&str; 8] = ["year", "yyyy", "yob", "yy", "yr", "年份", "年", "y"];
+const MONTHS: [&str; 9] = ["month", "mon", "mth", "mob", "mm", "mo", "m", "月份", "月"];
+const DAYS: [&str; 7] = ["day", "dob", "dd", "dy", "d", "日", "日期"];

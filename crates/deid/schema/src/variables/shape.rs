@@ -1,0 +1,310 @@
+//! Reads the variables of a table from its rows, and writes their released values back.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_identifiers::cell;
+
+use super::ages::{AgeReading, AgesWithUnit};
+use super::items::ItemVariables;
+use super::json::JsonFields;
+use super::{Notation, Place, date_parts};
+use crate::model::{Table, table_name};
+use crate::profile::Cells;
+
+/// The steps from the columns of a file to the entries of its table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Shape {
+    /// The number of the file's own columns.
+    width: usize,
+    entries: usize,
+    steps: Vec<Step>,
+    /// The entries that any step reads or changes.
+    touched: Vec<usize>,
+}
+
+/// A block with one column for each entry.
+pub struct VariableCells<'a> {
+    block: &'a dyn Cells,
+    /// `None` where the block's own column applies.
+    columns: Vec<Option<Vec<Cow<'a, str>>>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Step {
+    Offset { at: usize, base: u16 },
+    Within { at: usize, others: Vec<usize> },
+    File { at: usize, name: String },
+    Date { at: usize, parts: Vec<usize> },
+    Part(CellPart),
+    Items(ItemVariables),
+    Json(JsonFields),
+    Ages(AgesWithUnit),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct CellPart {
+    at: usize,
+    host: usize,
+    separator: String,
+    index: usize,
+    /// Whether the host keeps the part.
+    is_copy: bool,
+}
+
+/// One row on its way through the steps.
+pub(super) struct Row<'a> {
+    pub(super) cells: Vec<Cow<'a, str>>,
+    /// The cells that steps have replaced, so that each step can be undone.
+    replaced: Vec<(usize, Cow<'a, str>)>,
+    is_blank: bool,
+}
+
+impl Shape {
+    /// `None` if every variable is a plain column. `file` is the table's name in the input.
+    pub fn new(table: &Table, file: &str, ages: AgeReading) -> Option<Shape> {
+        let mut steps = Vec::new();
+        let mut gathered = BTreeSet::new();
+        for (at, column) in table.columns.iter().enumerate() {
+            let place = column.place.as_ref();
+            steps.extend(place.and_then(|place| Step::new(table, at, place, file, &mut gathered)));
+            if let Some(Notation::Offset(base)) = column.notation {
+                steps.push(Step::Offset { at, base });
+            }
+        }
+
+        // Keys and units may refer to any variable, so they come last.
+        for (at, column) in table.columns.iter().enumerate() {
+            if let Some(Notation::Within(others)) = &column.notation {
+                steps.extend(positions(table, others).map(|others| Step::Within { at, others }));
+            }
+        }
+        steps.extend(AgesWithUnit::all(table, ages).into_iter().map(Step::Ages));
+
+        let entries = table.columns.len();
+        let width = table.columns.iter().filter(|column| column.place.is_none()).count();
+        let touched: BTreeSet<_> =
+            steps.iter().flat_map(Step::columns).chain(width..entries).collect();
+        (!touched.is_empty()).then(|| Shape {
+            width,
+            entries,
+            steps,
+            touched: Vec::from_iter(touched),
+        })
+    }
+
+    /// The entries whose cells may differ from the file's.
+    pub fn touched(&self) -> &[usize] {
+        &self.touched
+    }
+
+    /// The variables of a block. One of another width stays as it is, for the release to refuse.
+    pub fn read<'a>(&self, block: &'a dyn Cells) -> VariableCells<'a> {
+        if block.columns() != self.width {
+            return VariableCells { block, columns: vec![None; block.columns()] };
+        }
+        let mut filled = vec![Vec::new(); self.touched.len()];
+        let mut row = self.empty_row();
+        for number in 0..block.rows() {
+            self.load(block, number, &mut row);
+            self.steps.iter().for_each(|step| step.read(&mut row));
+            for (cells, at) in filled.iter_mut().zip(&self.touched) {
+                cells.push(std::mem::take(&mut row.cells[*at]));
+            }
+        }
+        let mut filled: BTreeMap<_, _> = self.touched.iter().copied().zip(filled).collect();
+        VariableCells { block, columns: (0..self.entries).map(|at| filled.remove(&at)).collect() }
+    }
+
+    /// Calls `put` with the row, the entry and the text to write, for each touched entry.
+    /// `released` gives the released value of a variable by row and entry.
+    pub fn write<'a>(
+        &self,
+        block: &'a dyn Cells,
+        released: &dyn Fn(usize, usize) -> &'a str,
+        put: &mut dyn FnMut(usize, usize, &str),
+    ) {
+        let mut row = self.empty_row();
+        let mut out = vec![Cow::Borrowed(""); self.entries];
+        let mut starts = Vec::new();
+        for number in 0..block.rows() {
+            self.load(block, number, &mut row);
+            for step in &self.steps {
+                starts.push(row.replaced.len());
+                step.read(&mut row);
+            }
+
+            // Backwards, each step sees the row as it was before that step.
+            for at in &self.touched {
+                out[*at] = Cow::Borrowed(released(number, *at));
+            }
+            for (step, start) in self.steps.iter().zip(starts.drain(..)).rev() {
+                row.undo(start);
+                step.write(&row.cells, &mut out);
+            }
+            self.touched.iter().for_each(|at| put(number, *at, &out[*at]));
+        }
+    }
+
+    fn empty_row<'a>(&self) -> Row<'a> {
+        Row { cells: vec![Cow::Borrowed(""); self.entries], replaced: Vec::new(), is_blank: false }
+    }
+
+    fn load<'a>(&self, block: &'a dyn Cells, number: usize, row: &mut Row<'a>) {
+        for at in self.touched.iter().take_while(|at| **at < self.width) {
+            row.cells[*at] = Cow::Borrowed(block.text(number, *at));
+        }
+        row.replaced.clear();
+        row.is_blank = (0..self.width).all(|at| block.text(number, at).trim().is_empty());
+    }
+}
+
+impl Step {
+    /// One step reads all items or fields of a column. `gathered` has the columns that have theirs.
+    fn new(
+        table: &Table,
+        at: usize,
+        place: &Place,
+        file: &str,
+        gathered: &mut BTreeSet<String>,
+    ) -> Option<Step> {
+        match place {
+            Place::File => Some(Step::File { at, name: table_name(file).to_owned() }),
+            Place::Date(parts) => Some(Step::Date { at, parts: positions(table, parts)? }),
+            Place::Part { column, separator, number } => Some(Step::Part(CellPart {
+                at,
+                host: table.position(column)?,
+                separator: separator.clone(),
+                index: number.get() - 1,
+                is_copy: table.is_appended(&table.columns[at]),
+            })),
+            Place::Item { item, .. } | Place::Suffix { item, .. } => gathered
+                .insert(item.clone())
+                .then(|| ItemVariables::new(table, item))?
+                .map(Step::Items),
+            Place::Json { column, .. } => gathered
+                .insert(column.clone())
+                .then(|| JsonFields::new(table, column))?
+                .map(Step::Json),
+        }
+    }
+
+    /// The entries that it touches. Those with a place may be left out.
+    fn columns(&self) -> Vec<usize> {
+        match self {
+            Step::Offset { at, .. } | Step::File { at, .. } => vec![*at],
+            Step::Within { at, others } => [&[*at], &others[..]].concat(),
+            Step::Date { parts, .. } => parts.clone(),
+            Step::Part(part) => vec![part.host],
+            Step::Items(items) => items.columns(),
+            Step::Json(fields) => vec![fields.host],
+            Step::Ages(ages) => ages.columns(),
+        }
+    }
+
+    fn read(&self, row: &mut Row<'_>) {
+        match self {
+            _ if row.is_blank => {}
+            Step::Offset { at, base } => {
+                row.set(*at, date_parts::add_offset(&row.cells[*at], *base))
+            }
+            Step::Within { at, others } => row.set(*at, compound_key(&row.cells, *at, others)),
+            Step::File { at, name } => row.set(*at, name.clone()),
+            Step::Date { at, parts } => {
+                row.set(*at, date_parts::join(&row.cells, parts));
+                parts.iter().for_each(|part| row.set(*part, ""));
+            }
+            Step::Part(part) => part.read(row),
+            Step::Items(items) => items.read(row),
+            Step::Json(fields) => fields.read(row),
+            Step::Ages(ages) => ages.read(row),
+        }
+    }
+
+    fn write<'a>(&self, source: &[Cow<'a, str>], out: &mut [Cow<'a, str>]) {
+        match self {
+            Step::Offset { at, base } => {
+                out[*at] = date_parts::remove_offset(&out[*at], *base).into()
+            }
+            Step::Within { at, others } if out[*at] == compound_key(source, *at, others) => {
+                out[*at] = source[*at].clone();
+            }
+            Step::Within { .. } | Step::File { .. } => {}
+            Step::Date { at, parts } => date_parts::split(*at, parts, source, out),
+            Step::Part(part) => part.write(source, out),
+            Step::Items(items) => items.write(source, out),
+            Step::Json(fields) => fields.write(source, out),
+            Step::Ages(ages) => ages.write(source, out),
+        }
+    }
+}
+
+impl CellPart {
+    fn read(&self, row: &mut Row<'_>) {
+        let cell = &row.cells[self.host];
+        let Some(part) = cell.split(&self.separator).nth(self.index) else { return };
+        let part = part.to_owned();
+        if !self.is_copy {
+            row.set(self.host, self.with_part(cell, ""));
+        }
+        row.set(self.at, part);
+    }
+
+    /// If the rest of the cell has lost its form, the part goes with it.
+    fn write(&self, source: &[Cow<'_, str>], out: &mut [Cow<'_, str>]) {
+        let separators = |cell: &str| cell.matches(&self.separator).count();
+        if !self.is_copy && separators(&out[self.host]) >= separators(&source[self.host]) {
+            out[self.host] = self.with_part(&out[self.host], &out[self.at]).into();
+        }
+    }
+
+    fn with_part(&self, cell: &str, new: &str) -> String {
+        let mut parts: Vec<&str> = cell.split(&self.separator).collect();
+        if let Some(part) = parts.get_mut(self.index) {
+            *part = new;
+        }
+        parts.join(&self.separator)
+    }
+}
+
+impl<'a> Row<'a> {
+    pub(super) fn set(&mut self, at: usize, text: impl Into<Cow<'a, str>>) {
+        self.replaced.push((at, std::mem::replace(&mut self.cells[at], text.into())));
+    }
+
+    fn undo(&mut self, start: usize) {
+        for (at, old) in self.replaced.drain(start..).rev() {
+            self.cells[at] = old;
+        }
+    }
+}
+
+impl Cells for VariableCells<'_> {
+    fn rows(&self) -> usize {
+        self.block.rows()
+    }
+
+    fn columns(&self) -> usize {
+        self.columns.len()
+    }
+
+    fn text(&self, row: usize, column: usize) -> &str {
+        match &self.columns[column] {
+            Some(cells) => &cells[row],
+            None => self.block.text(row, column),
+        }
+    }
+}
+
+/// A missing key stays missing, whatever the other columns have.
+fn compound_key(cells: &[Cow<'_, str>], at: usize, others: &[usize]) -> String {
+    if cell::is_missing(&cell::text(&cells[at])) {
+        return cells[at].to_string();
+    }
+    let parts = others.iter().chain([&at]).map(|at| cell::identity(&cells[*at]).replace('#', "##"));
+    Vec::from_iter(parts).join("#")
+}
+
+fn positions(table: &Table, names: &[String]) -> Option<Vec<usize>> {
+    names.iter().map(|name| table.position(name)).collect()
+}

@@ -1,0 +1,235 @@
+//! Variables that are no columns of their file, under a plan.
+//!
+//! Every pass sees a block with one column for each entry of the dictionary. Only the writers see
+//! the file's own columns again.
+
+use std::collections::BTreeSet;
+
+use medveil_columns::ColumnEncoder;
+use medveil_deid_core::action::{Change, Output, Site};
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::job::Counts;
+use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::study::Study;
+use medveil_schema::variables::{AgeReading, Notation, Place, Shape};
+use medveil_schema::{Cells, Column, KnownAs, Table};
+
+use crate::bind::Binding;
+use crate::block::{BlockOrigin, ColumnBlock, NewColumn, NewValue, TextRows};
+use crate::fate::{BoundColumn, Fate};
+use crate::modelled::TableModel;
+use crate::summary::TableSummary;
+use crate::transformed::TransformedBlock;
+
+/// How the variables of one table lie in its file.
+pub(crate) struct Variables {
+    shape: Shape,
+    /// The hosts that a rule names. That rule sees their cells whole, and may drop rows by them.
+    ruled: BTreeSet<usize>,
+}
+
+impl Variables {
+    /// `None` for a plain table. It changes the entries so that no variable escapes what the plan,
+    /// the dictionary or a grant says about the column in which it stands.
+    pub(crate) fn new(plan: &Plan, extract: &Extract, table: &mut Table) -> Option<Variables> {
+        let withheld = extract.withheld().get(&table.file);
+        let is_withheld =
+            |name: &str| withheld.into_iter().flatten().any(|it| same_header(it, name));
+        let mut ruled = BTreeSet::new();
+        let mut loses_unit = false;
+        for at in 0..table.columns.len() {
+            let entry = &table.columns[at];
+            loses_unit |= entry.unit.as_deref().is_some_and(is_withheld);
+            let Some(place) = &entry.place else { continue };
+            let mut is_removed = entry.remove || is_withheld(&entry.name);
+            if !entry.follows_host() && !table.is_appended(entry) {
+                let hosts = place.hosts().iter().filter_map(|name| table.position(name));
+                for (index, host) in hosts.enumerate() {
+                    let column = &table.columns[host];
+                    // A date that loses its month or day is still of use.
+                    is_removed |= index == 0 && (column.remove || is_withheld(&column.name));
+                    if has_own_rule(plan, table, column) {
+                        ruled.insert(host);
+                        is_removed = true;
+                    }
+                }
+            }
+            table.columns[at].remove = is_removed;
+        }
+        for at in 0..table.columns.len() {
+            if table.date_with_part(&table.columns[at]).is_some() {
+                let part = &mut table.columns[at];
+                part.kind = None;
+                part.known_as = Some(KnownAs::Chart);
+                part.roles.clear();
+            }
+        }
+
+        let forms_classes = plan.privacy.as_ref().is_some_and(|it| it.asks() && it.searches());
+        let ages =
+            if forms_classes || loses_unit { AgeReading::WholeYears } else { AgeReading::Exact };
+        let shape = Shape::new(table, extract.input_name(&table.file), ages)?;
+        Some(Variables { shape, ruled })
+    }
+}
+
+impl Binding {
+    /// The variables of a block of the file; `None` if they are its columns.
+    pub(crate) fn read_variables(&self, source: &ColumnBlock) -> Option<ColumnBlock> {
+        let (Variables { shape, ruled }, _) = self.variables()?;
+        let cells = shape.read(source);
+        let mut encoder = ColumnEncoder::default();
+        let columns = (0..cells.columns()).map(|at| match source.columns.get(at) {
+            Some(column) if ruled.contains(&at) || !shape.touched().contains(&at) => column.clone(),
+            _ => encoder.encode(&cells.texts(at)),
+        });
+        Some(ColumnBlock {
+            columns: columns.collect(),
+            origin: source.origin.clone(),
+            leaves: source.leaves.clone(),
+            cache: source.cache.clone(),
+        })
+    }
+
+    /// Describes a table by its first records, which have `width` columns.
+    pub(crate) fn summary(&self, rows: &impl TextRows, width: usize) -> TableSummary {
+        let source = self
+            .variables()
+            .map(|_| ColumnBlock::encode(rows, width, BlockOrigin::default(), Vec::new()));
+        match source.and_then(|source| self.read_variables(&source)) {
+            Some(variables) => TableSummary::new(self, &variables),
+            None => TableSummary::new(self, rows),
+        }
+    }
+
+    /// Turns the results for the variables in `rows` into results for the columns of `source`.
+    pub(crate) fn write_variables(
+        &self,
+        source: &ColumnBlock,
+        rows: &ColumnBlock,
+        done: &mut TransformedBlock,
+    ) {
+        let Some((Variables { shape, .. }, table)) = self.variables() else { return };
+        let mut written: Vec<Option<NewColumn>> = Vec::new();
+        written.resize_with(self.columns.len(), || None);
+        for at in shape.touched().iter().filter(|at| self.is_written(**at)) {
+            written[*at] = Some(NewColumn::unchanged(source.rows()));
+        }
+        let results = &*done;
+        shape.write(
+            source,
+            &|row, at| results.released(self, rows, row, at),
+            &mut |row, at, text| {
+                let Some(column) = &mut written[at] else { return };
+                let text = if table.columns[at].remove { "" } else { text };
+                if source.columns.get(at).is_none_or(|old| old.text(row) != text) {
+                    column.set(
+                        row,
+                        if text.is_empty() { NewValue::Removed } else { NewValue::New(text) },
+                    );
+                }
+            },
+        );
+        for at in shape.touched() {
+            done.columns[*at] = written[*at].take();
+        }
+    }
+
+    /// Whether a variable has no cell in the rows where it is empty. Recoding labels all rows of a
+    /// patient, but those labels are never written.
+    pub(crate) fn is_sparse(&self, at: usize) -> bool {
+        let place = self.variables().and_then(|(_, table)| table.columns[at].place.as_ref());
+        place.is_some_and(|place| !matches!(place, Place::Date(_) | Place::File))
+    }
+
+    /// Counts sparse variables without those labels. `before` has the counts before recoding.
+    pub(crate) fn recount_sparse(
+        &self,
+        rows: &ColumnBlock,
+        before: &[Counts],
+        done: &mut TransformedBlock,
+    ) {
+        for (at, before) in before.iter().enumerate().filter(|(at, _)| self.is_sparse(*at)) {
+            let filled = rows.columns[at].rows_where(&mut |_| true);
+            let released = |row: &&usize| done.released(self, rows, **row, at);
+            let kept =
+                filled.iter().filter(|row| released(row) == rows.text(**row, at)).count() as u64;
+            let gone = filled.iter().filter(|row| released(row).is_empty()).count() as u64;
+            let invalid = before.invalid.min(gone);
+            let removed = before.removed.min(gone - invalid);
+            let changed = filled.len() as u64 - kept - invalid - removed;
+            let empty = (rows.rows() - filled.len()) as u64;
+            done.counts[at] = Counts { kept, changed, removed, invalid, empty };
+        }
+    }
+
+    /// Whether the released file has a column for this entry.
+    pub(crate) fn is_written(&self, at: usize) -> bool {
+        let has_column = |table: &Table| {
+            table.columns[at].place.is_none() || table.is_appended(&table.columns[at])
+        };
+        self.columns[at].released() && self.variables().is_none_or(|(_, table)| has_column(table))
+    }
+
+    /// Whether the cells of a column are put together from variables.
+    pub(crate) fn is_rewritten(&self, at: usize) -> bool {
+        self.variables().is_some_and(|(variables, _)| variables.shape.touched().contains(&at))
+    }
+
+    /// Whether such a column may get values that its type cannot hold, such as `90+`.
+    pub(crate) fn receives_text(&self, at: usize) -> bool {
+        let Some((_, table)) = self.variables() else { return false };
+        let host = &table.columns[at];
+        let gives_text = |(at, entry): (usize, &Column)| {
+            let BoundColumn { fate, level, .. } = &self.columns[at];
+            entry.place.iter().flat_map(Place::hosts).take(1).any(|name| *name == host.name)
+                && !entry.follows_host()
+                && !table.is_appended(entry)
+                && (matches!(fate, Fate::Apply { output: Output::Text, .. })
+                    || *level > 0 && !self.typed.contains(&at))
+        };
+        matches!(host.notation, Some(Notation::Within(_)))
+            || table.columns.iter().enumerate().any(gives_text)
+    }
+
+    /// Gives the parts of a date the rule of their date, for the receipt and the report.
+    pub(crate) fn bind_date_parts(&mut self, study: &Study) {
+        let Some(TableModel { table, variables: Some(variables), extract, .. }) = &self.model
+        else {
+            return;
+        };
+        let withheld = extract.withheld().get(&table.file);
+        for (at, part) in table.columns.iter().enumerate() {
+            let Some(date) = table.date_with_part(part) else { continue };
+            let is_withheld = withheld.into_iter().flatten().any(|it| same_header(it, &part.name));
+            if part.remove || is_withheld || variables.ruled.contains(&at) {
+                continue;
+            }
+            let emptied = TableModel::emptied(&Site { study, kind: None, label: &part.name });
+            self.columns[at].rule = self.columns[date].rule;
+            self.columns[at].fate = match (&self.columns[date].fate, emptied) {
+                (Fate::Keep, _) => Fate::Keep,
+                // It has no cells of its own, so the transform never runs.
+                (&Fate::Apply { action, .. }, Fate::Apply { transform, .. }) => {
+                    Fate::Apply { action, output: Output::Same, transform }
+                }
+                _ => Fate::Drop,
+            };
+        }
+    }
+
+    fn variables(&self) -> Option<(&Variables, &Table)> {
+        let model = self.model.as_ref()?;
+        Some((model.variables.as_ref()?, &model.table))
+    }
+}
+
+/// Whether a rule names a column, and changes it.
+fn has_own_rule(plan: &Plan, table: &Table, column: &Column) -> bool {
+    let rule = plan.rule_in_table(&table.file, &column.name, column.kind).map(|at| &plan.rules[at]);
+    rule.is_some_and(|rule| {
+        matches!(rule.matcher, Match::Column(_))
+            && (rule.action.method().change != Change::Kept || rule.action.drops_records())
+    })
+}
