@@ -72,6 +72,10 @@ impl<'a> ClueSet<'a> {
                 all[clue.event] = all[clue.event].wrapping_add(clue.fingerprint);
             }
         }
+        for own in self.population.disclosures.iter().filter(|_| !only_named) {
+            let person = self.population.histories[own.patient].first - 1;
+            all[person] = all[person].wrapping_add(own.fingerprint);
+        }
         all
     }
 

@@ -3,6 +3,8 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both};
 
+use crate::derived::DerivedCells;
+
 /// The number of a column among those of all tables.
 pub(crate) type ColumnId = u16;
 
@@ -35,6 +37,8 @@ pub(crate) struct Event {
     pub(crate) facts: Vec<Fact>,
     pub(crate) terms: Vec<Term>,
     pub(crate) entries: Vec<ClinicalEntry>,
+    /// Only a person has them, and only if the dictionary has derived columns.
+    pub(crate) derived: Option<Box<DerivedCells>>,
 }
 
 /// How much an event is like a visit. A recipient knows one of the highest standing in the release.
@@ -180,6 +184,9 @@ impl Event {
         self.named = self.named.wrapping_add(other.named);
         self.unconfirmed = self.unconfirmed.wrapping_add(other.unconfirmed);
         self.has_text |= other.has_text;
+        if let Some(more) = other.derived.take() {
+            self.derived.get_or_insert_default().absorb(&more);
+        }
         extend(&mut self.facts, &mut other.facts, tidy);
         extend(&mut self.terms, &mut other.terms, tidy);
         extend(&mut self.entries, &mut other.entries, tidy_entries);

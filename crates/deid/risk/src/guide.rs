@@ -16,6 +16,9 @@ pub struct Guide {
     pub(crate) separates_columns: bool,
     /// Whether all of a text is searched for age and sex, and not only its opening.
     pub(crate) reads_whole_texts: bool,
+    /// Whether any table has derived columns, and whether any groups patients.
+    pub(crate) has_derived: bool,
+    pub(crate) has_groups: bool,
     pub(crate) first_column: ColumnId,
     /// The lowest rank that the sample leaves out.
     pub(crate) limit: Option<u64>,
@@ -36,6 +39,12 @@ impl Guide {
     /// Whether no table was read before.
     pub fn is_first(&self) -> bool {
         self.first_column == 0
+    }
+
+    /// Whether patients outside the sample are read too, as relatives of those in it.
+    #[doc(hidden)]
+    pub fn has_groups(&self) -> bool {
+        self.has_groups
     }
 
     /// A fingerprint of the table.

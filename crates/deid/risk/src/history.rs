@@ -15,6 +15,9 @@ pub(crate) struct ColumnInfo {
     pub(crate) is_named_date: bool,
     /// Whether its table has several records for a visit.
     pub(crate) is_detail: bool,
+    /// As in its [marks](crate::ColumnMarks).
+    pub(crate) is_overruled: bool,
+    pub(crate) is_expendable_group: bool,
 }
 
 /// What a study's earlier deliveries tell about a patient with frozen labels.
@@ -24,6 +27,14 @@ pub struct Arrival {
     pub intake: u32,
     /// The factor by which the patient's class grows with those who have left.
     pub cover: f64,
+}
+
+/// What a column tells a recipient who knows a patient's demographics.
+#[derive(Clone, Copy)]
+pub(crate) struct Disclosure {
+    /// The index of the patient's history.
+    pub(crate) patient: usize,
+    pub(crate) fingerprint: u64,
 }
 
 /// One patient's events.
@@ -47,6 +58,8 @@ pub(crate) struct Population<'a> {
     standing: VisitLikeness,
     /// Whether the sample has every patient.
     pub(crate) is_complete: bool,
+    /// What derived columns and groups tell of these patients.
+    pub(crate) disclosures: Vec<Disclosure>,
 }
 
 impl<'a> Population<'a> {
@@ -69,7 +82,14 @@ impl<'a> Population<'a> {
             first += own.len();
         }
         let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();
-        Population { histories, events, columns, standing, is_complete: sample.limit().is_none() }
+        Population {
+            histories,
+            events,
+            columns,
+            standing,
+            is_complete: sample.limit().is_none(),
+            disclosures: Vec::new(),
+        }
     }
 
     /// Lets other records stand for the visits of patients who have none. Otherwise a table of

@@ -42,8 +42,18 @@ pub struct Column {
 pub struct ColumnMarks {
     /// Whether its role is only a guess. The upper end of the risk counts it as known.
     pub is_unconfirmed: bool,
+    /// Whether only some of a patient's rows have a cell for it, as for an item of a long table.
+    pub is_sparse: bool,
+    /// Whether the other rows lack even its label, which local recoding would give them.
+    pub is_label_sparse: bool,
     /// The source's own days for "none".
     pub placeholders: Vec<Date>,
+    /// The finest trait that it gives back: the age, or the date of birth.
+    pub derived_from: Option<Kind>,
+    /// Whether the steward has accepted that. It then counts in the figures, but not for the limit.
+    pub is_overruled: bool,
+    /// Whether it groups patients, and may be emptied to meet the limit.
+    pub is_expendable_group: bool,
 }
 
 /// The part that a column plays in a search.

@@ -18,6 +18,7 @@
 //! | `linker`, `guide` | joins the tables of a run; what one table passes to the next |
 //! | `history`, `calendar` | one patient's events; the shifts that fit them |
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
+//! | `derived`, `kinship` | what derived columns give back; what related patients tell |
 //! | `views`, `search` | what each grade sees of a patient; the search for them |
 //! | `usefulness`, `age_error` | linked analyses before and after; the error of ages |
 //!
@@ -26,12 +27,14 @@
 
 mod age_error;
 mod calendar;
+mod derived;
 mod echo;
 mod event;
 mod guide;
 mod headcount;
 mod hints;
 mod history;
+mod kinship;
 mod layout;
 mod linker;
 mod mentions;

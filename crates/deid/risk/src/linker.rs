@@ -22,12 +22,13 @@ use crate::guide::{Guide, KnownPatient};
 use crate::headcount::Headcount;
 use crate::hints::HintColumns;
 use crate::history::{Arrival, ColumnInfo, Population};
+use crate::kinship::Kinship;
 use crate::layout::{Column, Grain, Layout, Role};
 use crate::patient_set::{PatientSet, PatientSlots};
 use crate::reader::Reader;
 use crate::sample::EventSample;
 use crate::search::PatientSearch;
-use crate::usefulness;
+use crate::{derived, usefulness};
 
 /// A column by its file and its position there.
 pub type Place = (String, usize);
@@ -43,6 +44,7 @@ pub struct TableSample {
     ranked: PatientSlots,
     relatives: PatientSlots,
     released: Headcount,
+    kinship: Kinship,
 }
 
 /// Collects the tables of a run, one after the other.
@@ -67,6 +69,7 @@ pub struct Linker {
     /// The patients whom the released records of others name.
     relatives: PatientSet,
     released: Headcount,
+    kinship: Kinship,
 }
 
 /// Where the risk under the plan's assumption comes from.
@@ -79,6 +82,12 @@ pub struct Breakdown {
     /// Without those, and without more and more of the other columns that give away hidden facts.
     /// The last is an estimate, as if no column told anything.
     pub echoes: Vec<Omission>,
+    /// Without the group keys that may be emptied; `None` if there are none.
+    #[doc(hidden)]
+    pub groups: Option<Omission>,
+    /// The share of patients whom derived columns find, however large the classes are.
+    #[doc(hidden)]
+    pub derived_floor: f64,
 }
 
 /// Some columns, and the share of patients who would be found without them.
@@ -100,6 +109,7 @@ impl TableSample {
         self.ranked.merge(part.ranked);
         self.relatives.merge(part.relatives);
         self.released.merge(part.released);
+        self.kinship.merge(part.kinship);
     }
 
     /// Makes it as small as it can be, before it is sent.
@@ -127,6 +137,9 @@ impl Linker {
     /// The study's key decides which patients are sampled.
     pub fn new(plan: &Plan, study: &Study) -> Linker {
         let rules = Rules::of_plan(plan);
+        let schema = study.extract().filter(|_| rules.describes_variables).map(|all| all.schema());
+        let mut columns =
+            schema.into_iter().flat_map(|all| all.tables()).flat_map(|table| &table.columns);
         let key = study.subkey(&["risk-sample"]);
         let seed = key.iter().fold(0, |seed, byte| both(seed, (*byte).into()));
         Linker {
@@ -141,6 +154,8 @@ impl Linker {
                 seed,
                 separates_columns: rules.follows_dictionary,
                 reads_whole_texts: rules.follows_dictionary,
+                has_derived: columns.any(|column| column.is_derived()),
+                has_groups: schema.is_some_and(|all| all.has_groups()),
                 ..Guide::default()
             },
             table: Mutex::default(),
@@ -150,6 +165,7 @@ impl Linker {
             linked: EventSample::default(),
             relatives: PatientSet::default(),
             released: Headcount::default(),
+            kinship: Kinship::default(),
         }
     }
 
@@ -186,22 +202,27 @@ impl Linker {
         };
         let mut reader = pass(false, linked_limit);
         let released = std::mem::take(&mut reader.released);
+        let kinship = std::mem::take(&mut reader.kinship);
+        let marks = reader.marks;
         let (linked, ranked, relatives) = reader.finish();
         let alone = if layout.is_linked { Vec::new() } else { pass(true, alone_limit).finish().0 };
         let mut table = self.table();
         table.ranked.merge(ranked);
         table.relatives.merge(relatives);
         table.released.extend(released);
+        table.kinship.merge(kinship);
         table.linked.add(linked);
         table.alone.add(alone);
         if table.columns.is_empty() {
-            let info = |column: &Column| ColumnInfo {
+            let info = |(at, column): (usize, &Column)| ColumnInfo {
                 is_text: matches!(column.role, Role::FreeText | Role::RelativeTime | Role::Charge),
                 is_named: column.is_named,
                 is_named_date: column.is_named && column.is_shifted,
                 is_detail: layout.grain == Grain::Detail,
+                is_overruled: marks.get(at).is_some_and(|own| own.is_overruled),
+                is_expendable_group: marks.get(at).is_some_and(|own| own.is_expendable_group),
             };
-            table.columns = layout.columns.iter().map(info).collect();
+            table.columns = layout.columns.iter().enumerate().map(info).collect();
         }
     }
 
@@ -219,8 +240,16 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone, age_errors, ranked, relatives, released } =
-            self.take_table();
+        let TableSample {
+            columns,
+            linked,
+            alone,
+            age_errors,
+            ranked,
+            relatives,
+            released,
+            kinship,
+        } = self.take_table();
         if columns.is_empty() {
             return;
         }
@@ -230,7 +259,11 @@ impl Linker {
         let mut events = linked.events().iter().chain(alone.events());
         self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
         let mut measurement = self.measurement.clone();
-        self.search(&Population::new(&alone, &self.columns, &self.relatives), &mut measurement);
+        let mut unlinked = Population::new(&alone, &self.columns, &self.relatives);
+        if self.guide.has_derived {
+            unlinked.disclosures = derived::disclosures(&unlinked, &|_| true);
+        }
+        self.search(&unlinked, &mut measurement);
         self.measurement = measurement;
         self.linked.merge(linked);
         self.linked.settle_ranks();
@@ -245,6 +278,7 @@ impl Linker {
         self.guide.ranked.add(&ranked);
         self.relatives.add(&relatives);
         self.released.merge(released);
+        self.kinship.merge(kinship);
         self.guide.limit = self.linked.limit();
         self.guide.first_column = self.columns.len() as ColumnId;
     }
@@ -262,7 +296,7 @@ impl Linker {
 
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
-        let population = self.population();
+        let population = self.population(&|_| true);
         let analyse = || {
             let mut figures = usefulness::figures(&population);
             if self.compares_survival {
@@ -290,7 +324,8 @@ impl Linker {
         limit: f64,
         needs_echo: &dyn Fn(&Breakdown) -> bool,
     ) -> Option<Breakdown> {
-        let population = self.population();
+        let counted = |column: ColumnId| !self.columns[usize::from(column)].is_overruled;
+        let population = self.population(&counted);
         let clues = ClueSet::find(&population);
         let search = PatientSearch::new(
             &population,
@@ -314,7 +349,15 @@ impl Linker {
         let without_texts =
             if clues.has_texts() { grade(HintColumns::Without(&[])) } else { Some(all) };
         let texts = omission(&texts, without_texts);
-        let mut found = Breakdown { grade: all, texts, echoes: Vec::new() };
+        let keys = (0..).zip(&self.columns).filter(|(_, column)| column.is_expendable_group);
+        let keys: Vec<ColumnId> = keys.map(|(at, _)| at).collect();
+        let groups = (!keys.is_empty())
+            .then(|| omission(&keys, self.assumed_grade(&|at| counted(at) && !keys.contains(&at))));
+        let derived_floor = match self.guide.has_derived && assumed != Knowledge::NamedColumns {
+            true => derived::least_risk(&population, &derived::disclosures(&population, &counted)),
+            false => 0.0,
+        };
+        let mut found = Breakdown { grade: all, texts, echoes: Vec::new(), groups, derived_floor };
         let worst = clues.worst_columns(assumed);
         // Often one column is to blame, or a code and its name.
         let few = (1..worst.len().min(3)).map(|count| &worst[..count]);
@@ -326,6 +369,23 @@ impl Linker {
             found.echoes.push(omission(columns, grade(echoes)));
         }
         Some(found)
+    }
+
+    /// Whether derived columns are overruled, and the plan's limit is met without them.
+    #[doc(hidden)]
+    pub fn meets_limit_as_overruled(&self) -> bool {
+        let limit =
+            self.measurement.limit.filter(|_| self.columns.iter().any(|own| own.is_overruled));
+        limit.is_some_and(|limit| self.breakdown_while(limit, &|_| false).is_none())
+    }
+
+    fn assumed_grade(&self, counted: &dyn Fn(ColumnId) -> bool) -> Option<Grade> {
+        let population = self.population(counted);
+        let clues = ClueSet::find(&population);
+        let shifts = self.shifts(&population);
+        let search =
+            PatientSearch::new(&population, &clues, self.guide.seed, self.exposure, shifts);
+        search.grade(self.measurement.assumed, HintColumns::All)
     }
 
     fn search(&self, population: &Population<'_>, measurement: &mut Measurement) {
@@ -360,13 +420,21 @@ impl Linker {
         }
     }
 
-    fn population(&self) -> Population<'_> {
+    /// The linked patients, with what the `counted` derived columns and group keys tell of them.
+    fn population(&self, counted: &dyn Fn(ColumnId) -> bool) -> Population<'_> {
         let mut population = Population::new(&self.linked, &self.columns, &self.relatives);
         for history in &mut population.histories {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
         }
         if self.has_stand_ins {
             population.add_stand_ins();
+        }
+        if self.guide.has_derived {
+            population.disclosures = derived::disclosures(&population, counted);
+        }
+        if self.guide.has_groups {
+            let of_relatives = self.kinship.disclosures(&population, counted);
+            population.disclosures.extend(of_relatives);
         }
         population
     }

@@ -11,11 +11,13 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::ValueType;
 
 use crate::age_error::AgeErrors;
+use crate::derived::DerivedCell;
 use crate::event::{
     ClinicalEntry, ColumnId, EntryTopic, Event, EventDay, Fact, FactVisibility, PERSON, Term,
     VisitLikeness,
 };
 use crate::guide::Guide;
+use crate::kinship::Kinship;
 use crate::layout::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 use crate::patient_set::PatientSlots;
 use crate::record::{Record, read_date};
@@ -34,7 +36,7 @@ pub(crate) const ANY_AGE: u32 = u32::MAX;
 pub struct Reader<'a> {
     layout: &'a Layout,
     /// By column; empty without a dictionary.
-    marks: &'a [ColumnMarks],
+    pub(crate) marks: &'a [ColumnMarks],
     guide: &'a Guide,
     /// Whether each record counts as a patient of its own.
     is_alone: bool,
@@ -62,6 +64,7 @@ pub struct Reader<'a> {
     relatives: PatientSlots,
     /// The patients of the released records, whether they are sampled or not.
     pub(crate) released: Vec<u64>,
+    pub(crate) kinship: Kinship,
 }
 
 /// The columns that each step reads.
@@ -119,6 +122,7 @@ impl<'a> Reader<'a> {
             ranked: PatientSlots::default(),
             relatives: PatientSlots::default(),
             released: Vec::new(),
+            kinship: Kinship::default(),
         }
     }
 
@@ -126,6 +130,12 @@ impl<'a> Reader<'a> {
     #[doc(hidden)]
     pub fn set_marks(&mut self, marks: &'a [ColumnMarks]) {
         self.marks = marks;
+    }
+
+    /// Notes that a released cell of the column `at` puts a patient into a group.
+    #[doc(hidden)]
+    pub fn add_member(&mut self, at: usize, group: u64, patient: u64) {
+        self.kinship.add_member(self.guide.column(at), group, patient);
     }
 
     fn is_unconfirmed(&self, at: usize) -> bool {
@@ -143,6 +153,9 @@ impl<'a> Reader<'a> {
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
         if record.is_released && record.patient != self.released.last().copied() {
             self.released.extend(record.patient);
+        }
+        if self.guide.has_groups && record.is_released {
+            self.add_labels_for_relatives(patient, &record);
         }
         let links = self.add_relatives(&record);
         let Some(rank) = self.rank(patient, &record) else { return };
@@ -173,6 +186,9 @@ impl<'a> Reader<'a> {
         self.add_facts(record.is_released, is_new_patient, is_new_event);
         self.add_dates(record.is_released);
         self.add_entries();
+        if self.guide.has_derived {
+            self.add_derived();
+        }
         if record.is_released {
             self.add_chart(is_new_event, links);
             self.add_answers(record.answers);
@@ -199,6 +215,40 @@ impl<'a> Reader<'a> {
         links
     }
 
+    fn add_labels_for_relatives(&mut self, patient: u64, record: &Record<'a, '_>) {
+        let columns = self.layout.columns.iter().enumerate();
+        for (at, column) in columns.filter(|(_, column)| column.role == Role::Demographic) {
+            let kind = column.kind.map_or(UNNAMED, |kind| kind as u8);
+            let fact = u64::from(self.salts[at]) << u8::BITS | u64::from(kind);
+            if let label @ 1.. = label((record.cell)(at)[1]) {
+                self.kinship.add_label((patient, fact), label);
+            }
+        }
+    }
+
+    fn add_derived(&mut self) {
+        let mut derived = self.person.derived.take().unwrap_or_default();
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let [day, released_day] = self.dates[at].map(|date| date.map(|(day, _)| day));
+            if column.kind == Some(Kind::BirthDate) {
+                derived.add_birth(day);
+            } else if column.is_shifted {
+                derived.add_shifted(released_day.and(day));
+            }
+            let cell = match self.marks.get(at).and_then(|marks| marks.derived_from) {
+                None => None,
+                Some(_) if is_missing(self.cells[at].0[1]) => None,
+                Some(Kind::Age) => Some(DerivedCell::Age),
+                Some(_) if column.kind == Some(Kind::EventDate) => {
+                    self.moment(at, true).map(DerivedCell::Date)
+                }
+                Some(_) => Some(DerivedCell::Birth),
+            };
+            cell.into_iter().for_each(|cell| derived.add(self.id(at), cell));
+        }
+        self.person.derived = Some(derived);
+    }
+
     /// The patient's rank; `None` if the sample has no room for them.
     fn rank(&mut self, patient: u64, record: &Record<'a, '_>) -> Option<u64> {
         if !self.is_alone && self.decided.is_none_or(|(latest, _)| latest != patient) {
@@ -215,6 +265,9 @@ impl<'a> Reader<'a> {
                 let is_shown = |column: &Column| self.is_alone && column.role == Role::Visit;
                 let labels = columns
                     .filter(|(_, column)| column.is_lasting() || is_shown(column))
+                    .filter(|(at, _)| {
+                        self.marks.get(*at).is_none_or(|marks| !marks.is_label_sparse)
+                    })
                     .map(|(at, _)| (record.cell)(at)[1]);
                 sample::rank(self.guide.seed, labels.fold(SEED, push), patient)
             }
@@ -228,7 +281,8 @@ impl<'a> Reader<'a> {
                 continue;
             }
             let [raw, released] = (record.cell)(at);
-            let cell = [raw, if record.is_released { released } else { "" }];
+            let is_absent = raw.is_empty() && self.marks.get(at).is_some_and(|it| it.is_sparse);
+            let cell = [raw, if record.is_released && !is_absent { released } else { "" }];
             let before = self.cells[at].0;
             let repeats = self.was_released == record.is_released
                 && is_equal(before[0], cell[0])

@@ -57,7 +57,10 @@ impl<'a> EventLabels<'a> {
     /// Whether the release has any column that this knowledge could be compared with.
     pub(crate) fn offers(&self, knows: Knowledge) -> bool {
         let population = self.population;
-        let has_demographics = || population.histories.iter().any(|own| self.has_demographics(own));
+        let has_demographics = || {
+            !population.disclosures.is_empty()
+                || population.histories.iter().any(|own| self.has_demographics(own))
+        };
         match knows {
             Knowledge::Demographics => has_demographics(),
             Knowledge::NamedColumns => population.events.iter().any(|event| event.named != 0),

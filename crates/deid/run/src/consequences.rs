@@ -26,6 +26,7 @@ pub(crate) fn of_table(
 ) -> Vec<ChangeNote> {
     let sampled = report.assessment.as_ref().map_or(&[][..], |all| &all.utility.columns);
     let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
+    let freezes_traits = medveil_table::LocalRecoding::passes_states(plan);
     let mut all = Vec::new();
     for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
         let (counts, lost) = (done.counts, done.counts.removed + done.counts.invalid);
@@ -44,9 +45,35 @@ pub(crate) fn of_table(
             changed,
             emptied,
         };
-        all.push(ChangeNote { share: percent(changed + emptied), effects: changes.effects() });
+        let mut effects = changes.effects();
+        let may_change = !matches!(column.kind, Some(Kind::Sex | Kind::BirthDate));
+        if freezes_traits
+            && may_change
+            && column.is_demographic()
+            && !column.is_changing_state()
+            && emptied < 1.0
+        {
+            effects
+                .push(words!("not updated after a patient's first delivery", "首次交付后不再更新"));
+        }
+        all.push(ChangeNote { share: percent(changed + emptied), effects });
     }
+    refer_to_variables(table, &mut all);
     all
+}
+
+/// The figures of a column omit the cells that other variables have taken from it.
+fn refer_to_variables(table: &Table, notes: &mut [ChangeNote]) {
+    let taken = table.columns.iter().filter(|it| !it.follows_host() && !table.is_appended(it));
+    let hosts: Vec<&String> =
+        taken.flat_map(|it| &it.place).flat_map(|place| place.hosts()).collect();
+    for (column, note) in table.columns.iter().zip(notes) {
+        if hosts.contains(&&column.name) {
+            "–".clone_into(&mut note.share);
+            note.effects
+                .push(words!("see the variables that are written in it", "另见写在该列中的各变量"));
+        }
+    }
 }
 
 struct ColumnChanges<'a> {

@@ -11,6 +11,7 @@ use crate::model::{Column, SchemaError, Table, ValueType};
 use crate::profile::ColumnProfile;
 use crate::sample::Map;
 use crate::standards::Standard;
+use crate::variables::Place;
 
 /// A table whose model is not final.
 pub(crate) struct Draft {
@@ -142,9 +143,15 @@ impl Draft {
         Ok(())
     }
 
+    pub(crate) fn is_file_name(&self, at: usize) -> bool {
+        self.fields[at].verdict.column.place == Some(Place::File)
+    }
+
     /// The percentage of a column's cells whose value several patients have.
     pub(crate) fn shared(&self, at: usize) -> usize {
-        let owner = |row: usize| match self.link {
+        // Nothing is shared within the file of one patient, so its rows stand for patients.
+        let is_one_patient = (0..self.fields.len()).any(|at| self.is_file_name(at));
+        let owner = |row: usize| match self.link.filter(|_| !is_one_patient) {
             Some(link) => self.fields[link].rows.get(row).copied().flatten(),
             None => Some(row as u64),
         };

@@ -43,6 +43,9 @@ pub struct Identifiers {
     /// `None` unless the run cleans texts with them.
     #[doc(hidden)]
     pub records: Option<PatientRecords>,
+    /// The links between patients. Like the identifiers, they are those of a whole dataset.
+    #[doc(hidden)]
+    pub links: crate::meaning::GroupLinks,
 }
 
 /// An identifier in a text.

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::{Class, Kind};
@@ -13,6 +13,7 @@ use crate::dates;
 use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
+use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::model::{Column, Schema, Table};
 use crate::period::Period;
 use crate::profile::Cells;
@@ -37,12 +38,16 @@ pub struct Index {
     /// The year of the last date of each patient who was born long ago, by hash.
     pub(crate) last_years: BTreeMap<u64, i16>,
     pub(crate) period: Option<Period>,
+    pub(crate) survey: Option<Survey>,
+    /// They are known only once the patients of all formats are linked.
+    shift_owners: OnceLock<ShiftOwners>,
 }
 
 /// Builds an [`Index`]. Tables must come in the order of [`Schema::parents_first`].
 pub struct Indexer {
     pub(crate) index: Index,
     pub(crate) joins: Joins,
+    pub(crate) links: GroupLinks,
     pub(crate) days: BTreeMap<String, DayCounts>,
     /// It grows with the patients, so it exists only once an age needs it.
     pub(crate) lifespans: Option<Lifespans>,
@@ -174,6 +179,24 @@ impl Index {
         self.of_dataset.as_deref().unwrap_or(&self.identifiers)
     }
 
+    /// Takes the result of [`Indexer::with_survey`].
+    #[doc(hidden)]
+    pub fn take_survey(&mut self) -> Option<Survey> {
+        self.survey.take()
+    }
+
+    /// Makes grouped patients share their date shifts. Only the first call counts.
+    #[doc(hidden)]
+    pub fn share_shifts(&self, owners: ShiftOwners) {
+        self.shift_owners.get_or_init(|| owners);
+    }
+
+    /// `None` unless some patients share their date shifts.
+    #[doc(hidden)]
+    pub fn shift_owners(&self) -> Option<&ShiftOwners> {
+        self.shift_owners.get().filter(|owners| !owners.is_empty())
+    }
+
     /// Every foreign key with values, sorted by file.
     pub fn joins(&self) -> &[Join] {
         &self.joins
@@ -191,6 +214,7 @@ impl Indexer {
         Indexer {
             index,
             joins: Joins::new(schema),
+            links: GroupLinks::new(schema),
             days,
             lifespans: None,
             longest_shifts,
@@ -248,6 +272,14 @@ impl Indexer {
         self
     }
 
+    /// Sets whether it finds what rows are, derived columns, and groups of patients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_survey(mut self, schema: &Schema, is_wanted: bool) -> Indexer {
+        self.index.survey = is_wanted.then(|| Survey::new(schema));
+        self
+    }
+
     /// The identifiers, for adding those of records that are not in tables.
     pub fn identifiers(&mut self) -> &mut Identifiers {
         &mut self.index.identifiers
@@ -264,6 +296,10 @@ impl Indexer {
         self.lifespans.iter_mut().for_each(|lifespans| lifespans.add(table, block, &patients));
         if let Some(records) = &mut self.index.identifiers.records {
             records.add_block(table, block, &patients);
+        }
+        if let Some(survey) = &mut self.index.survey {
+            survey.add(table, block, &patients);
+            self.links.add(table, block, &patients);
         }
         let mut secrets = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
@@ -337,6 +373,7 @@ impl Indexer {
                 }
             }
         }
+        self.index.identifiers.links = self.links;
         let implied_ages = self.lifespans.map(Lifespans::finish).unwrap_or_default();
         Index { common_dates, recalled, joins: self.joins.finish(), implied_ages, ..self.index }
     }

@@ -16,6 +16,7 @@ use crate::identifiers::FILTER_WORDS;
 use crate::items::Item;
 use crate::joins::Joins;
 use crate::lifespans::{Lifespan, Lifespans};
+use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::period::Period;
 use crate::profile::{ColumnProfile, ROWS};
 use crate::redcap::Dictionary;
@@ -66,6 +67,8 @@ pub struct IndexPart {
     days: BTreeMap<String, DayCounts>,
     identifiers: IdentifierShard,
     lifespans: Option<Lifespans>,
+    survey: Option<Survey>,
+    links: GroupLinks,
 }
 
 #[doc(hidden)]
@@ -89,18 +92,33 @@ impl Indexer {
         split
     }
 
+    pub fn has_survey(&self) -> bool {
+        self.index.survey.is_some()
+    }
+
     pub fn finds_implied_ages(&self) -> bool {
         self.lifespans.is_some()
     }
 
     pub fn into_part(self) -> IndexPart {
         let identifiers = self.index.identifiers.to_shard();
-        IndexPart { joins: self.joins, days: self.days, identifiers, lifespans: self.lifespans }
+        IndexPart {
+            joins: self.joins,
+            days: self.days,
+            identifiers,
+            lifespans: self.lifespans,
+            survey: self.index.survey,
+            links: self.links,
+        }
     }
 
     /// Adds the next partition.
     pub fn absorb(&mut self, part: IndexPart) {
         self.joins.absorb(part.joins);
+        self.links.absorb(part.links);
+        if let Some((own, later)) = self.index.survey.as_mut().zip(part.survey) {
+            own.absorb(later);
+        }
         if let Some((own, later)) = self.lifespans.as_mut().zip(part.lifespans) {
             own.absorb(later);
         }
@@ -118,6 +136,7 @@ pub struct SharedIndex {
     implied_ages: BTreeMap<u64, Lifespan>,
     last_years: BTreeMap<u64, i16>,
     period: Option<Period>,
+    shift_owners: ShiftOwners,
     identifiers: IdentifierShard,
 }
 
@@ -134,6 +153,7 @@ impl Index {
             implied_ages,
             last_years: self.last_years.clone(),
             period: self.period,
+            shift_owners: self.shift_owners().cloned().unwrap_or_default(),
             identifiers: self.identifiers.to_shard(),
         }
     }
@@ -148,6 +168,7 @@ impl Index {
         (index.identifiers, index.implied_ages) = (identifiers, shared.implied_ages);
         (index.last_years, index.period) = (shared.last_years, shared.period);
         index.identifiers.append(&shared.identifiers);
+        index.share_shifts(shared.shift_owners);
         index
     }
 

@@ -63,12 +63,40 @@ pub(crate) fn layout(
 }
 
 /// What the source dictionary adds to the [`layout`].
-pub(crate) fn marks(binding: &Binding) -> Vec<ColumnMarks> {
-    let marks = |column: &medveil_schema::Column| ColumnMarks {
+pub(crate) fn marks(terms: &Terms<'_>, binding: &Binding) -> Vec<ColumnMarks> {
+    let marks = |(at, column): (usize, &medveil_schema::Column)| ColumnMarks {
         is_unconfirmed: binding.rules.follows_dictionary && !column.is_confirmed(),
+        is_sparse: binding.is_sparse(at),
+        is_label_sparse: binding.is_sparse(at) && !terms.plan.recodes_locally(),
         placeholders: medveil_schema::dates::placeholders(column),
+        derived_from: derived_from(binding, at, column),
+        is_overruled: binding.rules.describes_variables
+            && column.is_derived()
+            && column.is_overruled(),
+        is_expendable_group: binding.rules.describes_variables
+            && column.groups_patients()
+            && is_expendable(terms, column),
     };
-    binding.model.iter().flat_map(|model| &model.table.columns).map(marks).collect()
+    binding.model.iter().flat_map(|model| &model.table.columns).enumerate().map(marks).collect()
+}
+
+/// The trait that a column gives back. Noise and recoding undo the derivation.
+fn derived_from(binding: &Binding, at: usize, column: &medveil_schema::Column) -> Option<Kind> {
+    let is_hidden = binding.known_columns.contains(&at)
+        || matches!(binding.columns[at].change(), Change::Noised | Change::Removed);
+    let traits = column.derived_from.as_ref().filter(|_| !is_hidden)?;
+    [Kind::BirthDate, Kind::Age].into_iter().find(|kind| traits.contains(kind))
+}
+
+/// Whether neither the study nor a join needs a group key.
+fn is_expendable(terms: &Terms<'_>, column: &medveil_schema::Column) -> bool {
+    let privacy = terms.plan.privacy.as_ref();
+    let is_needed =
+        privacy.is_some_and(|all| all.for_study(terms.study).needs(&column.name, column.kind));
+    let tables = terms.study.extract().into_iter().flat_map(|all| all.schema().tables());
+    let mut others =
+        tables.flat_map(|table| &table.columns).filter(|other| !other.groups_patients());
+    !is_needed && (column.key.is_none() || others.all(|other| other.key != column.key))
 }
 
 struct TableKnowledge<'a> {

@@ -1,9 +1,12 @@
 //! Feeds the records of a table, before and after the plan, to the measure of risk.
 
-use medveil_deid_core::assess::NOBODY;
+use medveil_anonymity::fingerprint::push;
+use medveil_deid_core::assess::{NOBODY, person};
+use medveil_deid_core::cell::identity;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_risk::{ColumnMarks, Layout, Linker, Role};
+use medveil_schema::meaning::GroupLinks;
 
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
@@ -32,14 +35,17 @@ impl<'a> RiskFeed<'a> {
     ) -> Option<Self> {
         let linker = terms.beside.alike?.linker()?;
         let layout = knowledge::layout(terms, binding, chosen.and_then(ChosenRecoding::labels))?;
-        Some(RiskFeed { linker, layout, marks: knowledge::marks(binding) })
+        Some(RiskFeed { linker, layout, marks: knowledge::marks(terms, binding) })
     }
 
     /// For each of these patients, whether the measure will skip their record.
     fn left_out(&self, people: &[u64]) -> Vec<bool> {
         let (guide, layout) = (self.linker.guide(), &self.layout);
         let is_left_out = |patient: &u64| {
-            layout.is_linked && *patient != NOBODY && guide.leaves_out(layout, *patient)
+            layout.is_linked
+                && !guide.has_groups()
+                && *patient != NOBODY
+                && guide.leaves_out(layout, *patient)
         };
         let runs = people.chunk_by(u64::eq);
         runs.flat_map(|run| std::iter::repeat_n(is_left_out(&run[0]), run.len())).collect()
@@ -60,8 +66,15 @@ impl<'a> RiskFeed<'a> {
             .map(|(at, _)| (at, people_in(binding, rows, at)))
             .collect();
         let compared = done.compared(binding, rows);
+        let memberships = match self.linker.guide().has_groups() {
+            true => memberships(binding, rows, (people, done)),
+            false => Vec::new(),
+        };
         self.linker.add_block(&self.layout, &mut |reader| {
             reader.set_marks(&self.marks);
+            for &(at, group, patient) in &memberships {
+                reader.add_member(at, group, patient);
+            }
             for row in (0..rows.rows()).filter(|row| !done.empty[*row]) {
                 let own = &answers[answers.partition_point(|(other, ..)| *other < row)..];
                 let own = own.iter().take_while(|(other, ..)| *other == row);
@@ -80,6 +93,39 @@ impl<'a> RiskFeed<'a> {
     }
 }
 
+/// The groups that a block shows: each column, group and member.
+fn memberships(
+    binding: &Binding,
+    rows: &ColumnBlock,
+    (people, done): (&[u64], &TransformedBlock),
+) -> Vec<(usize, u64, u64)> {
+    let mut all = Vec::new();
+    let Some(model) = &binding.model else { return all };
+    for (at, column) in model.table.columns.iter().enumerate() {
+        if !column.groups_patients() || !binding.columns[at].is_joinable() {
+            continue;
+        }
+        let key = column.key.as_ref().unwrap_or(&column.name);
+        let names_patients =
+            column.key.is_some() && model.extract.schema().patient_keys().contains(key);
+        for (row, &patient) in people.iter().enumerate() {
+            let value = column.identity(rows.text(row, at));
+            let is_shown =
+                !done.dropped[row] && GroupLinks::is_link(done.released(binding, rows, row, at));
+            if patient == NOBODY || !is_shown || !GroupLinks::is_link(&value) {
+                continue;
+            }
+            if names_patients {
+                let named = person(&identity(binding.canonical(&value).unwrap_or(&value)));
+                all.extend([(at, named, patient), (at, named, named)]);
+            } else {
+                all.push((at, push(person(key), &value), patient));
+            }
+        }
+    }
+    all
+}
+
 /// Feeds the measure as the release of a table would, and writes nothing.
 pub(crate) fn rehearse<R: TableReader>(
     input: R::Input,
@@ -94,6 +140,7 @@ pub(crate) fn rehearse<R: TableReader>(
         let is_measured = |at: usize| {
             let is_left_out = labels.is_some_and(|labels| labels.leaves_out(at));
             linking.layout.columns[at].role.needs_released_text() && !is_left_out
+                || binding.roles[at].has(medveil_schema::Role::Group)
                 || binding.drops_records(terms.plan, at)
         };
         let patients = people(binding, rows);

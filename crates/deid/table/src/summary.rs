@@ -1,10 +1,11 @@
-//! What the first records of a table show about its part in a run.
+//! A table's part in a run.
 
 use std::collections::HashSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::action::Output;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::meaning::RowUnit;
 
 use crate::bind::{Binding, visit};
 use crate::block::TextRows;
@@ -25,6 +26,17 @@ pub enum Grain {
     Part,
 }
 
+impl Grain {
+    #[doc(hidden)]
+    pub fn from_row(row: Option<RowUnit>) -> Grain {
+        match row {
+            Some(RowUnit::Patient) => Grain::Person,
+            Some(RowUnit::Visit) => Grain::Visit,
+            Some(RowUnit::Detail) | None => Grain::Part,
+        }
+    }
+}
+
 /// The properties of a table that matter to the other tables of a run.
 #[derive(Clone, Debug, Default)]
 pub struct TableSummary {
@@ -41,7 +53,7 @@ pub struct TableSummary {
 }
 
 impl TableSummary {
-    /// Describes a table by its first records, `rows`.
+    /// Only rules 5 and earlier judge a table by its first records, `rows`.
     pub(super) fn new(binding: &Binding, rows: &impl TextRows) -> TableSummary {
         let once = |column: usize| {
             let mut seen = HashSet::new();
@@ -51,6 +63,9 @@ impl TableSummary {
         };
         let (patient, visit) = (binding.patient, visit(binding));
         let grain = match (visit, patient) {
+            _ if binding.rules.describes_variables => {
+                Grain::from_row(binding.model.as_ref().and_then(|model| model.table.row))
+            }
             (Some(visit), _) if once(visit) => Grain::Visit,
             (None, Some(patient)) if once(patient) => Grain::Person,
             _ => Grain::Part,

@@ -8,6 +8,8 @@
 //! [code](crate::linked_codes) instead, so it is the same in all hospitals of the study. The
 //! pseudonym is another one-way function of that code, and reveals nothing of the offset.
 //!
+//! Patients whom the source dictionary groups, such as a mother and her baby, share one offset.
+//!
 //! Only days are shifted. The time of day stays, unless `keep-time = false` sets it to midnight. A
 //! time with seconds distinguishes a visit from all others.
 //!
@@ -30,6 +32,7 @@ use super::{
 };
 use crate::code::calendar::{Date, Precision};
 use crate::codes::CodeTable;
+use crate::extract::Extract;
 use crate::kind::{Kind, Text};
 use crate::linked_codes::digests;
 use crate::rules::Rules;
@@ -160,6 +163,7 @@ impl Action for ShiftDate {
         };
         Ok(Box::new(Shifter {
             prf: RecentPrf::new(prf),
+            groups: site.study.extract().filter(|extract| has_group_shifts(extract)).cloned(),
             shared,
             max_days: u64::from(self.max_days),
             keep_weekday: self.keep_weekday,
@@ -173,6 +177,8 @@ impl Action for ShiftDate {
 struct Shifter {
     prf: RecentPrf,
     shared: Option<SharedOffsets>,
+    /// `None` unless patients share offsets.
+    groups: Option<Arc<Extract>>,
     max_days: u64,
     keep_weekday: bool,
     keep_time: bool,
@@ -200,7 +206,31 @@ impl SharedOffsets {
     }
 }
 
+/// Where a journal has the offsets of grouped patients, in place of a file and a column.
+const GROUP_SHIFTS: (&str, &str) = ("patient groups", "date shifts");
+
+fn has_group_shifts(extract: &Extract) -> bool {
+    let journal = extract.index().identifiers().journal();
+    extract.index().shift_owners().is_some()
+        || journal.is_some_and(|all| all.replayed_columns(GROUP_SHIFTS.0).next().is_some())
+}
+
 impl Shifter {
+    /// The offset of the patient's group. An auditor is told it, and not who else is in the group.
+    fn group_offset(&self, cell: &Cell<'_>) -> Option<i32> {
+        let index = self.groups.as_ref()?.index();
+        let patient = cell.subject?.identity();
+        let owner = index.shift_owners().and_then(|owners| owners.get(&patient));
+        let found = owner.map(|owner| self.offset(&self.prf.tag_of_identity(owner)));
+        let Some(journal) = index.identifiers().journal() else { return found };
+
+        let key = format!("{} {} {patient}", self.max_days, self.keep_weekday);
+        let found = found.map(|days| days.to_string());
+        let days: i32 = journal.substitute(GROUP_SHIFTS, &key, found.as_deref())?.parse().ok()?;
+        // Another member may have supplied it.
+        (1..=self.max_days).contains(&u64::from(days.unsigned_abs())).then_some(days)
+    }
+
     fn offset(&self, tag: &[u8; 32]) -> i32 {
         let tag = self.shared.as_ref().and_then(|shared| shared.tag(tag)).unwrap_or(*tag);
         let word = u64::from_be_bytes(tag[..8].try_into().expect("8 of 32 bytes"));
@@ -259,7 +289,7 @@ impl Tagged for Shifter {
         if !self.reads_every_date && date.precision != Precision::Day {
             return Err(Refusal::NotADate);
         }
-        let offset = self.offset(tag);
+        let offset = self.group_offset(cell).unwrap_or_else(|| self.offset(tag));
         let shifted = date.date.day_number() + offset;
         if self.period.is_some_and(|period| period.truncates(shifted, self.max_days as i32)) {
             return Ok(Effect::Removed);
@@ -400,6 +430,7 @@ mod tests {
         let shifter = Shifter {
             prf: RecentPrf::new(study.prf(&["date-offset"])),
             shared: None,
+            groups: None,
             max_days: 7,
             keep_weekday: false,
             keep_time: true,

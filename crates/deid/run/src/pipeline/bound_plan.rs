@@ -58,8 +58,12 @@ impl BoundTables {
                 table.look(file, terms, job)
             })
         };
-        let looks: Vec<TableSummary> =
+        let mut looks: Vec<TableSummary> =
             sources.iter().map(|source| look(source).unwrap_or_default()).collect();
+        if request.is_partial() && request.rules().describes_variables {
+            let grains = crate::meaning::grains(request, schema.extract.schema(), sources, job)?;
+            looks.iter_mut().zip(grains).for_each(|(look, grain)| look.grain = grain);
+        }
         let mut shared = SharedFacts::new(contributions);
         for source in sources {
             source.stored.iter().for_each(|table| shared.add_stored(&source.name, table));

@@ -7,6 +7,7 @@ use medveil_deid_core::delivery::Delivered;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Coded, Message};
 use medveil_report::{FileReport, Report, Verdict, unmet_needs};
+use medveil_schema::Table;
 use medveil_table::LocalRecoding;
 use medveil_words::Words;
 
@@ -17,8 +18,10 @@ use crate::cluster;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
+use crate::meaning::messages::{DERIVED, TellingColumns};
 use crate::measurement::{add_earlier_columns, holds_at_upper_end};
 use crate::request::Request;
+use crate::source_dictionary::variables::reads_file_name;
 
 /// A release that meets its plan's requirements, with its report.
 pub(super) struct Check<'a> {
@@ -36,11 +39,21 @@ pub(super) struct Check<'a> {
 
 impl<'a> Check<'a> {
     pub(super) fn new(release: Release<'a>) -> Result<Self, DatasetError> {
-        let Release { schema, folder, reports, files, mut assessments, details, recoding, .. } =
-            release;
+        let Release {
+            schema, folder, mut reports, files, mut assessments, details, recoding, ..
+        } = release;
         let request = &schema.request();
-        let report = new_report(request, reports, &details.unused_rules);
         let recoding = recoding.as_ref();
+        let telling = TellingColumns {
+            plan: request.plan,
+            schema: schema.extract.schema(),
+            recoding,
+            sources: &[],
+        };
+        if let Some(first) = reports.first_mut() {
+            first.warnings.extend(telling.warnings());
+        }
+        let report = new_report(request, reports, &details.unused_rules);
         let ComparisonResult { loss, linked, mut earlier } =
             compare_patients(schema, &report, release.patients, release.earlier, recoding)?;
         let with_earlier_columns = release.succession.risk_with_earlier_columns.clone();
@@ -55,6 +68,7 @@ impl<'a> Check<'a> {
             report = test_dictionary(schema, &details, report)?;
         }
         if let Some(recoding) = recoding {
+            judge_patients_files(schema, recoding, &mut report);
             add_recoding_refusals(request, recoding, &mut report);
         }
         let mut measurement = release.measurement;
@@ -78,7 +92,13 @@ impl<'a> Check<'a> {
             true => (excess.filter(|_| report.reasons.is_empty()), None),
             false => (None, excess),
         };
-        add_breach(&mut report, refused);
+        if refused.is_some() {
+            add_breach(&mut report, refused);
+            let telling = TellingColumns { sources: &schema.sources.files, ..telling };
+            report.reasons.extend(telling.ways_out());
+            let items = schema.identity_warnings.iter().filter(|warning| warning.code == DERIVED);
+            report.reasons.extend(items.map(|warning| warning.words.clone()));
+        }
         let mut report = refuse_if_breached(request, report)?;
         add_breach(&mut report, stated);
         if report.verdict == Verdict::NotMeasured && schema.extract.open_questions().is_some() {
@@ -163,6 +183,19 @@ fn test_dictionary(
     let worded = |reason: Words| Message::from(reason).into_string(schema.request().language);
     let reasons = reasons.into_iter().map(worded).collect();
     Err(DatasetError::Refused { reasons, report: Box::new(report) })
+}
+
+/// With a file for each patient, no table has classes of its own. Those of all files then decide.
+fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &mut Report) {
+    let has_labels = |table: &Table| {
+        reads_file_name(table) && table.columns.iter().any(|it| it.is_demographic() && !it.remove)
+    };
+    if report.verdict == Verdict::NotMeasured
+        && recoding.joined().is_some_and(|joined| !joined.breaches())
+        && schema.extract.schema().tables().iter().any(has_labels)
+    {
+        report.verdict = Verdict::Met;
+    }
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {

@@ -3,12 +3,14 @@
 //! Classes of k do not bound what dates and other columns give away. So under a limit on the
 //! measured risk, the recoding is rehearsed, and tightened until the measure is within the limit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 use medveil_risk::{Breakdown, Linker};
+use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Table};
 use medveil_table::{LocalRecoding, Observations, Tightening};
 
@@ -122,6 +124,16 @@ impl<'a> Recoding<'a> {
             rehearse == RehearsalPolicy::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
         let mut tightening = self.first_try_in_study(&tables)?;
+        let mut rehearsals = MOST_REHEARSALS;
+        if request.rules().describes_variables {
+            let mut columns =
+                schema.extract.schema().tables().iter().flat_map(|table| &table.columns);
+            let has_states = columns.any(|column| column.is_changing_state() && !column.remove);
+            tightening =
+                tightening.for_variables(has_states && LocalRecoding::passes_states(request.plan));
+            // Classes may have to grow again after each restart.
+            rehearsals *= 2;
+        }
         let target = |tightening: &Tightening, local: &LocalRecoding, limit: f64| {
             if request.rules().freezes_labels { tightening.target(local, limit) } else { limit }
         };
@@ -132,7 +144,7 @@ impl<'a> Recoding<'a> {
         };
         let mut local = self.recode(tables.clone(), &tightening)?;
         self.unrehearsed_target = (!must_rehearse && !local.has_dates()).then_some(most);
-        for _ in 0..MOST_REHEARSALS {
+        for _ in 0..rehearsals {
             if self.unrehearsed_target.is_some() || !local.refusals().is_empty() {
                 break;
             }
@@ -188,7 +200,10 @@ impl<'a> Recoding<'a> {
             let own = || observed.iter().find_map(|all| all.records(&table.file));
             source.spread().map(|spread| spread.0.records()).or_else(own)
         };
-        let linked = tables.iter().filter(|table| table.link().is_some()).count();
+        let linked = match request.rules().describes_variables {
+            true => sorts_of_records(tables),
+            false => tables.iter().filter(|table| table.link().is_some()).count(),
+        };
         let others = self.others.iter().filter(|_| request.rules().follows_dictionary);
         let linked = others.fold(linked, |sum, (_, own)| sum + 1 + usize::from(own.has_events));
         let records = tables.iter().filter(has_demographics).filter_map(records).sum();
@@ -300,6 +315,20 @@ impl<'a> Recoding<'a> {
         }
         Ok(all)
     }
+}
+
+/// The number of sorts of patients' records, however they are spread over files. The parts of a
+/// table count once, and a table of events counts for their patients too.
+fn sorts_of_records(tables: &[Table]) -> usize {
+    let mut sorts = BTreeSet::new();
+    let mut has_events = false;
+    for table in tables.iter().filter(|table| table.link().is_some()) {
+        let own = table.columns.iter().filter(|column| column.place.is_none());
+        sorts.insert(own.map(|column| &column.name).collect::<BTreeSet<_>>());
+        has_events |= table.row != Some(RowUnit::Patient)
+            && table.columns.iter().any(|column| column.kind == Some(Kind::EventDate));
+    }
+    sorts.len() + usize::from(has_events)
 }
 
 /// Whether the recoding covers all that a recipient knows of the formats other than tables.

@@ -50,7 +50,8 @@ pub(super) struct Release<'a> {
     pub(super) earlier: EarlierReleases,
     pub(super) measurement: Measurement,
     pub(super) succession: Succession,
-    /// Whether the risk is above the limit only because of formats that the plan cannot recode.
+    /// Whether the risk is above the limit only because of formats that the plan cannot recode,
+    /// or of derived columns that the steward has overruled.
     pub(super) formats_exceed_limit: bool,
     unrehearsed_target: Option<f64>,
 }
@@ -298,6 +299,8 @@ impl<'a> ReleaseWriter<'a> {
         flattened.measure(request.plan, labels.as_deref(), &mut linker)?;
         cleaned_texts::measure(&mut linker, request, &schema.sources.files, folder)?;
         succession.inform(&mut linker);
+        // A consortium's limit is not the steward's to overrule.
+        let is_overruled = !request.is_partial() && linker.meets_limit_as_overruled();
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
         if flattened.has_formats() {
             measurement::add_flattened(&mut measurement, &schema.sources.files, &mut reports);
@@ -340,7 +343,8 @@ impl<'a> ReleaseWriter<'a> {
         details.unused_rules = idle_rules(request.plan, Vec::from_iter(columns), &others);
         details.unused_rules.retain(|rule| !used_rules.contains(rule));
         Ok(Release {
-            formats_exceed_limit: tables_meet_limit && measurement.excess().is_some(),
+            formats_exceed_limit: (tables_meet_limit || is_overruled)
+                && measurement.excess().is_some(),
             schema,
             folder,
             reports,

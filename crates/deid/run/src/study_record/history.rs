@@ -101,10 +101,12 @@ impl StoredHistory {
 
     /// The registers that are still needed: to repeat a delivery, or to make the next.
     pub(super) fn registers(&self) -> BTreeSet<&str> {
-        let followed = self.entries.iter().map(|entry| &entry.follows);
+        let dependent = self.entries.iter().filter(|entry| {
+            entry.follows.has_labels || entry.has_labels() && entry.delivery.number > 1
+        });
         let latest = self.entries.iter().rev().find(|entry| entry.register.is_some());
         let latest = latest.into_iter().flat_map(|own| own.register.iter().chain([&own.follows]));
-        followed.filter(|register| register.has_labels).chain(latest).map(|own| &*own.id).collect()
+        dependent.map(|entry| &entry.follows).chain(latest).map(|own| &*own.id).collect()
     }
 }
 

@@ -57,7 +57,7 @@ impl StartingState {
         let is_intact = opened.is_some();
         let mut register = opened.unwrap_or_default();
         let (imported, highest) = import(&mut register, request, job);
-        let has_labels = !register.labels.is_empty();
+        let has_labels = register.is_binding();
         if !has_labels && id.is_some_and(|id| id.has_labels) {
             return Err(lost_register(request));
         }
@@ -80,8 +80,10 @@ impl StartingState {
     }
 
     /// Notes in a receipt's entries which register a repeated run needs, if any.
-    pub(super) fn add_to_receipt(&self, utility: &mut Value, first: &str) {
-        if self.has_labels {
+    pub(super) fn add_to_receipt(&self, study: &Study, utility: &mut Value, first: &str) {
+        // The shifts of groups depend on who was delivered before.
+        let has_groups = study.extract().is_some_and(|all| all.index().shift_owners().is_some());
+        if self.has_labels || has_groups && self.deliveries > 0 {
             let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
             utility[first][DELIVERY] = entry;
         }

@@ -69,3 +69,14 @@ pub(super) fn emptied_too_late() -> Message {
          所列风险和结论均按接收方持有这些列计算"
     )
 }
+
+pub(super) fn outdated(columns: &[String]) -> Option<Message> {
+    let names = Message::from(crate::source_dictionary::list(columns, 6));
+    let warning = phrase!(
+        "{names}: values have changed, but patients keep those of their first delivery; if the \
+         study needs the changes, answer `changing` in `medveil review`",
+        "{names}：取值已有变化，但患者仍沿用首次交付时的取值；\
+         若研究需要这些变化，请在 `medveil review` 中回答 `changing`"
+    );
+    (!columns.is_empty()).then_some(warning)
+}

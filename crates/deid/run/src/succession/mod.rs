@@ -22,7 +22,7 @@ use medveil_schema::Table;
 use medveil_table::register::{FrozenLabels, Register, Roll};
 use medveil_table::{Labelling, LocalRecoding, SharedFacts, Tightening};
 
-use self::messages::{emptied_too_late, nobody_found, raised_k, refined, restarted};
+use self::messages::{emptied_too_late, nobody_found, outdated, raised_k, refined, restarted};
 pub(crate) use self::messages::{lost_register, stop};
 use crate::cluster;
 use crate::error::DatasetError;
@@ -225,6 +225,7 @@ impl Succession {
         let labelling = labelling
             .unwrap_or_else(|| Labelling { labels: before.labels.clone(), ..Labelling::default() });
         let (mut counts, deletions) = differences(&before.roll, &roll, &labelling);
+        let shifts = request.study.extract().and_then(|extract| extract.index().shift_owners());
         let mut after = Register {
             deliveries: before.deliveries + 1,
             has_other_labels: before.has_other_labels || !is_frozen,
@@ -232,6 +233,7 @@ impl Succession {
             roll,
             labels: labelling.labels,
             kept_columns: &before.kept_columns | &kept_columns,
+            shifts: shifts.cloned().unwrap_or(before.shifts),
         };
         counts.number = after.deliveries;
         counts.labels = match (after.has_other_labels, recodes(request.plan)) {
@@ -248,12 +250,13 @@ impl Succession {
         let warnings = [
             has_restarted.then(restarted),
             labelling.is_refined.then(refined),
+            outdated(&Vec::from_iter(labelling.outdated)),
             risk_with_earlier_columns.is_some().then(emptied_too_late),
         ];
         Ok(Some(Delivered {
             counts,
             register: Sealed::new(request.study, &after),
-            has_labels: !after.labels.is_empty(),
+            has_labels: after.is_binding(),
             deletions,
             warnings: warnings.into_iter().flatten().map(Into::into).collect(),
         }))

@@ -94,7 +94,7 @@ impl Hospital {
         last.iter().map(|row| 1.0 / size(&first[&row[0]]) as f64).sum::<f64>() / last.len() as f64
     }
 
-    fn prove_with_record(&self, name: &str) {
+    pub(crate) fn prove_with_record(&self, name: &str) {
         let key = &key_file::read(&self.path("key")).unwrap();
         let inputs = &[self.path(&format!("{name}.in"))];
         let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
@@ -244,7 +244,7 @@ fn an_older_study_is_warned_and_moves_over_with_its_last_labels() {
     let followed = hospital.options().earlier_version(&plan(PLAN)).unwrap();
     let second = hospital.try_release("b", &export(0..52), followed, hospital.options()).unwrap();
     let warned = warnings(&second, Warning::STUDY_RECORD);
-    assert!(warned.contains("can break k") && warned.contains("@5 --earlier"), "{warned}");
+    assert!(warned.contains("can break k") && warned.contains("@6 --earlier"), "{warned}");
     hospital.deliver_with("c", &export(1..64), hospital.after("b"));
     assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
     hospital.deliver("d", &export(1..76));

@@ -298,10 +298,11 @@ fn contacts() -> [(&'static str, String); 1] {
 #[test]
 fn links_between_patients_count_at_both_ends() {
     let release = Release::of_tables("research-cohort", contacts());
-    assert!(release.guess(Knowledge::Demographics) < 0.02);
-    // Of the others, one woman and one man are found by chance.
+    // Each sex has three looks: without a group, or in that of a woman or of a man.
+    assert_eq!((release.guess(Knowledge::Demographics) * f64::from(PATIENTS)).round(), 6.0);
+    // By chance, a woman and a man are found among the contacts, and two more among the others.
     let found = |knows| (release.guess(knows) * f64::from(PATIENTS)).round();
-    assert_eq!((found(Knowledge::Chart), found(Knowledge::Everything)), (62.0, 92.0));
+    assert_eq!((found(Knowledge::Chart), found(Knowledge::Everything)), (64.0, 92.0));
 }
 
 #[test]

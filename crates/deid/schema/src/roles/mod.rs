@@ -113,6 +113,9 @@ pub enum Role {
     OwnNumber,
     /// The patient's own date of birth.
     OwnBirth,
+    /// A key that related patients share, or the number of a related patient.
+    #[doc(hidden)]
+    Group,
 }
 
 /// All that the stages after the dictionary know of a column, beyond its kind and type.

@@ -73,7 +73,7 @@ fn complete(table: &mut Table, lists_visits: bool, namesakes: &BTreeMap<String, 
             Role::IcdCodes => matches!(column.kind, Some(Kind::Diagnosis | Kind::DiagnosisCode)),
             Role::Categories => matches!(column.kind, None | Some(Kind::Measure | Kind::Education)),
             Role::Results | Role::TestName | Role::Item => has_results,
-            Role::OwnRecordNumber | Role::OwnNumber => is_identifier,
+            Role::OwnRecordNumber | Role::OwnNumber | Role::Group => is_identifier,
             Role::OwnBirth => column.kind == Some(Kind::BirthDate),
         };
         column.roles = proposal.roles.into_iter().filter(matters).collect();

@@ -5,7 +5,7 @@
 //! sees in which delivery they came: in an older group, each would stand out. A column that is
 //! added later is recoded within each group.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -39,6 +39,8 @@ pub struct Labelling {
     pub is_refined: bool,
     /// Whether some labels belong to no patient, and so cannot be frozen.
     pub is_partial: bool,
+    /// The frozen columns that may be states, because their values have changed.
+    pub outdated: BTreeSet<String>,
 }
 
 /// The newcomers whom a delivery holds back.
@@ -135,6 +137,7 @@ impl Labelling {
         self.unrecognised += shard.unrecognised;
         self.is_refined |= shard.is_refined;
         self.is_partial |= shard.is_partial;
+        self.outdated.append(&mut shard.outdated);
         self
     }
 
@@ -170,6 +173,20 @@ impl Labelling {
         columns
     }
 
+    /// Names the columns of a changed digest. Returns whether they may change as time passes.
+    fn note_change(&mut self, problem: &RecodingProblem<'_>, at: usize) -> bool {
+        use Kind::{Age, BirthDate, Education, Measure, Sex};
+        let mut grows = false;
+        for attribute in problem.attributes.iter().filter(|own| slot(own) == Some(at)) {
+            grows |= matches!(attribute.kind, None | Some(Age | Education | Measure));
+            if !matches!(attribute.kind, Some(BirthDate | Sex)) {
+                let (table, column) = attribute.columns[0];
+                self.outdated.insert(problem.tables[table].columns[column].name.clone());
+            }
+        }
+        grows
+    }
+
     /// Counts a patient as new, returning or corrected, and returns the entry without its class.
     fn compare(&mut self, problem: &RecodingProblem<'_>, patient: usize) -> ClassMember {
         let mut member = ClassMember {
@@ -183,16 +200,20 @@ impl Labelling {
             return member;
         };
         let (mut changes, mut is_corrected) = (0, false);
+        let mut grown = 0_u32;
         for (slot, (now, before)) in member.digests.iter_mut().zip(before.digests).enumerate() {
             *now = if *now == 0 { before } else { *now };
             if before != 0 && before != *now {
                 changes += 1;
                 is_corrected |= !changes_with_time(problem, patient as u32, slot);
+                if problem.settings.allows_ageing {
+                    grown += u32::from(self.note_change(problem, slot));
+                }
             }
         }
         self.returning += 1;
         self.corrected += u64::from(is_corrected);
-        self.unrecognised += u64::from(changes > 1);
+        self.unrecognised += u64::from(changes > grown.max(1));
         let is_new = |attribute: &Attribute| {
             !attribute.positions.is_empty()
                 && attribute.main(patient as u32) != Domain::ABSENT

@@ -152,6 +152,7 @@ impl LocalRecoding {
             is_measured: Rules::of_plan(plan).limits_measured_risk,
             knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
             follows_dictionary: Rules::of_plan(plan).follows_dictionary,
+            allows_ageing: Rules::of_plan(plan).describes_variables,
             ..RecodingSettings::new(privacy, folder, study, tightening)
         };
         let recoding = match tightening.shards {
@@ -220,6 +221,15 @@ impl LocalRecoding {
         let is_lasting = matches!(Knowledge::assumed_by(plan), Demographics | NamedColumns);
         (is_lasting && !models.iter().any(Model::is_sensitive))
             .then(|| Requirement::class_size(&models) as u64)
+    }
+
+    /// Whether a plan freezes only fixed traits, and limits the risk of the states that it passes.
+    #[doc(hidden)]
+    pub fn passes_states(plan: &Plan) -> bool {
+        Rules::of_plan(plan).describes_variables
+            && Knowledge::assumed_by(plan) == Knowledge::Demographics
+            && plan.privacy.as_ref().is_some_and(|privacy| privacy.max_risk.is_some())
+            && LocalRecoding::frozen_class_size(plan).is_some()
     }
 
     /// Takes the labels of the study after this delivery, if `tightening` has frozen them.

@@ -32,6 +32,8 @@ pub(super) struct RecodingSettings<'a> {
     pub(super) knows_everything: bool,
     /// Whether the name of a kind means that kind alone, and no column with such a header.
     pub(super) follows_dictionary: bool,
+    /// Whether the values that grow with a patient count as one change between deliveries.
+    pub(super) allows_ageing: bool,
     pub(super) tightening: &'a Tightening,
 }
 
@@ -53,6 +55,7 @@ impl<'a> RecodingSettings<'a> {
             is_measured: false,
             knows_everything: false,
             follows_dictionary: false,
+            allows_ageing: false,
             tightening,
         }
     }
@@ -78,6 +81,10 @@ pub struct Tightening {
     pub(super) shards: usize,
     pub(super) left_out: BTreeSet<Place>,
     pub(super) removes_dates: bool,
+    /// Whether classes grow by a further k, because changing states will split them.
+    pub(super) has_states: bool,
+    /// How often classes may still start again from k, once a column has gone.
+    pub(super) restarts: u8,
     /// The labels of the study's earlier deliveries, if labels are frozen.
     pub(super) frozen: Option<SharedLabels>,
 }
@@ -89,6 +96,12 @@ impl Tightening {
     pub fn keeping(self, earlier: SharedLabels) -> Self {
         let has_margin = self.has_margin && earlier.is_empty();
         Tightening { has_margin, frozen: Some(earlier), ..self }
+    }
+
+    /// Lets classes shrink again when a column goes, and leaves room for states if there are any.
+    #[must_use]
+    pub fn for_variables(self, has_states: bool) -> Self {
+        Tightening { has_states, restarts: 3, ..self }
     }
 
     /// The same without emptying these columns; `None` if it empties none of them.
@@ -107,6 +120,7 @@ impl Tightening {
     }
 
     pub(super) fn class_size(&self, least: usize) -> usize {
-        self.class_size.max(if self.has_margin { 2 * least } else { least })
+        self.class_size
+            .max(least * (1 + usize::from(self.has_margin) + usize::from(self.has_states)))
     }
 }

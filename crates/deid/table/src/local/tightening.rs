@@ -10,6 +10,10 @@
 //! 3. When they can grow no more, the columns of step 1 go in any case.
 //! 4. Dates go, and all starts again.
 //!
+//! From rules 6 on, a group key goes first unless somewhat larger classes will do. Classes that
+//! have grown for a column start again from k once it has gone. And nothing is given up for the
+//! sake of derived columns that no class size would hide: the run is refused.
+//!
 //! Classes also grow, but nothing goes, until a small cohort has a [reserve](Tightening::target).
 
 use std::collections::BTreeSet;
@@ -86,7 +90,16 @@ impl Tightening {
             let class_size = (grown.ceil() as usize).min(patients / 3 + 1);
             return (class_size > size).then(|| Tightening { class_size, ..self.clone() });
         }
+        if found.derived_floor > if size < most { limit } else { limit / 2.0 } {
+            return None;
+        }
         let (mut next, mut guess) = (self.clone(), found.grade.guess);
+        if let Some(groups) = found.groups.as_ref().filter(|it| room.loses_groups(guess, it)) {
+            next.left_out.extend(groups.columns.iter().cloned());
+            if next != *self {
+                return Some(Tightening { class_size: 0, ..next });
+            }
+        }
         if room.loses_texts(found) {
             next.left_out.extend(found.texts.columns.iter().cloned());
             guess = found.texts.guess;
@@ -99,6 +112,9 @@ impl Tightening {
             guess = echoes.guess;
         }
         let has_left_out = next != *self;
+        if has_left_out && self.class_size > 0 && self.restarts > 0 {
+            return Some(Tightening { class_size: 0, restarts: self.restarts - 1, ..next });
+        }
         if !has_left_out {
             guess = found.grade.guess;
         }
@@ -143,6 +159,11 @@ impl ClassHeadroom {
 
     fn can_outgrow(self, guess: f64) -> bool {
         size_for(self.size, guess, self.limit) <= GROWTH_BEFORE_CHART * self.least
+    }
+
+    fn loses_groups(self, guess: f64, without: &Omission) -> bool {
+        guess - without.guess > self.tolerated_risk()
+            && (self.size >= self.most || !self.can_outgrow(guess))
     }
 
     fn loses_texts(self, found: &Breakdown) -> bool {

@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_schema::meaning::ShiftOwners;
 
 pub(crate) use self::labels::{ClassMember, LabelClass, ValueDigests};
 pub use self::labels::{FrozenLabels, LabelColumn, SharedLabels};
@@ -42,13 +43,36 @@ pub struct Register {
     /// The names of the columns that some delivery has not emptied to meet its limit.
     #[borsh(deserialize_with = "read_if_present")]
     pub kept_columns: BTreeSet<String>,
+    /// Whose date shift each patient has who was ever in a group.
+    #[borsh(serialize_with = "write_if_any", deserialize_with = "read_if_present")]
+    pub shifts: ShiftOwners,
 }
 
-/// Reads the last field, which older registers lack.
-fn read_if_present(reader: &mut impl io::Read) -> io::Result<BTreeSet<String>> {
-    let mut rest = Vec::new();
-    reader.read_to_end(&mut rest)?;
-    if rest.is_empty() { Ok(BTreeSet::new()) } else { borsh::from_slice(&rest) }
+impl Register {
+    /// Whether it has labels or shifts, which no later delivery can do without.
+    pub fn is_binding(&self) -> bool {
+        !self.labels.is_empty() || !self.shifts.is_empty()
+    }
+
+    /// Whether it knows the patient with this fingerprint from a delivery.
+    pub fn has_delivered(&self, patient: u64) -> bool {
+        self.roll.contains(crate::fingerprints::patient_key(patient))
+            || self.labels.member(patient).is_some()
+    }
+}
+
+/// Reads one of the last fields, which older registers lack.
+fn read_if_present<T: BorshDeserialize + Default>(reader: &mut impl io::Read) -> io::Result<T> {
+    let mut first = [0];
+    match reader.read(&mut first)? {
+        0 => Ok(T::default()),
+        _ => T::deserialize_reader(&mut io::Read::chain(first.as_slice(), reader)),
+    }
+}
+
+/// Receipts name a register by its bytes, so one without groups keeps its older encoding.
+fn write_if_any(shifts: &ShiftOwners, writer: &mut impl io::Write) -> io::Result<()> {
+    if shifts.is_empty() { Ok(()) } else { shifts.serialize(writer) }
 }
 
 #[cfg(test)]

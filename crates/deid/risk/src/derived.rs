@@ -1,0 +1,150 @@
+//! What derived columns give back of a patient's age or birth. The recipient is told it.
+//!
+//! A number gives back its trait exactly. A shifted date gives back the birth as closely as the
+//! release narrows the shifts: to the day if many patients share a closing day.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::{SEED, both, spread};
+use medveil_deid_core::kind::Kind;
+
+use crate::event::{ColumnId, Event, EventDay, FactVisibility};
+use crate::history::{Disclosure, PatientHistory, Population};
+
+/// One patient's true day of birth, and the first released cell of each derived column.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct DerivedCells {
+    birth: Option<i32>,
+    /// The true day of the last shifted date in any column.
+    last_day: Option<i32>,
+    cells: BTreeMap<ColumnId, DerivedCell>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) enum DerivedCell {
+    /// A number that gives back the age.
+    Age,
+    /// A number that gives back the day of birth.
+    Birth,
+    Date(EventDay),
+}
+
+impl DerivedCells {
+    pub(crate) fn add_birth(&mut self, day: Option<i32>) {
+        self.birth = self.birth.into_iter().chain(day).min();
+    }
+
+    pub(crate) fn add_shifted(&mut self, day: Option<i32>) {
+        self.last_day = self.last_day.max(day);
+    }
+
+    pub(crate) fn add(&mut self, column: ColumnId, cell: DerivedCell) {
+        self.cells.entry(column).and_modify(|first| *first = cell.min(*first)).or_insert(cell);
+    }
+
+    pub(crate) fn absorb(&mut self, other: &DerivedCells) {
+        self.add_birth(other.birth);
+        self.add_shifted(other.last_day);
+        other.cells.iter().for_each(|(column, cell)| self.add(*column, *cell));
+    }
+
+    /// The days from the birth to a cell's date.
+    fn gap(&self, cell: DerivedCell) -> Option<i32> {
+        let DerivedCell::Date(date) = cell else { return None };
+        date.day.checked_sub(self.birth?)
+    }
+}
+
+/// What the columns that are `counted` give back. A patient has at most one entry.
+pub(crate) fn disclosures(
+    population: &Population<'_>,
+    counted: &dyn Fn(ColumnId) -> bool,
+) -> Vec<Disclosure> {
+    let blur = shift_uncertainty(population);
+    let gaps = common_gaps(population);
+    let mut all = Vec::new();
+    for (patient, history) in population.histories.iter().enumerate() {
+        let Some(own) = &history.person.derived else { continue };
+        let age = || first_value(history.person, &[Kind::Age, Kind::BirthDate]);
+        let cells = own.cells.iter().filter(|(column, _)| counted(**column));
+        let told = cells.filter_map(|(column, cell)| match (cell, own.gap(*cell)) {
+            (DerivedCell::Age, _) => age(),
+            (DerivedCell::Birth, _) => own.birth.map(|day| day as u64).or_else(age),
+            // A mother's admission is in the same column as her baby's, and tells no birth.
+            (_, Some(gap)) if gap > NEWBORN_DAYS && !gaps.contains(&(*column, gap)) => None,
+            (DerivedCell::Date(date), _) if date.is_shifted => {
+                Some(own.birth.unwrap_or(date.day).div_euclid(blur) as u64)
+            }
+            (DerivedCell::Date(date), _) => Some(date.label.into()),
+        });
+        let told: BTreeSet<u64> = told.collect();
+        if !told.is_empty() {
+            all.push(Disclosure {
+                patient,
+                fingerprint: spread(told.into_iter().fold(SEED, both)),
+            });
+        }
+    }
+    all
+}
+
+/// The share of patients whom these disclosures and their sex find, however large classes are.
+pub(crate) fn least_risk(population: &Population<'_>, disclosures: &[Disclosure]) -> f64 {
+    let histories = &population.histories;
+    let classes: BTreeSet<_> = disclosures
+        .iter()
+        .map(|own| (own.fingerprint, first_value(histories[own.patient].person, &[Kind::Sex])))
+        .collect();
+    classes.len() as f64 / histories.iter().filter(|own| own.is_released()).count().max(1) as f64
+}
+
+/// The least true value of the first of these kinds that a person has.
+fn first_value(person: &Event, kinds: &[Kind]) -> Option<u64> {
+    let facts = || person.facts.iter().filter(|fact| fact.state != FactVisibility::Mentioned);
+    let first = kinds.iter().find_map(|kind| facts().find(|fact| fact.kind == *kind as u8))?;
+    Some(first.value.into())
+}
+
+/// The times from birth that many patients have in a column, such as 18 years.
+fn common_gaps(population: &Population<'_>) -> BTreeSet<(ColumnId, i32)> {
+    let mut counts = BTreeMap::<(ColumnId, i32), usize>::new();
+    let mut totals = BTreeMap::<ColumnId, usize>::new();
+    for own in population.histories.iter().flat_map(|own| &own.person.derived) {
+        for (column, gap) in own.cells.iter().filter_map(|(at, it)| Some((*at, own.gap(*it)?))) {
+            *counts.entry((column, gap)).or_default() += 1;
+            *totals.entry(column).or_default() += 1;
+        }
+    }
+    counts.retain(|(column, _), count| *count >= (totals[column] / 20).max(5));
+    counts.into_keys().collect()
+}
+
+/// The number of days within which a recipient can place a shifted date.
+fn shift_uncertainty(population: &Population<'_>) -> i32 {
+    let histories = &population.histories;
+    let mut last_days = Vec::new();
+    let mut patients_by_day = BTreeMap::<i32, usize>::new();
+    for history in histories {
+        let last = history.person.derived.as_ref().and_then(|own| own.last_day);
+        let dates = history.events.iter().flat_map(|event| [event.start, event.end]).flatten();
+        let days = dates.filter(|date| date.is_shifted).map(|date| date.day).chain(last);
+        for day in BTreeSet::from_iter(days) {
+            *patients_by_day.entry(day).or_default() += 1;
+        }
+        last_days.extend(last);
+    }
+    if patients_by_day.values().any(|patients| *patients >= (last_days.len() / 10).max(5)) {
+        return 1;
+    }
+
+    // Follow-up often ends within a few weeks for half of a cohort.
+    last_days.sort_unstable();
+    let half = last_days.len() / 2;
+    let windows = last_days.windows(half + 1).map(|days| days[half] - days[0]);
+    let longest_shift = histories.iter().filter_map(PatientHistory::shift).map(i32::abs).max();
+    windows.chain(longest_shift).min().unwrap_or(1).max(1)
+}
+
+/// The neonatal period.
+const NEWBORN_DAYS: i32 = 28;

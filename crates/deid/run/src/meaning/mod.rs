@@ -1,0 +1,61 @@
+//! Applies what the dictionary says of rows, derived columns, states and groups of patients.
+//!
+//! | module | job |
+//! |---|---|
+//! | `group_shifts` | gives each group one date shift, and keeps it over deliveries |
+//! | `messages` | tells the steward what the risk counts, and the ways out of a refusal |
+
+pub(crate) mod group_shifts;
+pub(crate) mod messages;
+
+use medveil_deid_core::job::Job;
+use medveil_report::Warning;
+use medveil_schema::meaning::RowCounts;
+use medveil_schema::{Index, Schema};
+use medveil_table::Grain;
+
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::schema::{InputTables, read};
+use crate::source::Source;
+use crate::terms::FileTerms;
+
+/// Completes a dictionary with what an index has found, and warns where the two disagree.
+pub(crate) fn complete(model: &mut Schema, index: &mut Index) -> Vec<Warning> {
+    let Some(survey) = index.take_survey() else { return Vec::new() };
+    index.identifiers().links.withdraw_repeats(model);
+    survey.complete(model).iter().map(messages::conflict).collect()
+}
+
+/// The same for a run that stops before its index. A cluster indexes its tables only once.
+pub(crate) fn survey(
+    request: &Request<'_>,
+    sources: &[Source],
+    model: &mut Schema,
+    job: &Job<'_>,
+) -> Result<(), DatasetError> {
+    if request.rules().describes_variables && crate::cluster::of(sources).is_none() {
+        let mut index = InputTables::of_run(request, sources, job).index(model, None)?.finish();
+        complete(model, &mut index);
+    }
+    Ok(())
+}
+
+/// What a row of each source is, for a run on selected records. It has no index of its own, and
+/// its registered dictionary may be older than the rows.
+pub(crate) fn grains(
+    request: &Request<'_>,
+    model: &Schema,
+    sources: &[Source],
+    job: &Job<'_>,
+) -> Result<Vec<Grain>, DatasetError> {
+    let mut counts = RowCounts::new(model);
+    for source in sources {
+        if let Some(table) = model.table(&source.name) {
+            let job = &FileTerms::new(request, source, job).job(job);
+            read(source, job, &mut |block| counts.add(table, block))?;
+        }
+    }
+    let rows = sources.iter().map(|source| counts.unit(model.table(&source.name)?));
+    Ok(rows.map(Grain::from_row).collect())
+}

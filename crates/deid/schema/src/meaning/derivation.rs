@@ -1,0 +1,280 @@
+//! Finds the columns that give back a patient's age or date of birth. This is a heuristic.
+//!
+//! Clinical formulas are products of powers, often with a kink and a factor for sex: eGFR has two
+//! results and the age, FIB-4 four. So the age is regressed on the logarithms of small sets of
+//! columns. A beam search finds promising sets. Each is then fitted with hinges, as in MARS
+//! (Friedman, 1991), and judged on patients whom that fit has not seen. A second test, by least
+//! trimmed squares, finds a formula that only a majority of the patients follow.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_identifiers::kind::Kind;
+use medveil_math::PortableMath;
+
+use super::first_values::{PatientValues, Variable};
+use super::regression::{LinearFit, is_seen, middle_and_spread, percentile, trimmed_fit};
+use crate::dates::DAYS_PER_YEAR;
+
+/// Those of the `variables` that are derived, each with its trait.
+pub(super) fn find(
+    patients: &[&PatientValues],
+    variables: &[Variable],
+) -> BTreeMap<Variable, Kind> {
+    let mut found = BTreeMap::new();
+    let mut predictors = Vec::new();
+    for &variable in variables {
+        match variable {
+            Variable::Date(_) | Variable::Number(_) if follows_birth(patients, variable) => {
+                found.insert(variable, Kind::BirthDate);
+            }
+            Variable::Number(_) | Variable::Item(..) if predictors.len() < MOST_PREDICTORS => {
+                predictors.extend(Predictor::new(patients, variable));
+            }
+            _ => {}
+        }
+    }
+
+    // Each formula loses its result, so that the search goes on to the next one.
+    let sexes = || patients.iter().map(|patient| patient.value(Variable::Sex));
+    let usual = percentile(sexes().flatten(), 50);
+    let sexes = sexes().map(|sex| f64::from(sex == Some(usual))).collect();
+    let mut search = FormulaSearch { predictors, sexes };
+    for _ in 0..MOST_FORMULAS {
+        let Some(at) = search.next_result() else { break };
+        found.insert(search.predictors.remove(at).variable, Kind::Age);
+    }
+    found
+}
+
+/// Whether a date lies a fixed time after many births, or a number counts the days from birth to
+/// one closing day.
+fn follows_birth(patients: &[&PatientValues], variable: Variable) -> bool {
+    let is_date = matches!(variable, Variable::Date(_));
+    let mut births_by_gap = BTreeMap::<i64, BTreeSet<i64>>::new();
+    for patient in patients {
+        if let Some((value, birth)) = patient.value(variable).zip(patient.value(Variable::Birth)) {
+            let gap = if is_date { value - birth } else { value + birth };
+            births_by_gap.entry(gap as i64).or_default().insert(birth as i64);
+        }
+    }
+    let all: usize = births_by_gap.values().map(BTreeSet::len).sum();
+    births_by_gap.iter().any(|(gap, births)| match gap {
+        0 if is_date => births.len() >= (all / 100).max(5),
+        _ => births.len() >= (all / 5).max(10),
+    })
+}
+
+/// A column of numbers.
+struct Predictor {
+    variable: Variable,
+    /// By patient.
+    readings: Vec<Option<Reading>>,
+}
+
+#[derive(Clone, Copy)]
+struct Reading {
+    value: f64,
+    /// The value itself, in a column with many that have no logarithm.
+    log: f64,
+    /// The patient's age then, up to a constant.
+    age: f64,
+}
+
+impl Predictor {
+    /// `None` if it has too few values to tell ages apart.
+    fn new(patients: &[&PatientValues], variable: Variable) -> Option<Predictor> {
+        let values = || patients.iter().filter_map(|patient| patient.value(variable));
+        let distinct: BTreeSet<u64> = values().map(f64::to_bits).collect();
+        let is_positive = percentile(values(), 10) > 0.0;
+        let reading = |patient: &&PatientValues| {
+            let seen = patient.get(variable).filter(|seen| !is_positive || seen.value > 0.0)?;
+            let birth = patient.value(Variable::Birth);
+            let on = |day: f64| Some((day - birth?) / DAYS_PER_YEAR);
+            let age = seen.day().and_then(on).or(patient.value(Variable::Age)).or(on(0.0))?;
+            let log = if is_positive { seen.value.portable_ln() } else { seen.value };
+            Some(Reading { value: seen.value, log, age })
+        };
+        let readings: Vec<_> = patients.iter().map(reading).collect();
+        let is_enough = distinct.len() >= 8 && readings.iter().flatten().count() >= FEWEST_CASES;
+        is_enough.then_some(Predictor { variable, readings })
+    }
+}
+
+struct FormulaSearch {
+    predictors: Vec<Predictor>,
+    /// By patient: 0 or 1.
+    sexes: Vec<f64>,
+}
+
+impl FormulaSearch {
+    /// The predictor that is the result of a formula, if there is one.
+    fn next_result(&self) -> Option<usize> {
+        let all = 0..self.predictors.len();
+        let mut sets: BTreeSet<Vec<usize>> = all.clone().map(|at| vec![at]).collect();
+        // In kidney patients eGFR alone says little of the age, but it follows creatinine.
+        let pairs =
+            BTreeSet::from_iter(all.clone().filter_map(|at| Some(with(&[at], self.partner(at)?))));
+        let mut tried = Vec::from_iter(pairs.iter().cloned());
+        for size in 1..=LARGEST_FORMULA {
+            let mut rated = Vec::from_iter(sets.iter().map(|set| (self.explained(set), set)));
+            rated.retain(|(explained, _)| *explained > 0.04 * size as f64);
+            rated.sort_by(|a, b| b.0.total_cmp(&a.0));
+            rated.truncate(BEAM);
+            let mut promising = rated.iter().take(3).filter(|(explained, _)| *explained > 0.35);
+            if let Some((_, set)) = promising.find(|(_, set)| self.gives_age(set)) {
+                return self.result_among(set);
+            }
+
+            let mut larger = BTreeSet::new();
+            for (_, set) in rated {
+                tried.push(set.clone());
+                larger.extend(all.clone().filter(|at| !set.contains(at)).map(|at| with(set, at)));
+            }
+            if size == 1 {
+                larger.extend(pairs.iter().cloned());
+            }
+            sets = larger;
+        }
+        tried.sort_by_key(Vec::len);
+        self.result_among(tried.iter().find(|set| self.holds_for_most(set))?)
+    }
+
+    /// The inputs of a formula depend less on the age than its result does.
+    fn result_among(&self, set: &[usize]) -> Option<usize> {
+        let alone = set.iter().map(|at| (self.explained(&[*at]), *at));
+        alone.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, at)| at)
+    }
+
+    /// Whether most patients follow one formula that can be solved for the age. Laboratories mix
+    /// formulas, and the others would ruin a regression of the age.
+    fn holds_for_most(&self, set: &[usize]) -> bool {
+        let Some(cases) = self.cases(set, MOST_CASES) else { return false };
+        let ages = self.term(set[0], &cases, |own| own.age);
+        let (middle, spread) = middle_and_spread(&ages);
+        // Near the middle, a step of either term is a year.
+        let logs = Vec::from_iter(ages.iter().map(|age| middle * age.max(1.0).portable_ln()));
+        let target = self.term(set[0], &cases, |own| own.log);
+        let mut terms =
+            Vec::from_iter(set[1..].iter().map(|at| self.term(*at, &cases, |own| own.log)));
+        terms.push(self.sex_term(&cases));
+        [ages, logs].iter().any(|ages| {
+            let (slope, error) = trimmed_fit(&target, &terms, ages);
+            // Copies of a column have neither slope nor error.
+            slope * spread > 1e-3 && error / slope < LARGEST_ERROR.min(spread / LEAST_GAIN)
+        })
+    }
+
+    /// The predictor that follows this one most closely, if any does.
+    fn partner(&self, at: usize) -> Option<usize> {
+        let others = (0..self.predictors.len()).filter(|other| *other != at);
+        let shares = others.filter_map(|other| {
+            let cases = self.cases(&[at, other], FEWEST_CASES)?;
+            let fit = LinearFit::new(&self.term(at, &cases, |own| own.log), |_| true);
+            Some((fit.gain(&self.term(other, &cases, |own| own.log)) / fit.squared_error(), other))
+        });
+        let close = shares.filter(|(share, _)| *share > 0.4);
+        close.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, other)| other)
+    }
+
+    /// The adjusted share of the age's variance that a quick, smooth fit explains.
+    fn explained(&self, set: &[usize]) -> f64 {
+        let Some(cases) = self.cases(set, MOST_CASES / 2) else { return 0.0 };
+        let mut fit = LinearFit::new(&self.term(set[0], &cases, |own| own.age), |_| true);
+        fit.add(&self.sex_term(&cases));
+        let total = fit.squared_error();
+        for &at in set {
+            fit.add(&self.term(at, &cases, |own| own.log));
+            fit.add(&self.term(at, &cases, |own| own.log * own.log));
+        }
+        let penalty = cases.len() as f64 / (cases.len() - 2 * set.len()) as f64;
+        if total > 1e-6 { 1.0 - penalty * fit.squared_error() / total } else { 0.0 }
+    }
+
+    fn gives_age(&self, set: &[usize]) -> bool {
+        let Some(cases) = self.cases(set, MOST_CASES) else { return false };
+        let ages = self.term(set[0], &cases, |own| own.age);
+        let (middle, spread) = middle_and_spread(&ages);
+        let tolerance = LARGEST_ERROR.min(spread / LEAST_GAIN);
+        if self.unseen_error(set, &cases, &ages) < tolerance {
+            return true;
+        }
+
+        // Other formulas have a power of the age.
+        let logs = Vec::from_iter(ages.iter().map(|age| age.max(1.0).portable_ln()));
+        middle - spread > 1.0 && middle * self.unseen_error(set, &cases, &logs) < tolerance
+    }
+
+    /// The median error for every third case, of a fit to the others.
+    fn unseen_error(&self, set: &[usize], cases: &[usize], target: &[f64]) -> f64 {
+        let mut terms = Vec::from_iter(set.iter().map(|at| self.term(*at, cases, |own| own.log)));
+        terms.push(self.sex_term(cases));
+        let further = Vec::from_iter(set.iter().flat_map(|at| self.bends(*at, cases)));
+
+        let mut errors = vec![0.0; cases.len()];
+        for round in 0..=2 * (cases.len() / 12).min(MOST_BENDS) + 1 {
+            // Capped results, and pairs from different days, must not bend the fit.
+            let seen = (0..errors.len()).filter(|at| is_seen(*at));
+            let usual = percentile(seen.map(|at| errors[at]), 50);
+            let mut fit = LinearFit::new(target, |at| is_seen(at) && errors[at] <= 4.0 * usual);
+            terms.iter().for_each(|term| fit.add(term));
+            errors = fit.residuals.iter().map(|error| error.abs()).collect();
+            if round % 2 == 1 {
+                let gains = further.iter().map(|term| (fit.gain(term), term));
+                terms.extend(gains.max_by(|a, b| a.0.total_cmp(&b.0)).map(|best| best.1.clone()));
+            }
+        }
+        percentile(errors.into_iter().step_by(3), 50)
+    }
+
+    /// The terms by which a formula may depart from a power of one predictor.
+    fn bends(&self, at: usize, cases: &[usize]) -> Vec<Vec<f64>> {
+        let logs = self.term(at, cases, |own| own.log);
+        let sexes = self.sex_term(cases);
+        let mut terms = vec![self.term(at, cases, |own| own.value)];
+        for percent in (0..100).step_by(5) {
+            let knot = percentile(logs.iter().copied(), percent);
+            for (sex, side) in [(0.0, 1.0), (0.0, -1.0), (1.0, 1.0), (1.0, -1.0)] {
+                let hinge = logs.iter().zip(&sexes).map(|(log, own)| {
+                    if *own == sex { f64::max(side * (log - knot), 0.0) } else { 0.0 }
+                });
+                terms.push(hinge.collect());
+            }
+        }
+        terms
+    }
+
+    /// The first patients who have all of these values; `None` if they are too few.
+    fn cases(&self, set: &[usize], most: usize) -> Option<Vec<usize>> {
+        let complete = (0..self.sexes.len())
+            .filter(|case| set.iter().all(|at| self.predictors[*at].readings[*case].is_some()));
+        Some(Vec::from_iter(complete.take(most))).filter(|cases| cases.len() >= FEWEST_CASES)
+    }
+
+    fn term(&self, at: usize, cases: &[usize], read: impl Fn(Reading) -> f64) -> Vec<f64> {
+        cases.iter().filter_map(|case| self.predictors[at].readings[*case]).map(read).collect()
+    }
+
+    fn sex_term(&self, cases: &[usize]) -> Vec<f64> {
+        cases.iter().map(|case| self.sexes[*case]).collect()
+    }
+}
+
+fn with(set: &[usize], more: usize) -> Vec<usize> {
+    let mut larger = [set, &[more]].concat();
+    larger.sort_unstable();
+    larger
+}
+
+/// An age counts as given back if the median error is below so many years, and so many times
+/// smaller than without the columns. A child's height and weight do not come that close.
+const LARGEST_ERROR: f64 = 1.5;
+const LEAST_GAIN: f64 = 6.0;
+
+pub(super) const FEWEST_CASES: usize = 40;
+const MOST_CASES: usize = 360;
+const MOST_PREDICTORS: usize = 400;
+const MOST_FORMULAS: usize = 8;
+const LARGEST_FORMULA: usize = 4;
+const MOST_BENDS: usize = 6;
+/// The number of sets that grow by a further column.
+const BEAM: usize = 6;

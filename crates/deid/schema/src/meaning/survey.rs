@@ -1,0 +1,107 @@
+//! Completes a dictionary with what all rows of an extract show.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_identifiers::kind::Kind;
+
+use super::first_values::{FirstValues, PatientValues, Variable};
+use super::{RowCounts, derivation, layout_id};
+use crate::block_patients::BlockPatients;
+use crate::model::{Schema, Table};
+use crate::profile::Cells;
+
+/// The evidence on rows and on derived columns. It holds patient data.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub struct Survey {
+    rows: RowCounts,
+    /// `None` if the extract has no age to give back.
+    values: Option<FirstValues>,
+}
+
+/// What the rows show against the dictionary, or beyond what it can say.
+pub enum SurveyConflict {
+    /// The patients or visits of this file recur, although a row is said to be one.
+    Row(String),
+    /// This `table.column` gives back a trait, although it is said not to.
+    Derived(String),
+    /// This `table.column` counts as derived for the sake of the item with this name.
+    Item(String, String),
+}
+
+impl Survey {
+    pub(crate) fn new(schema: &Schema) -> Survey {
+        let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
+        let has_ages = columns.any(|own| matches!(own.kind, Some(Kind::Age | Kind::BirthDate)));
+        Survey { rows: RowCounts::new(schema), values: has_ages.then(FirstValues::new) }
+    }
+
+    pub(crate) fn add(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
+        self.rows.add(table, block);
+        if let Some(values) = &mut self.values {
+            values.add(table, block, patients);
+        }
+    }
+
+    pub(crate) fn absorb(&mut self, other: Survey) {
+        self.rows.absorb(other.rows);
+        if let Some((own, more)) = self.values.as_mut().zip(other.values) {
+            own.absorb(more);
+        }
+    }
+
+    /// Fills in `row` and `derived_from` where they are open, and corrects a refuted `row`.
+    pub fn complete(&self, schema: &mut Schema) -> Vec<SurveyConflict> {
+        let patients = self.values.as_ref().map(FirstValues::patients).unwrap_or_default();
+        let mut seen = BTreeSet::new();
+        let all = schema.tables.iter().flat_map(variables).flatten().chain(common_items(&patients));
+        let derived =
+            derivation::find(&patients, &Vec::from_iter(all.filter(|it| seen.insert(*it))));
+
+        let mut conflicts = Vec::new();
+        for table in &mut schema.tables {
+            let row = self.rows.unit(table);
+            if table.confirmed_by.is_some() && table.row.is_some() && table.row != row {
+                conflicts.push(SurveyConflict::Row(table.file.clone()));
+            }
+            table.row = row;
+
+            for (at, variable) in variables(table).into_iter().enumerate() {
+                let mut own = derived.iter().filter(|(found, _)| match **found {
+                    Variable::Item(host, _) => variable == Some(Variable::Number(host)),
+                    found => variable == Some(found),
+                });
+                let Some((found, kind)) = own.next() else { continue };
+                let name = table.qualify(&table.columns[at].name);
+                table.columns[at].derived_from.get_or_insert_with(|| [*kind].into());
+                if !table.columns[at].is_derived() {
+                    conflicts.push(SurveyConflict::Derived(name));
+                } else if let (Variable::Item(_, item), Some(values)) = (found, &self.values) {
+                    conflicts.extend(
+                        values.items.get(item).map(|item| SurveyConflict::Item(name, item.clone())),
+                    );
+                }
+            }
+        }
+        conflicts
+    }
+}
+
+/// The items that enough patients have, the commonest first.
+fn common_items(patients: &[&PatientValues]) -> Vec<Variable> {
+    let mut counts = BTreeMap::<Variable, usize>::new();
+    for item in patients.iter().flat_map(|patient| patient.items()) {
+        *counts.entry(item).or_default() += 1;
+    }
+    counts.retain(|_, patients| *patients >= derivation::FEWEST_CASES);
+    let mut items = Vec::from_iter(counts.keys().copied());
+    items.sort_unstable_by_key(|item| (Reverse(counts[item]), *item));
+    items
+}
+
+/// By column.
+fn variables(table: &Table) -> Vec<Option<Variable>> {
+    let layout = layout_id(table);
+    table.columns.iter().enumerate().map(|(at, own)| Variable::new(own, (at, layout))).collect()
+}
