@@ -6,8 +6,10 @@ use std::path::Path;
 
 use medveil_cohort::sql::quoted;
 use medveil_identifiers::kind::Kind;
-use medveil_schema::{Column, Schema, Table, ValueType, has_word, table_name};
+use medveil_schema::clinical::{ClinicalRole, ClinicalRoles, is_personal};
+use medveil_schema::{Column, Schema, Table, ValueType, table_name};
 
+use crate::completion;
 use crate::model::{Domain, Field};
 use crate::source::mentions;
 
@@ -53,6 +55,8 @@ pub fn draft(schema: &Schema, dictionary: Option<&Path>) -> String {
 /// A table whose rows reach a patient.
 struct Source<'a> {
     table: &'a Table,
+    /// Those of each column.
+    roles: Vec<ClinicalRoles>,
     from: String,
     person: String,
 }
@@ -60,8 +64,9 @@ struct Source<'a> {
 impl<'a> Source<'a> {
     fn new(table: &'a Table, schema: &Schema) -> Option<Source<'a>> {
         let (link, name) = (table.link()?, table_name(&table.file));
+        let roles = completion::roles(table);
         if table.through.is_none() {
-            return Some(Source { table, from: name.to_owned(), person: link.name.clone() });
+            return Some(Source { table, roles, from: name.to_owned(), person: link.name.clone() });
         }
         let (parent, key) = schema.tables().iter().find_map(|other| {
             let is_key = |column: &&Column| column.primary && column.key == link.key;
@@ -71,7 +76,7 @@ impl<'a> Source<'a> {
         let [own, other, link, key] =
             [name, table_name(&parent.file), &link.name, &key.name].map(quoted);
         let from = format!("{own} AS t LEFT JOIN {other} AS p ON p.{key} = t.{link}");
-        Some(Source { table, from, person: format!("p.{}", quoted(&parent.link()?.name)) })
+        Some(Source { table, roles, from, person: format!("p.{}", quoted(&parent.link()?.name)) })
     }
 
     fn person(&self, text: &mut String) {
@@ -80,7 +85,10 @@ impl<'a> Source<'a> {
         let fields = [
             (Field::Sex, self.first(Kind::Sex)),
             (if is_year { Field::BirthYear } else { Field::Birth }, birth),
-            (Field::Name, self.first(Kind::PersonName)),
+            (
+                Field::Name,
+                self.with_role(ClinicalRole::PatientName).or(self.first(Kind::PersonName)),
+            ),
             (Field::IdentityNumber, self.first(Kind::CnResidentId)),
         ];
         self.rule(Domain::Person, &fields, "", text);
@@ -89,12 +97,12 @@ impl<'a> Source<'a> {
     fn events(&self, text: &mut String) {
         let is_day = |column: &&Column| column.value_type == ValueType::Date;
         let (deaths, mut dates): (Vec<_>, Vec<_>) = (self.all(Kind::EventDate).filter(is_day))
-            .partition(|column| has_word(&column.name, "death dod 死亡"));
+            .partition(|column| self.has(column, ClinicalRole::Death));
         if let Some(death) = deaths.first() {
             self.rule(Domain::Death, &[(Field::Date, Some(death))], "", text);
         }
-        let is_end = |column: &Column| has_word(&column.name, "end stop discharge 出院 结束");
-        dates.sort_by_key(|column| is_end(column));
+        let is_end = |column: &Column| self.has(column, ClinicalRole::End);
+        dates.sort_by_key(|column| (!self.has(column, ClinicalRole::Date), is_end(column)));
         let Some(date) = dates.first().copied() else { return };
         let (visit, end) = (self.first(Kind::VisitNumber), dates.into_iter().find(|of| is_end(of)));
         let event = [(Field::Visit, visit), (Field::Date, Some(date))];
@@ -130,15 +138,14 @@ impl<'a> Source<'a> {
         let items = self.all(Kind::LaboratoryValue).find_map(|value| {
             Some((value, &self.table.columns[self.table.position(value.of.as_ref()?)?]))
         });
-        if let Some((value, item)) = items {
-            let code = self
-                .named("loinc code 代码 编码")
-                .filter(|code| code.kind.is_none_or(|kind| kind == Kind::Measure));
+        let code = self.with_role(ClinicalRole::ItemCode);
+        let item = self.with_role(ClinicalRole::ItemName).or(code);
+        if let Some((value, item)) = self.with_role(ClinicalRole::Value).zip(item).or(items) {
             let fields = [
                 (Field::Code, code.or(Some(item))),
                 (Field::Label, Some(item)),
                 (Field::Value, Some(value)),
-                (Field::Unit, self.named("unit units uom 单位")),
+                (Field::Unit, self.with_role(ClinicalRole::Unit)),
             ];
             return fact(Domain::Measurement, &fields, &system_line(code, "LOINC"));
         }
@@ -162,26 +169,48 @@ impl<'a> Source<'a> {
         let _ = writeln!(text, "\n[[{}]]\nfrom = {from}\nperson = {person}", domain.name());
         for (field, column) in fields.iter().filter_map(|(field, column)| Some((field, (*column)?)))
         {
-            let name = match self.table.through {
-                Some(_) => format!("t.{}", quoted(&column.name)),
-                None => column.name.clone(),
-            };
+            let name = self.expression(column);
             let _ = writeln!(text, "{} = {}", field.name(), toml::Value::from(name));
         }
         text.extend(more.lines().flat_map(|line| [line, "\n"]));
     }
 
+    /// How a rule reads a column. An item is in any one of its patient's rows.
+    fn expression(&self, column: &Column) -> String {
+        let (name, person) = match self.table.through {
+            Some(_) => (format!("t.{}", quoted(&column.name)), self.person.clone()),
+            None if is_item(column) => (quoted(&column.name), quoted(&self.person)),
+            None => return column.name.clone(),
+        };
+        if is_item(column) { format!("max({name}) OVER (PARTITION BY {person})") } else { name }
+    }
+
     fn all(&self, kind: Kind) -> impl Iterator<Item = &'a Column> + use<'a> {
-        self.table.columns.iter().filter(move |column| column.kind == Some(kind))
+        let table = self.table;
+        let found = table.columns.iter().filter(move |column| column.kind == Some(kind));
+        found.filter(move |column| {
+            // A date is read as a whole, and clinical items are read in their rows.
+            !column.states(ClinicalRole::OtherPerson)
+                && table.date_with_part(column).is_none()
+                && (!is_item(column) || is_personal(kind))
+        })
     }
 
     fn first(&self, kind: Kind) -> Option<&'a Column> {
         self.all(kind).next()
     }
 
-    fn named(&self, words: &str) -> Option<&'a Column> {
-        self.table.columns.iter().find(|column| has_word(&column.name, words))
+    fn with_role(&self, role: ClinicalRole) -> Option<&'a Column> {
+        self.table.columns.get(self.roles.iter().position(|roles| roles.contains(&role))?)
     }
+
+    fn has(&self, column: &Column, role: ClinicalRole) -> bool {
+        self.table.position(&column.name).is_some_and(|at| self.roles[at].contains(&role))
+    }
+}
+
+fn is_item(column: &Column) -> bool {
+    column.place.as_ref().is_some_and(|place| place.item_column().is_some())
 }
 
 fn is_coded(column: &Column) -> bool {

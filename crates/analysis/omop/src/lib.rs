@@ -30,6 +30,7 @@
 mod balance;
 mod binding;
 mod code_map;
+mod completion;
 mod coverage;
 mod csv;
 mod dates;

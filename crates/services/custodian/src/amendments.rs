@@ -17,7 +17,7 @@ use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_run::{Request, check_dataset, index_dataset};
-use medveil_schema::{Column, Identifiers, Index, Schema, ValueType};
+use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 use serde::{Deserialize, Serialize};
 
 use crate::credential_records::this_year;
@@ -28,6 +28,7 @@ use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::Ledger;
 use crate::models::Models;
+use crate::placed::is_compound;
 use crate::plans;
 use crate::project::continuation::first_request;
 use crate::project::removals::Removals;
@@ -81,7 +82,10 @@ impl Amendments {
             Rules::of_plan(plan).checks_release
                 && table.columns.iter().all(|(new, _)| {
                     let old = model.columns.iter().find(|old| old.name == new.name);
-                    old.is_some_and(|old| protects_as_well(plan, path, old, new))
+                    match old {
+                        Some(old) => protects_as_well(plan, path, old, new),
+                        None => may_add(plan, model, new),
+                    }
                 })
         })
     }
@@ -289,11 +293,58 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
         None
     };
     let pairs = registered.columns.iter().zip(&checked.columns);
-    pairs.filter(|(old, new)| old.name == new.name && old != new).filter_map(amendment).collect()
+    let pairs =
+        pairs.filter(|(old, new)| old.place.is_none() && old.name == new.name && old != new);
+    let mut changed = Vec::from_iter(pairs.filter_map(amendment));
+
+    // The check also finds variables, such as the new items of a long table.
+    for (new, _) in checked.placed() {
+        if let Some(old) = registered.columns.iter().find(|old| old.name == new.name) {
+            changed.extend(Some((old, new)).filter(|_| old != new).and_then(amendment));
+        } else if !new.follows_host() {
+            let mut emptied = new.clone();
+            (emptied.remove, emptied.key) = (true, None);
+            let added = [new.clone(), emptied].into_iter().find(|it| may_add(plan, registered, it));
+            changed.extend(added.map(|variable| (variable, Vec::new())));
+        }
+    }
+    changed
+}
+
+/// Whether a further variable protects its cells at least as well as the registered model does.
+fn may_add(plan: &Plan, model: &Table, new: &Column) -> bool {
+    let Some(place) = new.place.as_ref().filter(|_| !model.is_appended(new)) else { return false };
+    let is_safe_in = |host: &String| {
+        let Some(old) = model.position(host).map(|at| &model.columns[at]) else { return false };
+        let mut as_column = new.clone();
+        (as_column.place, as_column.notation) = (None, old.notation.clone());
+        // It must not take cells from a variable that is registered.
+        new.remove
+            || model.placed_in(host).next().is_none()
+                && protects_as_well(plan, &model.file, old, &as_column)
+    };
+    Rules::of_plan(plan).describes_variables
+        && model.position(&new.name).is_none()
+        && new.key.is_none()
+        && place.hosts().iter().all(is_safe_in)
+}
+
+/// Whether a new model reads the same cells, and leaves in force what the steward has said.
+fn is_same_variable(old: &Column, new: &Column) -> bool {
+    let is_as_confirmed = (old.notation.is_none() || new.notation == old.notation)
+        && (old.stability.is_none() || new.stability == old.stability)
+        && (old.derived_from.is_none() || new.derived_from == old.derived_from);
+    is_compound(new) == is_compound(old)
+        && (new.remove || !old.remove && (is_as_confirmed || !old.is_confirmed()))
 }
 
 /// Whether a plan protects a column under its `new` model at least as well as under its `old` one.
 fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool {
+    if new.place != old.place
+        || Rules::of_plan(plan).describes_variables && !is_same_variable(old, new)
+    {
+        return false;
+    }
     // Only a registration says who could know a confirmed column.
     if old.is_confirmed() && old.known_as.is_some() && new.known_as != old.known_as {
         return new.remove;

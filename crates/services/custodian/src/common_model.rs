@@ -10,14 +10,12 @@ use medveil_errors::Message;
 use medveil_ledger::action::AuditNotarise;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::trail::{Reason as Why, Step, TrailEntry};
-use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{DatasetId, Digest, ObjectRef, Slug};
 use medveil_omop::{Binding, Mapped, Mapping, Shares};
 use medveil_run::Source;
 use serde_json::{Map, Value, json};
 use tempfile::TempDir;
 
-use crate::classes::columns::topics;
 use crate::custodian::Custodian;
 use crate::error::{JobError, file_fault};
 use crate::interrupt::Interrupt;
@@ -94,13 +92,8 @@ pub(crate) fn map(
     let job = reading(input, settings)?;
     let mapped = medveil_omop::map(&[input.to_owned()], mapping, folder.path(), &job);
     let mapped = mapped.map_err(invalid)?;
-    // Names decide classes, and the model's tables have other names.
-    let is_restricted = |name: &&String| {
-        topics(name)
-            .iter()
-            .any(|class| matches!(class, DataClass::Restricted | DataClass::Genomics))
-    };
-    if let Some(name) = mapped.read.iter().find(is_restricted)
+    // The model's tables have classes of their own.
+    if let Some(name) = mapped.guarded.first()
         && !settings.plans.join(format!("classes/{label}.toml")).exists()
     {
         return Err(invalid(Message::verbatim(format!(

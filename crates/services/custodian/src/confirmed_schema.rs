@@ -13,6 +13,7 @@ use medveil_schema::{Column, Schema, SchemaError, Table};
 use serde_json::{Map, Value, json};
 
 use crate::layout::{Layout, SchemaFile};
+use crate::placed;
 use crate::reason::Reason;
 
 /// The code under which a release waits for a confirmed dictionary.
@@ -39,6 +40,10 @@ impl ConfirmedSchema {
     /// is unchanged.
     pub(crate) fn bind(&self, schema: &str) -> Result<String, Reason> {
         let files = SchemaFile::parse(schema).unwrap_or_default();
+        let mut tables = self.0.tables().iter();
+        if let Some(fault) = tables.find_map(|table| placed::obstacle(table, &self.0)) {
+            return Err(Reason::Source { fault });
+        }
         self.check(&files).map_err(invalid)?;
         if files.iter().all(|file| file.confirmed.as_ref() == self.0.table(&file.path)) {
             return Ok(schema.to_owned());
@@ -61,7 +66,8 @@ impl ConfirmedSchema {
                 }
                 continue;
             };
-            let columns = table.columns.iter().map(|column| &column.name);
+            let own = table.columns.iter().filter(|it| it.place.is_none()).map(|it| &it.name);
+            let columns = own.chain(table.columns.iter().flat_map(Column::needed_columns));
             let mut names = columns.chain(&table.patient).chain(&table.through);
             if let Some(name) = names.find(|name| !file.has_column(name)) {
                 return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));
@@ -81,9 +87,21 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     }
     for entry in &confirmed.columns {
         let as_written = || entry.is_confirmed().then(|| entry.clone());
-        let found =
-            model.position(&entry.name).zip(confirmed.declaration(entry).or_else(as_written));
-        let Some((at, mut column)) = found else { continue };
+        if entry.place.is_some() {
+            // No registration infers a variable, so one without a meaning is withheld.
+            let declared = confirmed.declaration(entry);
+            let mut variable = declared.clone().unwrap_or_else(|| entry.clone());
+            variable.remove |= declared.is_none() && !entry.follows_host();
+            model.columns.push(variable);
+            continue;
+        }
+        let Some(at) = model.position(&entry.name) else { continue };
+        let Some(mut column) = confirmed.declaration(entry).or_else(as_written) else {
+            model.columns[at].notation.clone_from(&entry.notation);
+            model.columns[at].data_class.clone_from(&entry.data_class);
+            model.columns[at].clinical_role.clone_from(&entry.clinical_role);
+            continue;
+        };
         let inferred = &model.columns[at];
         column.name.clone_from(&inferred.name);
         let is_link = [&confirmed.patient, &confirmed.through].contains(&&Some(entry.name.clone()));
@@ -95,15 +113,17 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
         }
         model.columns[at] = column;
     }
-    if names_link(confirmed) {
-        model.patient.clone_from(&confirmed.patient);
-        model.through.clone_from(&confirmed.through);
-        model.reference = confirmed.reference;
+
+    // A registration infers only these settings of a table. All others are the steward's.
+    let mut table = confirmed.clone();
+    (table.file, table.standard, table.columns) = (model.file, model.standard, model.columns);
+    if !names_link(confirmed) {
+        (table.patient, table.through) = (model.patient, model.through);
+        table.reference = model.reference;
     }
-    model.confirmed_by.clone_from(&confirmed.confirmed_by);
-    model.keep_types |= confirmed.keep_types;
-    model.date_order = confirmed.date_order.or(model.date_order);
-    model
+    table.keep_types |= model.keep_types;
+    table.date_order = table.date_order.or(model.date_order);
+    table
 }
 
 /// Whether releases of a registered version are no drafts.

@@ -16,15 +16,13 @@ use medveil_facts::{Day, Record};
 use medveil_identifiers::number::{Dressed, Mark};
 use medveil_omop::{CODE_SYSTEM, test_name};
 use medveil_run::{self as dataset, DatasetError, TableColumns};
-use medveil_table::{Job, subject_of};
+use medveil_schema::Schema;
+use medveil_schema::clinical::ClinicalRole::{Date, ItemCode, ItemName, OtherPerson, Unit, Value};
+use medveil_table::Job;
 use serde::Serialize;
 
-/// Headers by which columns are recognised. Of each list, the first that a table has is taken.
-const TEST_NAMES: &[&str] = &["item", "test", "test_name", "检验项目", "项目名称", "项目"];
-const TEST_CODES: &[&str] = &["loinc", "test_code", "项目代码", "项目编码", MAPPED_TEST];
-const VALUES: &[&str] = &["value", "result", "检验结果", "结果值", "结果", "value_as_number"];
-const UNITS: &[&str] = &["unit", "units", "单位", "unit_source_value"];
-const DATES: &[&str] = &["collected_date", "recorded_date", "采样时间", "采样日期", "诊断日期"];
+use crate::completion;
+
 /// The columns with the standard codes of the common model.
 const MAPPED_TEST: &str = "measurement_source_value";
 const MAPPED_DIAGNOSIS: &str = "condition_source_value";
@@ -96,9 +94,24 @@ impl Found {
         wanted: &dyn Fn(&str) -> bool,
         job: &Job<'_>,
     ) -> Result<Self, ReadError> {
-        let names = |_: &str, findings: &[ColumnFinding]| {
-            let names: BTreeSet<String> = named.among(findings).names().cloned().collect();
-            names.into_iter().collect()
+        Self::read_described(inputs, &Schema::default(), named, wanted, job)
+    }
+
+    /// The same by a source dictionary, which gives the columns that are not named.
+    #[doc(hidden)]
+    pub fn read_described(
+        inputs: &[PathBuf],
+        dictionary: &Schema,
+        named: &Columns,
+        wanted: &dyn Fn(&str) -> bool,
+        job: &Job<'_>,
+    ) -> Result<Self, ReadError> {
+        let model = |file: &str, findings: &[ColumnFinding]| {
+            completion::detected(file, findings, completion::find(dictionary, file))
+        };
+        let names = |file: &str, findings: &[ColumnFinding]| {
+            let columns = named.among(findings, &model(file, findings));
+            BTreeSet::from_iter(columns.names().cloned()).into_iter().collect()
         };
         let tables = dataset::columns(inputs, &names, job)?;
         let is_missing =
@@ -108,11 +121,13 @@ impl Found {
         }
         let mut found = Found::default();
         for table in &tables {
-            let columns = named.among(&table.findings);
+            let model = model(&table.name, &table.findings);
+            let columns = named.among(&table.findings, &model);
             let has_results = !columns.test.is_empty() && columns.value.is_some();
             let has_facts = has_results || !columns.code.is_empty() || !columns.measure.is_empty();
             if columns.subject.is_some() && has_facts {
-                found.add(table, &columns, wanted, job.hints.dates);
+                let stated = model.date_order.filter(|_| job.hints.dates == Order::Undeclared);
+                found.add(table, &columns, wanted, stated.unwrap_or(job.hints.dates));
                 found.tables.push(Table { name: table.name.clone(), columns });
             }
         }
@@ -190,17 +205,16 @@ impl Found {
 }
 
 impl Columns {
-    /// The columns that a table has: the named ones, or else those that are recognised.
-    fn among(&self, findings: &[ColumnFinding]) -> Columns {
+    /// The columns that a table has: the named ones, or else those that its `model` gives.
+    fn among(&self, findings: &[ColumnFinding], model: &medveil_schema::Table) -> Columns {
         let header = |name: &str| headers::find(findings, name).map(|it| it.name.clone());
         let named = |name: &Option<String>| name.as_deref().and_then(header);
-        let usual = |names: &[&str]| {
-            let called =
-                |name: &&str| findings.iter().find(|it| headers::is_one_of(&it.name, &[*name]));
-            names.iter().find_map(called).map(|it| it.name.clone())
-        };
+        let roles = completion::roles_in_credentials(model);
+        let own = || model.columns.iter().zip(&roles).filter(|(it, _)| !it.states(OtherPerson));
+        let with_role =
+            |role| own().find(|(_, roles)| roles.contains(&role)).map(|(it, _)| it.name.clone());
         let of_kind = |kind| {
-            findings.iter().filter(move |it| it.kind == Some(kind)).map(|it| it.name.clone())
+            own().filter(move |(it, _)| it.kind == Some(kind)).map(|(it, _)| it.name.clone())
         };
         let several = |names: &[String], recognised: Vec<String>| match names {
             [] => recognised,
@@ -215,18 +229,18 @@ impl Columns {
             // Another column may number patients in another way, so a named one has no stand-in.
             subject: match &self.subject {
                 Some(name) => header(name),
-                None => subject_of(findings).map(str::to_owned),
+                None => named(&model.patient),
             },
             code: several(&self.code, diagnoses),
             test: several(
                 &self.test,
-                [TEST_NAMES, TEST_CODES].into_iter().filter_map(usual).collect(),
+                [ItemName, ItemCode].into_iter().filter_map(with_role).collect(),
             ),
-            value: named(&self.value).or_else(|| usual(VALUES)),
-            unit: named(&self.unit).or_else(|| usual(UNITS)),
+            value: named(&self.value).or_else(|| with_role(Value)),
+            unit: named(&self.unit).or_else(|| with_role(Unit)),
             measure: self.measure.iter().filter_map(measure).collect(),
             date: named(&self.date)
-                .or_else(|| usual(DATES))
+                .or_else(|| with_role(Date))
                 .or_else(|| of_kind(Kind::EventDate).next()),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
@@ -12,15 +12,18 @@ use medveil_deid_core::rules::Rules;
 use medveil_ledger::vocabulary::DataClass;
 pub(crate) use medveil_run::formats::Layout;
 use medveil_run::formats::Structure;
+use medveil_schema::clinical::ClinicalRole;
+use medveil_schema::variables::Place;
 use medveil_schema::{Classifier, Column, Table};
 use serde::Deserialize;
 
+use crate::completion::Completed;
 use crate::confirmed_schema::{names_link, overlay};
 use crate::persons::Issuer;
 use crate::reason::Reason;
 
 /// A file in the registered schema.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct SchemaFile {
     pub(crate) path: String,
     pub(crate) format: String,
@@ -53,6 +56,8 @@ pub(crate) struct SchemaFile {
     /// The issuer of the patients' numbers. All files of a dataset have the same.
     #[serde(default)]
     pub(crate) issuer: Issuer,
+    #[serde(skip)]
+    completed: OnceLock<Completed>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -88,6 +93,30 @@ impl SchemaFile {
         fit.then_some(files)
     }
 
+    /// The classes and clinical roles of the table. No amendment changes them.
+    pub(crate) fn completed(&self) -> &Completed {
+        self.completed.get_or_init(|| Completed::new(self))
+    }
+
+    /// The steward's entry for a column, if it replaces the inferred ones under any plan.
+    pub(crate) fn described(&self, name: &str) -> Option<&Column> {
+        let model = self.confirmed.as_ref().and(self.latest_model())?;
+        model
+            .columns
+            .get(model.position(name)?)
+            .filter(|it| it.is_described() || it.place.is_some())
+    }
+
+    /// The variables that the registered dictionary places within its columns.
+    pub(crate) fn placed(&self) -> impl Iterator<Item = (&Column, &Place)> {
+        self.latest_model().into_iter().flat_map(Table::placed)
+    }
+
+    /// Those whose values stand in one column.
+    pub(crate) fn placed_in(&self, host: &str) -> impl Iterator<Item = (&Column, &Place)> {
+        self.latest_model().into_iter().flat_map(move |model| model.placed_in(host))
+    }
+
     /// The table's model, if the plan uses one.
     pub(crate) fn model(&self, plan: &Plan) -> Option<&Table> {
         let is_newer = || Rules::of_plan(plan).classifier != Classifier::Version3;
@@ -101,6 +130,11 @@ impl SchemaFile {
         self.amended = self.amended.take().or_else(|| self.latest_model().cloned());
         let columns = self.amended.iter_mut().flat_map(|table| &mut table.columns);
         columns.filter(|old| old.name == model.name).for_each(|old| old.clone_from(model));
+        if let Some(table) = self.amended.as_mut().filter(|_| model.place.is_some())
+            && table.position(&model.name).is_none()
+        {
+            table.columns.push(model.clone());
+        }
         for column in self.columns.iter_mut().filter(|column| column.name == model.name) {
             column.common_dates.extend_from_slice(common_dates);
             column.common_dates.sort_unstable();
@@ -194,6 +228,11 @@ impl SchemaFile {
         self.columns.iter().map(|column| column.name.as_str())
     }
 
+    /// The names of its columns, and then of the variables within them.
+    pub(crate) fn entry_names(&self) -> impl Iterator<Item = &str> {
+        self.column_names().chain(self.placed().map(|(variable, _)| variable.name.as_str()))
+    }
+
     /// Whether this is JSON without any FHIR resource, such as the log of a bulk export. The paths
     /// of a resource begin with its type.
     pub(crate) fn is_side_file(&self) -> bool {
@@ -207,8 +246,11 @@ impl SchemaFile {
         self.column_names().any(|column| same_header(column, name))
     }
 
-    /// The kind of a column under any plan: by the model, if one was registered.
+    /// The kind of a column under any plan: as described, or by the oldest registered model.
     pub(crate) fn content_kind(&self, name: &str) -> Option<Kind> {
+        if let Some(column) = self.described(name) {
+            return column.kind;
+        }
         if let Some(model) = &self.model {
             return model.columns[model.position(name)?].kind;
         }
@@ -217,18 +259,26 @@ impl SchemaFile {
 
     /// The key by which the model joins a column to others.
     pub(crate) fn join_key(&self, name: &str) -> Option<&str> {
-        let model = self.model.as_ref()?;
+        let model = self.join_model()?;
         model.columns[model.position(name)?].key.as_deref()
     }
 
     pub(crate) fn columns_with_key(&self, key: &str) -> impl Iterator<Item = &Column> {
-        let columns = self.model.iter().flat_map(|model| &model.columns);
+        let columns = self.join_model().into_iter().flat_map(|model| &model.columns);
         columns.filter(move |column| column.key.as_deref() == Some(key))
     }
 
-    /// The name of the first column of a kind.
+    fn join_model(&self) -> Option<&Table> {
+        let is_described = |model: &&Table| model.link().is_some_and(Column::is_described);
+        self.latest_model().filter(is_described).or(self.model.as_ref())
+    }
+
+    /// The name of the first column of a kind, unless it is known to be about somebody else.
     pub(crate) fn first(&self, kind: Kind) -> Option<&str> {
-        let found = self.columns.iter().find(|column| column.kind.as_deref() == Some(kind.name()));
+        let found = self.columns.iter().find(|column| match self.described(&column.name) {
+            Some(entry) => entry.kind == Some(kind) && !entry.states(ClinicalRole::OtherPerson),
+            None => column.kind.as_deref() == Some(kind.name()),
+        });
         found.map(|column| column.name.as_str())
     }
 

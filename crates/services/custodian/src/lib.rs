@@ -48,6 +48,8 @@
 //! | `record_order` | keeps records at their positions, and so their noise |
 //! | `variables`, `profile` | a dataset's variables and protected figures, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
+//! | `completion` | drafts of the classes and roles that a dictionary does not state |
+//! | `placed` | variables that are no columns of their file |
 //! | `confirmed_schema` | the steward's schema, which a registration binds |
 //! | `record_patients` | the patient of every record, also through other tables |
 //! | `amendments` | what the check of a whole dataset adds to those models for one release |
@@ -96,6 +98,7 @@ mod cohort;
 #[doc(hidden)]
 pub mod common_model;
 mod comparison;
+mod completion;
 mod confirmed_schema;
 mod conversion;
 pub mod credential_records;
@@ -132,6 +135,7 @@ pub mod patients;
 pub mod payroll;
 #[doc(hidden)]
 pub mod persons;
+mod placed;
 mod plan_store;
 mod plans;
 pub mod preview;

@@ -17,6 +17,7 @@ use medveil_errors::Message;
 use medveil_schema::parts::Owners;
 use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 
+use crate::classes::scope::Scope;
 use crate::layout::{Layout, SchemaFile};
 use crate::records::patient_of;
 
@@ -49,6 +50,9 @@ impl Models {
     pub(crate) fn new(files: &[SchemaFile], plan: &Plan, patient: &str) -> Models {
         let mut tables: Vec<Table> =
             files.iter().filter_map(|file| file.model(plan).cloned()).collect();
+        if !Rules::of_plan(plan).describes_variables {
+            tables.iter_mut().for_each(|table| *table = table.placing(|_, _| false));
+        }
         set_patient(&mut tables, patient);
         if let Some(subject) = &plan.head.subject {
             set_patient(&mut tables, subject);
@@ -120,11 +124,18 @@ impl Models {
     }
 
     /// The extract of a run on some of the files.
-    pub(crate) fn extract(&self, is_input: impl Fn(&str) -> bool, facts: Facts) -> Extract {
+    pub(crate) fn extract(
+        &self,
+        is_input: impl Fn(&str) -> bool,
+        scope: Scope<'_>,
+        facts: Facts,
+    ) -> Extract {
         let tables = self.tables.iter().filter(|table| is_input(&table.file));
+        let mut tables = Vec::from_iter(tables.cloned());
+        tables.iter_mut().for_each(|table| scope.remove_variables(table));
         let mut index = self.index.record_local().with_identifiers(facts.identifiers);
         index.add_owners(facts.owners);
-        Extract::fixed(Schema::new(tables.cloned().collect()))
+        Extract::fixed(Schema::new(tables))
             .with_index(index)
             .with_omitted(facts.omitted)
             .with_selected(facts.selected)

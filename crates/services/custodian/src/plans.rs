@@ -57,7 +57,7 @@ pub(crate) fn agreed(plan: &Plan) -> Plan {
 pub(crate) fn named_by(plan: &Plan, digest: Digest) -> Option<Plan> {
     let mut fixed = agreed(plan);
     fixed.privacy.iter_mut().for_each(|privacy| privacy.strength = Strength::Fixed);
-    let built_in = builtin::find(&plan.head.name).map(builtin::Builtin::plan);
+    let built_in = builtin::of_digest(&digest.0).filter(|it| it.head.name == plan.head.name);
     [agreed(plan), fixed].into_iter().chain(built_in).find(|plan| plan.digest() == digest.0)
 }
 

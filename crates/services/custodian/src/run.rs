@@ -198,6 +198,7 @@ fn write_input(
 ) -> Result<Input, JobError> {
     let scope = purpose.scope;
     scope.check_filters(purpose.plan)?;
+    scope.check_variables(purpose.plan)?;
     let filter = scope.selection.map(|selection| {
         let is_filtered = |file: &SchemaFile| selection.filters_rows(file);
         let inputs = evaluate::Input::read(dataset, patients.of, patients.members, is_filtered);
@@ -375,7 +376,7 @@ pub(crate) fn deidentify(
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
     let register = facts.register.take();
-    let extract = models.extract(|file| settled.contains_key(file), facts);
+    let extract = models.extract(|file| settled.contains_key(file), scope, facts);
     let extract = extract.with_comments_withheld(!scope.covers_notes());
     let inputs = [PathBuf::from(input)];
     let request = Request {

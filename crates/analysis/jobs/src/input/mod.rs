@@ -10,6 +10,7 @@
 
 mod attrition;
 mod codes;
+mod completion;
 mod fields;
 mod fit;
 mod preparation;

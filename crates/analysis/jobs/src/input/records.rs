@@ -13,6 +13,7 @@ use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_schema::Schema;
 use medveil_table::{Filter, Job, Trouble, subject_of};
 
+use super::completion;
 use super::fields::{Field, Input};
 use crate::error::JobError;
 use crate::prepared::holds_as_text;
@@ -157,7 +158,10 @@ impl<'a> Reader<'a> {
             })?;
         let mut tables = Vec::new();
         for (mut table, rows) in counted {
-            table.findings.iter_mut().for_each(recognise_omop_result);
+            for finding in &mut table.findings {
+                let entry = self.metadata.stated(&table.name, &finding.name);
+                completion::settle_kind(finding, entry);
+            }
             if !table.columns.is_empty() {
                 self.settle(&mut table, rows)?;
             }
@@ -173,6 +177,13 @@ impl<'a> Reader<'a> {
                     |kind: Kind| matches!(kind.class(), Class::DirectIdentifier | Class::FreeText);
                 if field.needs != Some(ColumnType::Key) && kinds.any(identifies) {
                     return Err(JobError::Identifies { column: field.column.to_owned() });
+                }
+                let model = self.metadata.table(&found.name);
+                let mut within = model.into_iter().flat_map(|it| it.placed_in(&finding.name));
+                let hidden = within.find(|(it, _)| it.remove || it.kind.is_some_and(identifies));
+                if let Some((variable, _)) = hidden.filter(|_| field.needs != Some(ColumnType::Key))
+                {
+                    return Err(JobError::Identifies { column: variable.name.clone() });
                 }
             }
         }
@@ -223,30 +234,19 @@ impl<'a> Reader<'a> {
         let proposed = self.query.question.patient.as_deref().filter(|name| {
             find(findings, name).is_some_and(|column| column.kind != Some(Kind::VisitNumber))
         });
-        header(findings, self.owners_patient.or(stated).or(subject_of(findings)).or(proposed)?)
+        let is_replaced = |name: &str| stated.is_some() && find(findings, name).is_none();
+        let named = self.owners_patient.filter(|name| !is_replaced(name));
+        header(findings, named.or(stated).or(subject_of(findings)).or(proposed)?)
     }
 
     /// For each numeric column, the column with its units: by the schema, or else by its name.
     fn unit_columns(&self, file: &str, findings: &[ColumnFinding]) -> BTreeMap<String, String> {
-        const SUFFIXES: [&str; 6] = ["_unit", "_units", " unit", "unit", "单位", "_单位"];
-        const RESULTS: [&str; 5] = ["value", "result", "结果", "数值", "检验值"];
-        const UNITS: [&str; 6] = ["unit", "units", "uom", "valueuom", "unit_source_value", "单位"];
         let with_units = |field: &Field<'_>| {
             let name = header(findings, field.column)?;
-            if let Some(unit) =
-                self.metadata.stated(file, &name).and_then(|said| said.unit.as_ref())
-            {
-                // An age in `days` may stand in a column of that name.
-                return Some((
-                    name.clone(),
-                    header(findings, unit).filter(|other| *other != name)?,
-                ));
-            }
-            let own = SUFFIXES.iter().find_map(|end| header(findings, &format!("{name}{end}")));
-            // Beside other columns, `unit` may be a ward and `单位` an employer.
-            let is_result = RESULTS.iter().any(|word| name.to_lowercase().contains(word));
-            let shared = UNITS.iter().find_map(|unit| header(findings, unit)).filter(|_| is_result);
-            Some((name, own.or(shared)?))
+            let candidates = completion::unit_columns(self.metadata.table(file), &name);
+            let units = candidates.iter().find_map(|unit| header(findings, unit))?;
+            // An age in `days` may stand in a column of that name.
+            (units != name).then_some((name, units))
         };
         (self.uses(file).into_iter().flat_map(|input| &input.fields))
             .filter(|field| matches!(field.column_type(), None | Some(ColumnType::Number)))
@@ -257,6 +257,14 @@ impl<'a> Reader<'a> {
     /// Sets the unit columns aside, and marks the patient column with the number of all rows.
     fn settle(&mut self, table: &mut TableColumns, rows: Option<u64>) -> Result<(), JobError> {
         let TableColumns { name: file, findings, columns } = table;
+        let link = self.metadata.table(file).and_then(medveil_schema::Table::link);
+        if link.is_some_and(|it| it.place.is_some() || !it.needed_columns().is_empty()) {
+            let problem = phrase!(
+                "the patient of {file} is not one whole cell; export it as a column of its own",
+                "{file} 的患者编号不是一个完整的单元格；请将其单独导出为一列"
+            );
+            return Err(JobError::question("patient", problem));
+        }
         let patient = self.patient(file, findings);
         let proposed = self.query.question.patient.as_ref().and_then(|name| header(findings, name));
         if let Some(proposed) = proposed.filter(|name| Some(name) != patient.as_ref()) {
@@ -291,12 +299,4 @@ impl<'a> Reader<'a> {
 
 fn header(findings: &[ColumnFinding], name: &str) -> Option<String> {
     Some(find(findings, name)?.name.clone())
-}
-
-/// Detection takes OMOP's column of results for an id, because its name ends in "number".
-fn recognise_omop_result(finding: &mut ColumnFinding) {
-    if finding.kind == Some(Kind::UniqueId) && finding.name.eq_ignore_ascii_case("value_as_number")
-    {
-        finding.kind = Some(Kind::LaboratoryValue);
-    }
 }

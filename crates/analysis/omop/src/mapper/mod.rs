@@ -50,6 +50,14 @@ pub struct Mapped {
     /// The names of the tables and columns that were read.
     #[serde(skip)]
     pub read: Vec<String>,
+    /// Those of them that have restricted or genomic data.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub guarded: Vec<String>,
+    /// The source dictionary by which they were read. It is empty if the mapping has none.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub dictionary: medveil_schema::Schema,
     /// The tables that no rule reads.
     pub unread: Vec<String>,
     #[serde(skip)]
@@ -99,6 +107,8 @@ pub fn map(
         balance,
         shares: binding.shares(),
         read: input.read,
+        guarded: input.guarded,
+        dictionary: input.dictionary,
         unread: input.unread,
         other_numbers: persons.other_numbers,
     })

@@ -21,6 +21,7 @@ mod statement;
 mod table;
 mod tokens;
 mod typing;
+mod variables;
 mod visits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +33,7 @@ use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;
 use medveil_run::{Discovery, Format, Source};
-use medveil_schema::table_name;
+use medveil_schema::{Schema, table_name};
 
 use self::database::{Database, check_interrupt};
 use self::query::{Query, Stream};
@@ -107,6 +108,9 @@ pub(crate) struct Input {
     pub(crate) readings: Vec<Reading>,
     /// The names of the tables and columns that the rules may read.
     pub(crate) read: Vec<String>,
+    /// Those of them that have restricted or genomic data.
+    pub(crate) guarded: Vec<String>,
+    pub(crate) dictionary: Schema,
     /// The tables that no rule reads.
     pub(crate) unread: Vec<String>,
     /// The FHIR records whose status or modifier is not understood.
@@ -133,10 +137,20 @@ impl Input {
         let messages = Vec::from_iter(files.extract_if(.., is_hl7));
         let has_resources = !resources.is_empty() || !messages.is_empty();
         let database = Database::new(scratch, mapping.decimal_mark())?;
-        let (readings, read, unread, unclear, accounts) = Default::default();
+        let (readings, read, guarded, dictionary, unread, unclear, accounts) = Default::default();
         let vocabulary =
             mapping.vocabulary.clone().or_else(|| own_vocabulary(&files, mapping, job));
-        let mut input = Input { readings, read, unread, unclear, accounts, vocabulary, database };
+        let mut input = Input {
+            readings,
+            read,
+            guarded,
+            dictionary,
+            unread,
+            unclear,
+            accounts,
+            vocabulary,
+            database,
+        };
         let tables = input.open_tables(files, mapping, job)?;
 
         let mut planned = Vec::new();
@@ -237,6 +251,7 @@ impl Input {
                 path.display()
             ));
         }
+        self.dictionary = schema.unwrap_or_default();
         Ok(tables)
     }
 
@@ -253,6 +268,7 @@ impl Input {
             if mentions(&all, &table.name) {
                 table.refuse_copies()?;
                 let columns = table.headers.iter().filter(|name| mentions(&all, name));
+                self.guarded.extend(table.guarded(&Vec::from_iter(columns.clone())));
                 self.read.extend(columns.chain([&table.name]).cloned());
             } else {
                 self.unread.push(table.name.clone());

@@ -10,7 +10,9 @@ use medveil_identifiers::cell;
 use medveil_run::{Discovery, Source};
 use medveil_schema::{Cells, Column, Schema, table_name};
 
+use super::variables::Variables;
 use super::{dictionary, no_column};
+use crate::completion::is_guarded;
 use crate::dates;
 
 pub(crate) type EachCells<'a> = &'a mut (dyn FnMut(&[&str]) -> Result<(), Message> + Send);
@@ -19,7 +21,7 @@ type EachNumbered<'a> = &'a mut (dyn FnMut(usize, &[&str]) -> Result<(), Message
 #[derive(Clone)]
 pub(crate) struct Table {
     pub(crate) name: String,
-    /// Those of its first file.
+    /// Those of its first file, and then the names of the variables that are no columns.
     pub(crate) headers: Vec<String>,
     files: Vec<(Source, Vec<String>)>,
     /// What the source dictionary says about its files.
@@ -50,6 +52,8 @@ impl Table {
         let all = dictionary.into_iter().flat_map(Schema::tables);
         let own = all.filter(|model| table_name(&model.file).eq_ignore_ascii_case(&self.name));
         self.models = own.cloned().collect();
+        let variables = self.models.iter().take(1).flat_map(medveil_schema::Table::placed);
+        self.headers.extend(variables.map(|(variable, _)| variable.name.clone()));
         self
     }
 
@@ -61,6 +65,21 @@ impl Table {
     pub(super) fn entry(&self, column: &str) -> Option<&Column> {
         let header = &self.headers[self.position(column)?];
         self.models.iter().find_map(|model| model.columns.get(model.position(header)?))
+    }
+
+    /// The names of those `columns` that have restricted or genomic data, and its own if it has.
+    pub(super) fn guarded(&self, columns: &[&String]) -> Vec<String> {
+        let placed = self.models.iter().flat_map(medveil_schema::Table::placed).map(|(it, _)| it);
+        let within = placed.filter(|it| {
+            !it.remove && it.needed_columns().iter().any(|host| columns.contains(host))
+        });
+        let names = columns.iter().copied().chain(within.map(|variable| &variable.name));
+        let columns = names.map(|name| (name, self.entry(name)));
+        let stated =
+            columns.map(|(name, entry)| (name, entry.and_then(|it| it.data_class.as_ref())));
+        let own = (&self.name, self.models.iter().find_map(|model| model.data_class.as_ref()));
+        let guarded = stated.chain([own]).filter(|(name, classes)| is_guarded(name, *classes));
+        guarded.map(|(name, _)| name.clone()).collect()
     }
 
     pub(super) fn file_names(&self) -> Vec<String> {
@@ -115,20 +134,28 @@ impl Table {
         each: EachNumbered<'_>,
     ) -> Result<usize, Message> {
         let mut rows = 0;
-        for (file, headers) in &self.files {
+        for (file, own) in &self.files {
+            let model = self.models.iter().find(|it| it.file == file.name).or(self.models.first());
+            let variables = model.map(|model| Variables::new(model, &file.name, own));
+            let variables = variables.transpose()?.flatten();
+            let headers = &variables.as_ref().map_or_else(|| own.clone(), Variables::headers);
             let in_file = |at: usize| {
                 let name = &self.headers[at];
                 position(headers, name).ok_or_else(|| no_column(name, &file.name))
             };
             let columns = columns.iter().map(|column| column.map(in_file).transpose());
             let columns = columns.collect::<Result<Vec<_>, _>>()?;
-            let model = self.models.iter().find(|it| it.file == file.name).or(self.models.first());
             let dates = dates::format(model.and_then(|it| it.date_order).unwrap_or_default());
             let mut result = Ok(());
             let read = file.each_block(job, &mut |block| {
                 if let Some(filled) = &mut filled {
-                    add_filled(headers, block, filled);
+                    add_filled(own, block, filled);
                 }
+                let lifted = variables.as_ref().map(|variables| variables.read(block));
+                let block: &dyn Cells = match &lifted {
+                    Some(lifted) => lifted,
+                    None => block,
+                };
                 let texts = |at: usize| -> Vec<Cow<'_, str>> {
                     let cells = block.texts(at).into_iter();
                     match model.and_then(|it| it.columns.get(it.position(&headers[at])?)) {

@@ -174,7 +174,7 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
         Some(_) => {
             look.say("Add noise to each figure (cell key)", "对每个数值加入扰动（单元格密钥法）")
         }
-        None => match builtin::all().find(|builtin| builtin.has_digest(&plan.0)) {
+        None => match builtin::in_any_version(&plan.0) {
             Some(found) => found.title.in_language(look.language),
             None => look.say("Custom plan", "自定义方案"),
         },

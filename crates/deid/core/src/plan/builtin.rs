@@ -100,6 +100,13 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
     Some(version.plan().requiring_confirmed(version.digests()[0] != *digest))
 }
 
+/// The built-in plan of which this is the digest, or that of an earlier version.
+#[doc(hidden)]
+pub fn in_any_version(digest: &[u8; 32]) -> Option<&'static Builtin> {
+    let version = VERSIONS.iter().find(|version| version.digests().contains(digest))?;
+    all().find(|builtin| version.text.contains(&format!("\nname = \"{}\"\n", builtin.name)))
+}
+
 /// The earlier versions of the built-in plans. A released version never changes.
 const EARLIER: &[&str] = include!(concat!(env!("OUT_DIR"), "/earlier.rs"));
 
@@ -123,7 +130,7 @@ builtins! {
         "按 GB/T 37964-2019 去标识化，完全公开共享";
     "gbt-37964-controlled", "De-identified data for named recipients under contract, under GB/T \
         37964-2019", "按 GB/T 37964-2019 去标识化，受控公开共享";
-    "gbt-37964-enclave", "De-identified data that stays in a protected environment, under GB/T \
+    "gbt-37964-enclave", "De-identified data for use in a protected environment, under GB/T \
         37964-2019", "按 GB/T 37964-2019 去标识化，领地公开共享";
     "tele-consultation", "A de-identified history for a doctor of another hospital, for the time \
         of a consultation", "远程会诊期间供外院医生查看的去标识化病史";

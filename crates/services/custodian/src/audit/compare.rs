@@ -12,6 +12,7 @@ use medveil_table::LabelCheck;
 use serde_json::Value;
 
 use super::Fault;
+use super::variables::Variables;
 use crate::layout::{Layout, SchemaFile};
 
 /// Whether an action adds noise, which follows from the seed.
@@ -73,10 +74,20 @@ pub(super) struct Columns<'a> {
     pub(super) raw: Vec<String>,
     pub(super) released: Vec<String>,
     pub(super) schema: &'a SchemaFile,
+    /// Their names end `raw` and `released`.
+    pub(super) variables: Option<Variables>,
     /// The columns that were generalised for the whole table.
     pub(super) generalised: Vec<String>,
     /// Under local recoding, the check of labels and the day for which ages were computed.
     pub(super) local: Option<(LabelCheck<'a>, Date)>,
+}
+
+impl Columns<'_> {
+    /// The released columns that may hold labels, and so may have become texts.
+    pub(super) fn labelled(&self) -> Vec<String> {
+        let hosts = self.variables.iter().flat_map(|it| it.hosts(&self.generalised));
+        hosts.chain(self.generalised.iter().cloned()).collect()
+    }
 }
 
 /// The check of a table's `released` columns, if the plan recodes locally.
@@ -149,6 +160,11 @@ fn compare_cells(
     else {
         return whole(Fault::Form);
     };
+    let is_respelt = expected == released && forms.expected != forms.released;
+    let (raw, expected, released) = match &columns.variables {
+        Some(it) => (it.lift_raw(&raw), it.lift(&expected, &raw), it.lift(&released, &raw)),
+        None => (raw, expected, released),
+    };
     if expected.len() != released.len() || expected.len() != columns.released.len() {
         return whole(Fault::Form);
     }
@@ -202,7 +218,7 @@ fn compare_cells(
         };
         found.push(Difference::value(verdict, name));
     }
-    let equal = forms.expected == forms.released;
+    let equal = forms.expected == forms.released || columns.variables.is_some() && !is_respelt;
     if found.is_empty() && !equal && columns.generalised.is_empty() {
         whole(Fault::Form)
     } else {

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_schema::Column;
 
 use super::compare::{Columns, label_check, names};
 use super::parents::KeyPatients;
 use super::rerun::Rerun;
+use super::variables::Variables;
 use crate::keys::ReleaseKeys;
 use crate::layout::{Layout, SchemaFile};
 use crate::openings::{OpenedFile, OpenedRecord, OpenedRow, Openings};
@@ -103,11 +105,20 @@ impl<'a> Context<'a> {
         // Without a search, nothing is generalised.
         let listed = generalised.filter(|_| looks_at_table(&self.plan));
         let listed = listed.map(|(_, columns)| columns.clone()).unwrap_or_default();
-        let (schema, released) =
+        let (schema, mut released) =
             (&self.schema[file], of(rerun.and_then(|rerun| rerun.header.as_deref())));
+        let mut raw = of(self.header(file));
+        let model = schema.model(&self.plan).filter(|_| {
+            looks_at_table(&self.plan) && Rules::of_plan(&self.plan).describes_variables
+        });
+        let variables = model.and_then(|model| Variables::new(model, &released));
+        for names in [&mut raw, &mut released] {
+            names.extend(variables.iter().flat_map(Variables::names));
+        }
         let check = label_check(&self.plan, schema, &released, &listed);
         Columns {
-            raw: of(source.header.as_ref().map(|header| header.record.as_slice())),
+            raw,
+            variables,
             released,
             schema,
             generalised: check

@@ -870,7 +870,7 @@ impl<'c> Audit<'c> {
             let layout = context.layouts[file];
             if let (Some(output), Some(rerun)) = (output, rerun) {
                 let released = output.header.as_ref().map(|header| header.record.as_slice());
-                if !headers_agree(layout, rerun.header.as_deref(), released, &columns.generalised) {
+                if !headers_agree(layout, rerun.header.as_deref(), released, &columns.labelled()) {
                     self.find(Verdict::OtherPlan, Fault::Header, Some(name), None, None);
                     continue;
                 }

@@ -53,6 +53,7 @@ mod parents;
 pub(crate) mod rerun;
 mod selection;
 mod soundness;
+mod variables;
 
 use medveil_ledger::action::AuditVerdict;
 use medveil_ledger::state::challenge::Verdict;

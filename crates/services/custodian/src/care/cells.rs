@@ -1,25 +1,17 @@
 //! Withholds and masks the cells of a table.
 //!
-//! Headers count here only as signs of what must stay in the hospital. They give a row no meaning.
+//! Roles count here only as signs of what must stay in the hospital. They give a row no meaning.
 
 use medveil_clinical_record::builder::WITHHELD;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::DataClass;
+use medveil_schema::clinical::ClinicalRole::{Allergy, Diagnosis, Range, Remark, Test};
 use medveil_schema::screen::{announced, can_be, is_false_address};
-use medveil_schema::{ValueType, has_word};
 
 use super::column::{Column, read_time};
 use super::masking::{Masker, TextKind};
 use super::restricted;
 use super::table::{Row, Table};
-
-const ALLERGY: &str = "allerg intoleran adverse contraindic 过敏 不良反应 禁忌";
-const CODE: &str = "code loinc atc icd snomed concept sourcevalue 代码 编码";
-const DIAGNOSIS: &str = "diagnos dx icd 诊断";
-const RANGE: &str = "reference range 参考 范围 正常值";
-const REMARK: &str =
-    "note notes remark comment reason indication history complaint 备注 原因 病史 既往 主诉";
-const TEST: &str = "item test lab loinc 项目 检验";
 
 /// A cell of more characters is running text, and not the name of a test.
 const LONGEST_NAME: usize = 40;
@@ -30,14 +22,13 @@ const LONGEST_NAME: usize = 40;
 /// it warns of an allergy.
 pub(super) fn withhold_restricted(table: &Table, row: &mut Row) -> bool {
     let mut cells = table.columns.iter().zip(row.iter());
-    let is_withheld = !has_word(&table.name, ALLERGY)
-        && cells.any(|(column, cell)| {
-            cell.as_deref().is_some_and(|cell| is_restricted_subject(table, column, cell))
-        });
+    let is_withheld = cells.any(|(column, cell)| {
+        cell.as_deref().is_some_and(|cell| is_restricted_subject(table, column, cell))
+    });
     let mut has_allergy = false;
     for (column, cell) in table.columns.iter().zip(row) {
         let Some(cell) = cell.as_mut().filter(|_| column.is_clinical) else { continue };
-        let is_allergy = column.has(ALLERGY) && !column.is_date();
+        let is_allergy = column.has(Allergy) && !column.is_date();
         has_allergy |= is_allergy;
         if is_withheld && !is_allergy || is_restricted_code(table, column, cell) {
             WITHHELD.clone_into(cell);
@@ -88,16 +79,16 @@ fn is_restricted_subject(table: &Table, column: &Column, cell: &str) -> bool {
 /// Whether a column is about something else than its row. A potassium must not vanish because of
 /// the diagnosis on its request.
 fn is_aside(table: &Table, column: &Column) -> bool {
-    let is_name = column.is_item || column.names_item();
-    let has_diagnoses = column.has(DIAGNOSIS)
+    let is_name = column.has_terms();
+    let has_diagnoses = column.has(Diagnosis)
         || matches!(column.kind, Some(Kind::Diagnosis | Kind::DiagnosisCode)) && !is_name;
-    let has_remarks = column.has(REMARK) || column.kind == Some(Kind::FreeText) && !is_name;
+    let has_remarks = column.has(Remark) || column.kind == Some(Kind::FreeText) && !is_name;
     // A column that is restricted as a whole is withheld as a whole.
-    let is_restricted = restricted::is_named(&column.name)
+    let is_restricted = column.entry.cautions.contains(&DataClass::Restricted)
         || column.classes.as_ref().is_some_and(|it| it.contains(&DataClass::Restricted));
     has_remarks
         || is_restricted
-        || column.has(ALLERGY)
+        || column.has(Allergy)
         || has_diagnoses && !table.topics.contains(&DataClass::Conditions)
 }
 
@@ -109,11 +100,11 @@ fn is_restricted_code(table: &Table, column: &Column, cell: &str) -> bool {
         .iter()
         .any(|class| table.topics.contains(class));
     let has_disease_codes = match column.kind {
-        _ if column.has(DIAGNOSIS) => true,
-        _ if column.has(TEST) && !table.topics.contains(&DataClass::Conditions) => false,
+        _ if column.has(Diagnosis) => true,
+        _ if column.has(Test) && !table.topics.contains(&DataClass::Conditions) => false,
         Some(Kind::Diagnosis | Kind::DiagnosisCode) => true,
         Some(Kind::Drug) => cell.is_ascii(),
-        _ => column.has(CODE) && !has_tests,
+        _ => column.has_codes() && !has_tests,
     };
     has_disease_codes && restricted::has_code(cell)
 }
@@ -127,7 +118,7 @@ fn identifying_items(table: &Table, row: &Row, masker: &Masker<'_>) -> Vec<(usiz
     }
     let mut items = Vec::new();
     for (at, (column, cell)) in table.columns.iter().zip(row).enumerate() {
-        let is_item = column.is_item || column.names_item() || column.has(CODE);
+        let is_item = column.has_terms() || column.has_codes();
         let item = cell.as_deref().filter(|cell| is_item && !is_false_address(cell));
         let kind = item.and_then(announced).filter(|kind| !masker.keeps(*kind));
         items.extend(kind.map(|kind| (at, kind)));
@@ -137,21 +128,18 @@ fn identifying_items(table: &Table, row: &Row, masker: &Masker<'_>) -> Vec<(usiz
 
 /// The same for a table that has a column for each item.
 fn is_identifying_measure(column: &Column, cell: &str, masker: &Masker<'_>) -> bool {
-    let is_measure =
-        column.kind == Some(Kind::LaboratoryValue) || column.value_type == ValueType::Number;
-    is_measure
-        && announced(&column.name).is_some_and(|kind| !masker.keeps(kind) && can_be(kind, cell))
+    column.entry.suspected.is_some_and(|kind| !masker.keeps(kind) && can_be(kind, cell))
 }
 
 fn text_kind(column: &Column, cell: &str) -> TextKind {
-    let is_range = column.has(RANGE) && !cell.contains(char::is_alphabetic);
+    let is_range = column.has(Range) && !cell.contains(char::is_alphabetic);
     match column.kind {
         Some(Kind::FreeText) => TextKind::Narrative,
         Some(Kind::Diagnosis | Kind::DiagnosisCode | Kind::Drug | Kind::Procedure) => {
             TextKind::Term
         }
         _ if is_range => TextKind::Code,
-        _ if column.is_item || column.names_item() || cell.len() <= 12 => TextKind::Term,
+        _ if column.has_terms() || cell.len() <= 12 => TextKind::Term,
         _ => TextKind::Narrative,
     }
 }

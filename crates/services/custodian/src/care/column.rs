@@ -7,15 +7,13 @@ use medveil_deid_core::cell::same_header;
 use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::DataClass;
+use medveil_schema::ValueType;
+use medveil_schema::clinical::{ClinicalRole, is_personal};
 use medveil_schema::dates::day_of;
-use medveil_schema::{ValueType, has_word};
 
-use crate::classes::columns::{classify, is_personal};
+use crate::classes::columns::classify;
+use crate::completion::Entry;
 use crate::layout::SchemaFile;
-
-/// Words in the headers of names.
-pub(crate) const NAME: &str = "item test name description display title analyte drug \
-                    medication allergen substance 项目 名称 药品 过敏原";
 
 /// A column of a table.
 pub(crate) struct Column {
@@ -31,7 +29,8 @@ pub(crate) struct Column {
     /// Whether the values of its key may have lost their leading zeros.
     pub(super) is_padded: bool,
     /// Whether the schema says that it names the item of a result.
-    pub(super) is_item: bool,
+    is_item: bool,
+    pub(crate) entry: Entry,
 }
 
 impl Column {
@@ -40,26 +39,34 @@ impl Column {
         let model = table.and_then(|table| table.columns.get(table.position(&name)?));
         let kind = model.map_or_else(|| file.content_kind(&name), |model| model.kind);
         let is_patient = same_header(&name, file.patient_column(patient));
+        let date = table.zip(model).and_then(|(it, part)| it.columns.get(it.date_with_part(part)?));
+        let is_hidden_part = date.is_some_and(|it| it.remove || it.kind.is_some_and(is_personal));
         let mut items = table.iter().flat_map(|it| &it.columns).filter_map(|it| it.of.as_deref());
         Self {
             kind,
             value_type: model.map_or(ValueType::Mixed, |model| model.value_type),
             classes: classify(file, &name, patient),
-            is_clinical: !kind.is_some_and(is_personal) && !is_patient,
+            is_clinical: !kind.is_some_and(is_personal) && !is_patient && !is_hidden_part,
             key: model.and_then(|model| model.key.clone()).filter(|_| !is_patient),
             is_padded: model.is_some_and(|model| model.pad.is_some()),
             is_item: kind != Some(Kind::EventDate) && items.any(|item| same_header(item, &name)),
+            entry: file.completed().entry(&name).cloned().unwrap_or_default(),
             name,
         }
     }
 
-    pub(crate) fn has(&self, words: &str) -> bool {
-        has_word(&self.name, words)
+    pub(super) fn has(&self, role: ClinicalRole) -> bool {
+        self.entry.in_referrals.contains(&role)
     }
 
-    /// Whether the header sounds like the name of a test, a drug or the like.
-    pub(crate) fn names_item(&self) -> bool {
-        self.has(NAME) || self.name.to_lowercase().ends_with("name")
+    /// Whether it has the names of tests, drugs or the like.
+    pub(super) fn has_terms(&self) -> bool {
+        self.is_item || self.has(ClinicalRole::Term) || self.has(ClinicalRole::ItemName)
+    }
+
+    pub(super) fn has_codes(&self) -> bool {
+        use ClinicalRole::{Code, ItemCode, StandardCode};
+        [Code, ItemCode, StandardCode].into_iter().any(|role| self.has(role))
     }
 
     /// Whether its cells are days, with or without a time.

@@ -23,6 +23,7 @@ use super::masking::{Masker, PARTIES, is_listed};
 use super::person::Person;
 use super::table::{Row, Table};
 use super::tables::Tables;
+use super::variables::Variables;
 use super::{CareError, entries, restricted};
 use crate::layout::{Layout, SchemaFile};
 use crate::variables::PublicNames;
@@ -123,6 +124,7 @@ impl History {
         let names = names.unwrap_or_else(|| file.column_names().map(str::to_owned).collect());
         let mut table = Table::new(file, names, patient, &self.classes);
         table.is_shared = found.is_shared;
+        let variables = Variables::new(file, patient, &self.classes);
         for record in &found.records {
             let Some(cells) = layout.access().cells(layout, record) else {
                 self.count_unshown(file, "");
@@ -132,7 +134,9 @@ impl History {
             let mut row: Row = trimmed.map(|cell| cell.filter(|cell| !cell.is_empty())).collect();
             row.resize(table.columns.len(), None);
             self.person.add_row(&table.name, &table.columns, &row, table.dates);
-            table.rows.push(row);
+            if variables.as_ref().is_none_or(|it| it.apply(&table, &mut row, &mut self.person)) {
+                table.rows.push(row);
+            }
         }
         table
     }

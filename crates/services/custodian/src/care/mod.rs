@@ -38,6 +38,7 @@ pub(crate) mod restricted;
 mod summary;
 mod table;
 mod tables;
+mod variables;
 mod viewed;
 
 pub use code::Code;

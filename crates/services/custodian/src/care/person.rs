@@ -9,27 +9,10 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_protocol::care::CarePatient;
+use medveil_schema::clinical::ClinicalRole::{NamePart, OtherPerson, PatientName, PatientSex};
 use serde_json::Value;
 
 use super::column::{Column, read_time};
-
-/// Headers about somebody else than the patient.
-const OTHERS: &str = "contact kin guardian spouse mother father parent baby newborn child infant \
-                      donor doctor provider 联系 家属 监护 配偶 母 父 婴 新生儿 医生 医师";
-/// Tables name staff in too many ways, so the patient's name is known by these headers alone.
-const NAMES: [&str; 11] = [
-    "name",
-    "fullname",
-    "patientname",
-    "patname",
-    "personname",
-    "xm",
-    "hzxm",
-    "brxm",
-    "姓名",
-    "患者姓名",
-    "病人姓名",
-];
 
 /// What all records say about the patient, whichever classes are permitted.
 #[derive(Default)]
@@ -63,17 +46,10 @@ impl Person {
             if kind.class() == Class::DirectIdentifier || kind == Kind::BirthDate {
                 self.identifiers.insert((kind, cell.clone()));
             }
-            let is_own = || !column.has(OTHERS);
+            let is_own = || !column.has(OtherPerson);
             match kind {
-                Kind::PersonName => {
-                    let header = column.name.to_lowercase().replace(['_', ' ', '-'], "");
-                    let part = header.strip_suffix("name").unwrap_or(&header);
-                    if NAMES.contains(&header.as_str()) {
-                        name = Some(cell.clone());
-                    } else if ["first", "given", "last", "family", "sur"].contains(&part) {
-                        parts.push(cell.as_str());
-                    }
-                }
+                Kind::PersonName if column.has(PatientName) => name = Some(cell.clone()),
+                Kind::PersonName if column.has(NamePart) => parts.push(cell.as_str()),
                 Kind::BirthDate if is_own() => {
                     let day = read_time(column, cell, dates).and_then(ClinicalTime::day);
                     self.births.extend(day.map(Date::day_number));
@@ -84,7 +60,7 @@ impl Person {
                 // A code such as `1` means nothing without its list.
                 Kind::Sex if is_own() && cell.contains(char::is_alphabetic) => {
                     // Other columns of single letters may have been taken for a sex.
-                    let known = self.sex.take().filter(|_| !column.has("sex gender 性别"));
+                    let known = self.sex.take().filter(|_| !column.has(PatientSex));
                     self.sex = known.or_else(|| Some(cell.clone()));
                 }
                 _ => {}

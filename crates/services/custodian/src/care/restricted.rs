@@ -6,15 +6,8 @@
 use medveil_clinical_record::builder::WITHHELD;
 use medveil_clinical_record::json::{items, resource_type};
 use medveil_clinical_record::{Concept, fhir};
+pub(super) use medveil_schema::clinical::names_restricted_disease as is_named;
 use serde_json::Value;
-
-const WORDS: &str = "syphili gonorrh gonococc treponem immunodeficiencyvirus \
-                     tegravir efavirenz nevirapine zidovudine abacavir \
-                     依非韦伦 奈韦拉平 齐多夫定 阿巴卡韦 多替拉韦 \
-                     艾滋 梅毒 淋病 淋球菌 尖锐湿疣 免疫缺陷病毒";
-
-/// These count only as whole words. The last four are tests for syphilis.
-const ACRONYMS: [&str; 6] = ["hiv", "hivab", "tppa", "tpha", "rpr", "vdrl"];
 
 /// SNOMED CT's HIV infection, AIDS, HIV positive, syphilis and gonorrhoea.
 const SNOMED_CODES: [&str; 5] = ["86406008", "62479008", "165816005", "76272004", "15628003"];
@@ -110,13 +103,6 @@ pub(super) fn is_code(code: &str) -> bool {
 /// Whether a cell has the code of such a disease, or of a drug against it.
 pub(super) fn has_code(cell: &str) -> bool {
     is_diagnosis_code(cell) || is_drug_code(cell) || SNOMED_CODES.contains(&cell)
-}
-
-pub(super) fn is_named(text: &str) -> bool {
-    let joined = text.to_lowercase().replace(char::is_whitespace, "");
-    let mut words = text.split(|letter: char| !letter.is_ascii_alphabetic());
-    WORDS.split_whitespace().any(|word| joined.contains(word))
-        || words.any(|word| word == "AIDS" || ACRONYMS.contains(&&*word.to_lowercase()))
 }
 
 /// Whether one of the ICD-10 codes in a cell is of these diseases.

@@ -8,12 +8,11 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
-use medveil_schema::{ValueType, has_word, table_name};
+use medveil_schema::clinical::ClinicalRole::{Code, Time, VisitDate};
+use medveil_schema::{ValueType, table_name};
 
 use super::classes::permits;
 use super::column::{Column, read_time};
-use super::restricted;
-use crate::classes::columns::{VISIT, topics};
 use crate::layout::SchemaFile;
 
 /// The trimmed cells of a row. An empty one is `None`.
@@ -50,22 +49,23 @@ impl Table {
         shown.retain(|at| may_leave(file, &columns[*at], classes));
 
         // Dates alone would only tell that the patient is in a table whose content is withheld.
-        let has_content = shown.iter().map(|at| &columns[*at]).any(|column| {
-            column.kind != Some(Kind::EventDate) || column.has(VISIT) || has_word(name, VISIT)
-        });
+        let has_content = shown
+            .iter()
+            .map(|at| &columns[*at])
+            .any(|column| column.kind != Some(Kind::EventDate) || column.has(VisitDate));
         if !has_content {
             shown.clear();
         }
 
         // People read the date first and codes last. Each cell keeps its header.
         let first_date = shown.iter().copied().find(|at| columns[*at].is_date());
-        shown.sort_by_key(|at| (Some(*at) != first_date, columns[*at].has("code 代码 编码")));
+        shown.sort_by_key(|at| (Some(*at) != first_date, columns[*at].has(Code)));
 
         let order = file.latest_model().and_then(|model| model.date_order);
         Self {
             name: name.to_owned(),
             is_shared: false,
-            topics: file.classes.get("*").cloned().unwrap_or_else(|| topics(name)),
+            topics: file.completed().topics.clone(),
             dates: order.map_or_else(DateFormat::default, DateFormat::declared),
             columns,
             shown,
@@ -115,7 +115,7 @@ impl Table {
             if column.is_date() {
                 day = cell.and_then(|cell| read_time(column, cell, self.dates));
                 times.push(day);
-            } else if column.value_type == ValueType::Time || column.has("time 时间") {
+            } else if column.value_type == ValueType::Time || column.has(Time) {
                 times.push(day.zip(cell).and_then(|(day, clock)| day.at(clock)));
             }
         }
@@ -123,14 +123,9 @@ impl Table {
     }
 }
 
-fn may_leave(file: &SchemaFile, column: &Column, classes: &DataClasses) -> bool {
-    // A header such as `TPPA` gives no class, and still says what its cells are about.
-    let is_restricted =
-        restricted::is_named(&column.name) || restricted::is_named(table_name(&file.path));
-    // Classes follow an older model, which may not have seen that a column is free text.
-    let is_note = column.kind == Some(Kind::FreeText) && !file.classes.contains_key(&column.name);
+pub(super) fn may_leave(file: &SchemaFile, column: &Column, classes: &DataClasses) -> bool {
     column.is_clinical
         && permits(classes, column.classes.as_ref())
-        && (!is_restricted || classes.contains(&DataClass::Restricted))
-        && (!is_note || classes.contains(&DataClass::Notes))
+        && permits(classes, Some(&column.entry.cautions))
+        && (!file.completed().seems_restricted || classes.contains(&DataClass::Restricted))
 }

@@ -76,7 +76,7 @@ impl Corrections {
                 let has_name = |file: &SchemaFile| {
                     name == "*"
                         || !file.layout().is_some_and(Layout::is_table)
-                        || file.column_names().any(|column| column == name)
+                        || file.entry_names().any(|column| column == name)
                 };
                 if !files.iter().filter(|file| path == "*" || file.path == *path).any(has_name) {
                     return Err(invalid(format!("the dataset has no `{name}` in `{path}`")));

@@ -52,7 +52,7 @@ pub fn list(
     };
     let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
     let listed = tables.flat_map(|file| {
-        file.column_names().map(|column| ColumnClasses {
+        file.entry_names().map(|column| ColumnClasses {
             file: file.path.clone(),
             column: column.to_owned(),
             classes: columns::classify(file, column, &dataset.patient),

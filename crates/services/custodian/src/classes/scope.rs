@@ -5,7 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Plan, Privacy};
+use medveil_deid_core::rules::Rules;
+use medveil_errors::phrase;
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
+use medveil_schema::variables::Place;
+use medveil_schema::{Column, KnownAs, Table, ValueType};
 
 use super::{columns, records};
 use crate::layout::{Layout, SchemaFile};
@@ -25,11 +29,56 @@ pub(crate) struct Scope<'a> {
 
 impl Scope<'_> {
     pub(crate) fn covers_column(&self, file: &SchemaFile, column: &str) -> bool {
-        let is_selected = |selection: &Selection| {
-            selection.has_column(file, column) || self.is_link(file, column)
-        };
-        self.selection.is_none_or(is_selected)
-            && self.covers(columns::classify(file, column, self.patient))
+        if let Some((variable, place)) = file.placed().find(|(it, _)| it.name == column) {
+            // The rows of plain items keep their codes if only the values are withheld.
+            return self.grants(file, column)
+                && (variable.follows_host() || self.covers_hosts(file, place));
+        }
+        self.selects(file, column) && self.grants(file, column)
+    }
+
+    /// Whether the classes of a column or variable are granted.
+    pub(crate) fn grants(&self, file: &SchemaFile, name: &str) -> bool {
+        self.covers(columns::classify(file, name, self.patient))
+    }
+
+    /// Removes the variables that are not covered, and so must not leave in the columns that are.
+    pub(crate) fn remove_variables(&self, model: &mut Table) {
+        let Some(file) = self.schema.iter().find(|file| file.path == model.file) else { return };
+        for variable in &mut model.columns {
+            let Some(place) = &variable.place else { continue };
+            // One that an amendment has added has the classes of its columns.
+            let is_registered = file.completed().entry(&variable.name).is_some();
+            if is_registered && !self.grants(file, &variable.name) {
+                variable.remove = true;
+                // The code of an item tells something too. A run hides that of removed content.
+                if place.item_column().is_some() {
+                    (variable.kind, variable.known_as) = (None, Some(KnownAs::Chart));
+                    (variable.value_type, variable.key) = (ValueType::Mixed, None);
+                }
+            }
+        }
+    }
+
+    /// Refuses a plan from before variables, unless it treats each one rightly as its column.
+    pub(crate) fn check_variables(&self, plan: &Plan) -> Result<(), Reason> {
+        if Rules::of_plan(plan).describes_variables {
+            return Ok(());
+        }
+        for file in self.tables().filter(|file| self.covers_file(file) != Some(false)) {
+            let is_plain = |it: &Column| it.follows_host() && self.grants(file, &it.name);
+            if let Some((Column { name, .. }, _)) = file.placed().find(|(it, _)| !is_plain(it)) {
+                let path = &file.path;
+                let fault = phrase!(
+                    "{path}: `{name}` is no column of its own, and this plan cannot protect it; \
+                     agree on a plan with rules 6 or later",
+                    "{path}：`{name}` 不是单独的一列，此方案无法保护它；\
+                     请改用第 6 版或更新规则的方案"
+                );
+                return Err(Reason::PlanRefused { fault: fault.into() });
+            }
+        }
+        Ok(())
     }
 
     /// Whether the selection allows records without a patient, which no criterion can judge.
@@ -69,7 +118,7 @@ impl Scope<'_> {
             let mut covered = Vec::new();
             for file in self.tables() {
                 let kinds = file.kinds(plan);
-                for name in file.column_names() {
+                for name in file.entry_names() {
                     let kind = kinds.get(name).copied().flatten();
                     if same_header(name, need) || kind.map(Kind::name) == Some(*need) {
                         covered.push(self.covers_column(file, name));
@@ -98,6 +147,14 @@ impl Scope<'_> {
         Ok(())
     }
 
+    fn selects(&self, file: &SchemaFile, column: &str) -> bool {
+        self.selection.is_none_or(|it| it.has_column(file, column) || self.is_link(file, column))
+    }
+
+    fn covers_hosts(&self, file: &SchemaFile, place: &Place) -> bool {
+        place.hosts().iter().any(|host| self.selects(file, host) && self.grants(file, host))
+    }
+
     /// Whether a column names the patient or the visit, or joins tables of patients' records.
     fn is_link(&self, file: &SchemaFile, column: &str) -> bool {
         let joins = |key: &str| {
@@ -116,7 +173,7 @@ impl Scope<'_> {
     }
 
     fn uncovered<'f>(&self, file: &'f SchemaFile) -> impl Iterator<Item = &'f str> {
-        file.column_names().filter(move |name| !self.covers_column(file, name))
+        file.entry_names().filter(move |name| !self.covers_column(file, name))
     }
 
     /// Whether the records of a file are covered; `None` if that differs between them.

@@ -8,6 +8,7 @@ use medveil_jobs::{Query, Records, SCHEMA_FILE};
 use medveil_ledger::state::job::JobFault;
 use medveil_ledger::{DatasetId, ReleaseId};
 use medveil_run::table_of_part;
+use medveil_schema::{Column, Schema};
 use medveil_table::{Hints, Job as Run};
 
 use super::folder::{read, write};
@@ -19,6 +20,7 @@ use crate::files::make_private;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::Ledger;
+use crate::placed::ItemRows;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::MAX_RECORD;
@@ -70,11 +72,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             && let Some(schema) = read(&source.join(SCHEMA_FILE))?
         {
             write(&folder.join(SCHEMA_FILE), &schema)?;
+        } else if let Some(dictionary) = described(&dataset.schema) {
+            write(&folder.join(SCHEMA_FILE), dictionary.to_toml().as_bytes())?;
         }
+        let (granted, schema) = (&part.grant.request.ask.classes, &dataset.schema);
+        let scope = Scope { granted, schema, patient: &settings.patient, selection: None };
         for (at, records) in dataset.files.iter().enumerate() {
             let runs =
                 patients.runs(at).filter(|(_, id)| id.is_some_and(|id| members.contains(id)));
-            let rows: Vec<u64> = runs.flat_map(|(rows, _)| rows).collect();
+            let mut rows: Vec<u64> = runs.flat_map(|(rows, _)| rows).collect();
+            let hidden = hidden_items(records, &dataset.schema[at], scope);
+            let hidden = hidden.map_err(|error| part.source_fault(error))?;
+            rows.retain(|row| hidden.binary_search(row).is_err());
             let is_part = table_of_part(TABLES, &records.name).is_some();
             // A table without consenting patients is empty, not missing.
             if records.layout.is_table()
@@ -122,6 +131,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     tracing::warn!(job = %part.id, column, "the column's class is not granted");
                     return Err(Stop::Leave(JobFault::NoColumn));
                 }
+                if files.iter().any(|file| has_hidden_part(file, column, scope)) {
+                    tracing::warn!(job = %part.id, column, "the column holds a withheld variable");
+                    return Err(Stop::Leave(JobFault::NoColumn));
+                }
                 // The reader confines the identifiers that it detects to joins, but it has seen
                 // fewer rows than the registration.
                 let finding = table.findings.iter().find(|finding| finding.name == *column);
@@ -139,6 +152,43 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(super) fn dataset_of(&self, part: &Part) -> DatasetId {
         part.job.hospitals[&self.ledger.organisation()]
     }
+}
+
+/// The registered dictionary, unless it is an older one, which queries have never read.
+fn described(files: &[SchemaFile]) -> Option<Schema> {
+    let tables = files.iter().filter_map(|file| file.confirmed.clone());
+    let mut tables = Vec::from_iter(tables.filter(|table| table.data_class.is_some()));
+    // The custodian withholds these variables itself.
+    tables.iter_mut().for_each(|table| table.columns.retain(|column| column.place.is_none()));
+    (!tables.is_empty()).then(|| Schema::new(tables))
+}
+
+/// The numbers of the rows whose item no query may read.
+fn hidden_items(
+    records: &crate::records::Records,
+    file: &SchemaFile,
+    scope: Scope<'_>,
+) -> Result<Vec<u64>, Reason> {
+    let items = ItemRows::new(file.latest_model(), |item| is_hidden(item, file, scope));
+    let (layout, mut rows) = (records.layout, Vec::new());
+    if !items.is_empty() {
+        records.each(|row, record| {
+            if layout.access().cells(layout, record).is_none_or(|cells| items.contains(&cells)) {
+                rows.push(row);
+            }
+        })?;
+    }
+    Ok(rows)
+}
+
+/// Whether the cells of a column have a field or part that no query may read.
+fn has_hidden_part(file: &SchemaFile, column: &str, scope: Scope<'_>) -> bool {
+    let mut parts = file.placed_in(column).filter(|(_, place)| place.item_column().is_none());
+    parts.any(|(variable, _)| is_hidden(variable, file, scope))
+}
+
+fn is_hidden(variable: &Column, file: &SchemaFile, scope: Scope<'_>) -> bool {
+    variable.remove || identifies(variable.kind) || !scope.grants(file, &variable.name)
 }
 
 fn identifies(kind: Option<Kind>) -> bool {

@@ -9,6 +9,11 @@ use medveil_identifiers::code::resident_id::Sex;
 use medveil_ledger::Digest;
 use medveil_linkage::identity::{birth_day, plain_name, resident_id};
 use medveil_run::Format;
+use medveil_schema::Table;
+use medveil_schema::clinical::ClinicalRole::{
+    IdentityNumber, NamePart, OtherPerson, PatientName, PatientSex, SourceNumber,
+};
+use medveil_schema::variables::{AgeReading, Shape};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -19,6 +24,7 @@ use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::source::Dataset;
+use crate::{completion, placed};
 
 /// Hashes of what the records under one number say. The first name and birth date count.
 #[derive(Default)]
@@ -82,10 +88,15 @@ pub(super) fn read<'a>(
             Format::Hl7 => Demographics::add_message,
             Format::Dicom | Format::Text => continue,
             Format::Csv | Format::Parquet => {
-                let columns = Columns::find(schema, declaration);
+                let table = entries(schema);
+                let columns = Columns::new(&table, schema.inferred_patient(), declaration);
                 if patients.runs(file).any(|(_, patient)| patient.is_some()) {
                     columns.note_in(&mut seen);
-                    columns.read(records, patient, &mut found)?;
+                    if table.placed().next().is_some() && !columns.is_empty() {
+                        columns.read_variables(records, &table, patient, &mut found)?;
+                    } else {
+                        columns.read(records, patient, &mut found)?;
+                    }
                 }
                 continue;
             }
@@ -97,6 +108,15 @@ pub(super) fn read<'a>(
         })?;
     }
     Roster::new(found, declaration).with_columns(seen, declaration)
+}
+
+/// A table's entries. One that is not described keeps any kind that a registered model gave it.
+fn entries(file: &SchemaFile) -> Table {
+    let mut table = completion::stated(file);
+    for column in &mut table.columns {
+        column.kind = column.kind.or_else(|| file.content_kind(&column.name));
+    }
+    table
 }
 
 impl Demographics {
@@ -279,48 +299,39 @@ struct NumberColumn<'a> {
 }
 
 impl<'a> Columns<'a> {
-    fn find(file: &'a SchemaFile, declaration: &'a Declaration) -> Self {
-        let with_kind = |column: &'a str| {
-            let modelled =
-                file.latest_model().and_then(|model| model.columns[model.position(column)?].kind);
-            (column, modelled.or_else(|| file.content_kind(column)))
-        };
-        Self::new(file.column_names().map(with_kind), file.inferred_patient(), declaration)
-    }
-
-    /// Chooses among a table's columns, each with its kind.
     pub(super) fn new(
-        columns: impl Iterator<Item = (&'a str, Option<Kind>)>,
+        table: &'a Table,
         patient: Option<&str>,
         declaration: &'a Declaration,
     ) -> Self {
         let (mut found, mut record_numbers) = (Self::default(), Vec::new());
         let mut other_names = Vec::new();
-        for (column, kind) in columns {
-            if let Some(number) = NumberColumn::new(column, declaration) {
+        for (entry, roles) in table.columns.iter().zip(completion::roles_in_index(table)) {
+            let (column, kind) = (entry.name.as_str(), entry.kind);
+            let has = |role| roles.contains(&role);
+            if let Some(number) = NumberColumn::new(column, has(SourceNumber), declaration) {
                 found.candidates.extend((number.trust != Trust::Declared).then_some(column));
                 found.numbers.push(number);
             } else if kind == Some(Kind::MedicalRecordNumber) && patient != Some(column) {
                 found.candidates.push(column);
             }
-            let header = column.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-            let bare = PATIENT.split(' ').find_map(|prefix| header.strip_prefix(prefix));
-            let is_name = NAMES.split(' ').any(|name| name == bare.unwrap_or(&header));
             match kind {
-                _ if is_about_others(&header) => {}
+                _ if has(OtherPerson) || table.date_with_part(entry).is_some() => {}
                 Some(Kind::CnResidentId | Kind::SocialSecurityNumber | Kind::Passport) => {
                     found.identities.push(column);
                 }
                 Some(Kind::MedicalRecordNumber) if patient != Some(column) => {
                     record_numbers.push(column);
                 }
-                Some(Kind::PersonName) if is_name => found.name.push(column),
+                Some(Kind::PersonName) if has(PatientName) || has(NamePart) => {
+                    found.name.push(column)
+                }
                 Some(Kind::PersonName) => other_names.push(column),
                 Some(Kind::BirthDate) => found.birth = found.birth.or(Some(column)),
-                _ if kind == Some(Kind::Sex) || header == "genderconceptid" => {
+                _ if kind == Some(Kind::Sex) || has(PatientSex) => {
                     found.sex = found.sex.or(Some(column));
                 }
-                _ if IDENTITIES.split(' ').any(|name| header.ends_with(name)) => {
+                _ if has(IdentityNumber) => {
                     found.identities.push(column);
                 }
                 _ => {}
@@ -355,6 +366,26 @@ impl<'a> Columns<'a> {
         known.add_birth(self.birth.map(&cell).unwrap_or_default());
         known.add_sex(self.sex.map(&cell).unwrap_or_default());
         self.numbers.iter().for_each(|column| known.add_number(column, cell(column.name)));
+    }
+
+    /// Like [`Columns::read`], where some of these are no columns of the file.
+    fn read_variables<'p>(
+        &self,
+        records: &Records,
+        table: &Table,
+        patient: impl Fn(u64) -> Option<&'p str>,
+        found: &mut ByNumber<'p>,
+    ) -> Result<(), Reason> {
+        let (layout, shape) = (records.layout, Shape::new(table, "", AgeReading::AsWritten));
+        records.each(|record, bytes| {
+            let Some((number, shape)) = patient(record).zip(shape.as_ref()) else { return };
+            let cells = layout.access().cells(layout, bytes).unwrap_or_default();
+            let values = shape.read_row(&placed::texts(&cells));
+            let value = |name: &str| {
+                table.position(name).and_then(|at| values.get(at)).map_or("", String::as_str)
+            };
+            self.add_row(value, found.entry(number).or_default());
+        })
     }
 
     fn read<'p>(
@@ -403,22 +434,15 @@ impl<'a> Columns<'a> {
 }
 
 impl<'a> NumberColumn<'a> {
-    fn new(name: &'a str, declaration: &'a Declaration) -> Option<Self> {
+    fn new(name: &'a str, is_source_number: bool, declaration: &'a Declaration) -> Option<Self> {
         let declared = declaration.columns.iter().find(|(column, _)| same_header(column, name));
         let (declared_name, issuer, trust) = match declared {
             Some((column, issuer)) => (column.as_str(), *issuer, Trust::Declared),
-            None if name.eq_ignore_ascii_case(SOURCE_VALUE) => {
-                (SOURCE_VALUE, Issuer::default(), Trust::Standard)
-            }
+            None if is_source_number => (SOURCE_VALUE, Issuer::default(), Trust::Standard),
             None => return None,
         };
         Some(Self { name, declared_name, issuer, trust })
     }
-}
-
-/// Whether a name in lower case speaks of relatives or staff.
-pub(super) fn is_about_others(name: &str) -> bool {
-    OTHER_PEOPLE.split(' ').any(|word| name.contains(word))
 }
 
 /// A number without separators; `None` if it is masked, rounded by a spreadsheet, or a filler.
@@ -447,16 +471,8 @@ fn text(value: &Value) -> &str {
 
 /// Bounds the work on a record number that stands for many people, such as that of walk-ins.
 const MAX_IDENTITIES: usize = 16;
-/// In OMOP, the person's number in the system from which the data came.
+/// The index stores any column of source numbers under OMOP's name for it.
 const SOURCE_VALUE: &str = "person_source_value";
-const PATIENT: &str = "patient person pat pt 患者 病人 hz br";
-const NAMES: &str = "name fullname first firstname given givenname forename last lastname family \
-    familyname surname xm 姓名";
-const IDENTITIES: &str = "identitynumber identificationno identificationnumber idcard idcardno \
-    nationalid nhsnumber residentid sfzh 身份证号 身份证号码 证件号 证件号码";
-const OTHER_PEOPLE: &str = "contact kin guardian guarantor subscriber spouse mother father parent \
-    baby donor doctor physician nurse provider staff lxr 联系 家属 监护 代办 配偶 \
-    母 父 婴 医生 医师 护士";
 
 #[cfg(test)]
 mod tests {

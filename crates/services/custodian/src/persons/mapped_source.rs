@@ -10,13 +10,14 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_hl7::Reading;
 use medveil_omop::{Mapped, Mapping};
 use medveil_run::{DatasetError, Discovery, Format, Source};
-use medveil_schema::table_name;
+use medveil_schema::{Column, Schema, Table, table_name};
 use medveil_table::{Filter, Job};
 
-use super::demographics::{ByNumber, Columns, fhir_patients, is_about_others};
+use super::demographics::{ByNumber, Columns, fhir_patients};
 use super::issuer::Declaration;
 use super::roster::{Roster, SeenColumns};
 use crate::common_model::{PERSONS, patient_numbers};
+use crate::completion;
 use crate::reason::Reason;
 use crate::versions::unreadable;
 
@@ -53,7 +54,7 @@ impl MappedSource<'_> {
         // The first name and birth date count, so those that the steward has mapped come first.
         for persons in list(&self.tables.join(PERSONS))? {
             let unseen = (&Declaration::default(), &mut SeenColumns::default());
-            read_table((&persons, medveil_omop::PERSON_ID), patients, unseen, job)
+            read_table((&persons, None, medveil_omop::PERSON_ID), patients, unseen, job)
                 .map_err(unreadable)?;
         }
         for (patient, number) in &self.mapped.other_numbers.pairs {
@@ -64,13 +65,14 @@ impl MappedSource<'_> {
         let mut files = list(self.input)?;
         files.sort_by_key(|file| !self.mapping.reads_persons_from(table_name(&file.name)));
         for file in &files {
+            let dictionary = described(&self.mapped.dictionary, file);
             let fault = |error| Reason::Source { fault: format!("{}: {error}", file.name) };
             if matches!(file.format, Format::FhirJson | Format::FhirNdjson) {
                 read_resources(file, patients).map_err(fault)?;
             } else if file.format == Format::Hl7 {
                 read_messages(file, patients).map_err(fault)?;
-            } else if let Some(column) = self.patient_column(file, job) {
-                read_table((file, &column), patients, (declaration, seen), job)
+            } else if let Some(column) = self.patient_column(file, dictionary, job) {
+                read_table((file, dictionary, &column), patients, (declaration, seen), job)
                     .map_err(unreadable)?;
             }
         }
@@ -78,14 +80,27 @@ impl MappedSource<'_> {
     }
 
     /// `None` if a file is no table about the patients themselves.
-    fn patient_column(&self, file: &Source, job: &Job<'_>) -> Option<String> {
+    fn patient_column(
+        &self,
+        file: &Source,
+        dictionary: Option<&Table>,
+        job: &Job<'_>,
+    ) -> Option<String> {
         let table = table_name(&file.name).to_lowercase();
-        if is_about_others(&table) && !self.mapping.reads_persons_from(&table) {
+        if completion::lists_others(&file.name, dictionary)
+            && !self.mapping.reads_persons_from(&table)
+        {
             return None;
         }
         let mut headers = file.headers(job).ok()?;
         self.mapping.patient_column(&table, &headers).map(|at| headers.swap_remove(at))
     }
+}
+
+/// A file's entry, unless it is from before dictionaries said whom each column is about.
+fn described<'a>(dictionary: &'a Schema, file: &Source) -> Option<&'a Table> {
+    let table = completion::find(dictionary, &file.name)?;
+    table.link().is_some_and(Column::is_described).then_some(table)
 }
 
 fn list(path: &Path) -> Result<Vec<Source>, Reason> {
@@ -94,15 +109,15 @@ fn list(path: &Path) -> Result<Vec<Source>, Reason> {
 }
 
 fn read_table(
-    (file, patient): (&Source, &str),
+    (file, dictionary, patient): (&Source, Option<&Table>, &str),
     patients: &mut ByNumber<'_>,
     (declaration, seen): (&Declaration, &mut SeenColumns),
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let no_cells = |_: &str, _: &[ColumnFinding]| (Vec::new(), Filter::default());
     let findings = file.select(&no_cells, job)?.0.findings;
-    let kinds = findings.iter().map(|finding| (finding.name.as_str(), finding.kind));
-    let columns = Columns::new(kinds, Some(patient), declaration);
+    let table = completion::detected(&file.name, &findings, dictionary);
+    let columns = Columns::new(&table, Some(patient), declaration);
     columns.note_in(seen);
     if columns.is_empty() {
         return Ok(());

@@ -9,13 +9,11 @@
 //! | module | subject |
 //! |---|---|
 //! | `tally` | the patients behind each figure |
-//! | `roles` | the columns whose values are worth listing |
 //! | `figures` | their protected numbers |
 //! | `ranges` | the fixed grids on which numbers are counted |
 
 mod figures;
 mod ranges;
-mod roles;
 mod tally;
 
 use std::collections::BTreeSet;

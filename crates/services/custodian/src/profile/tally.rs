@@ -8,15 +8,15 @@ use medveil_identifiers::code::icd10::Category;
 use medveil_ledger::Digest;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_protocol::Variable;
-use medveil_protocol::care::CareSection;
 use medveil_schema::ValueType;
+use medveil_schema::clinical::ClinicalRole;
 use medveil_schema::dates::day_of;
 
 use super::ranges::Grid;
-use super::roles::{self, Roles};
 use crate::care::column::Column;
 use crate::care::restricted::is_restricted;
 use crate::layout::SchemaFile;
+use crate::placed::ItemRows;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
@@ -72,13 +72,16 @@ pub(super) struct PerPatient<T>(Vec<(u32, T)>);
 /// The columns of one file.
 struct Header {
     columns: Vec<Column>,
-    roles: Roles,
+    /// The positions of the code, the name and the unit of a row's test.
+    test: [Option<usize>; 3],
     /// For each profiled column, its position, its variable and its summary.
     profiled: Vec<(usize, usize, Summary)>,
     /// The positions of the columns that say what a row is about.
     subjects: Vec<usize>,
     /// The codes of "tests" whose results identify a patient, such as a postcode.
     identifying: BTreeSet<String>,
+    /// The rows of the items whose values are not counted.
+    hidden_rows: ItemRows,
 }
 
 impl<'a> Tally<'a> {
@@ -176,7 +179,8 @@ impl<'a> Tally<'a> {
             );
             let cell = |position: usize| row.get(position).copied().flatten();
             // The drug or the code beside a restricted diagnosis would give it away.
-            let is_withheld = header.subjects.iter().filter_map(|at| cell(*at)).any(is_restricted);
+            let is_withheld = header.subjects.iter().filter_map(|at| cell(*at)).any(is_restricted)
+                || header.hidden_rows.contains(&cells);
             self.tables[table].add(patient, ());
             for &(position, variable, summary) in &header.profiled {
                 let (Some(text), Some(column)) = (cell(position), &mut self.columns[variable])
@@ -218,29 +222,34 @@ impl Header {
         let is_content = |column: &Column| {
             let is_text = column.kind == Some(Kind::FreeText)
                 || matches!(column.value_type, ValueType::Narrative | ValueType::Text);
-            let is_hidden = model(column).is_some_and(|own| own.remove || own.key.is_some());
+            let is_hidden = model(column).is_some_and(|own| own.remove || own.key.is_some())
+                || file.placed_in(&column.name).any(|(_, place)| place.item_column().is_none());
             !is_text && !is_hidden && column.classes.is_some() && !is_guarded(column)
         };
-        let section = roles::section(file, &columns);
-        let visible = columns.iter().enumerate();
-        let visible = visible.filter(|(_, column)| column.is_clinical && is_content(column));
-        let roles = Roles::assign(section, visible.collect(), &file.path);
+        let find = |role| columns.iter().position(|it| is_content(it) && has_role(it, role));
+        let test = [ClinicalRole::ItemCode, ClinicalRole::ItemName, ClinicalRole::Unit].map(find);
+        let has_tests = find(ClinicalRole::Value).is_some();
         let mut profiled = Vec::new();
         for (at, column) in columns.iter().enumerate().filter(|(_, column)| !is_guarded(column)) {
             let has_other_unit = model(column).is_some_and(|own| own.unit.is_some());
             let summary = match is_content(column) && !has_other_unit {
-                true => summary(at, column, section, &roles),
+                true => summary(column, has_tests),
                 false => Summary::Completeness,
             };
             profiled.extend(variable(&column.name).map(|variable| (at, variable, summary)));
         }
         let kinds = [Kind::Diagnosis, Kind::DiagnosisCode, Kind::Drug].map(Some);
         let subjects = (0..columns.len()).filter(|at| {
-            kinds.contains(&columns[*at].kind) || [roles.title, roles.code].contains(&Some(*at))
+            let roles = [ClinicalRole::ItemCode, ClinicalRole::ItemName, ClinicalRole::Term];
+            kinds.contains(&columns[*at].kind)
+                || roles.iter().any(|role| columns[*at].entry.in_catalogue.contains(role))
         });
         let items = columns.iter().filter_map(model).flat_map(|own| own.items.keys());
         let (subjects, identifying) = (subjects.collect(), items.cloned().collect());
-        Self { columns, roles, profiled, subjects, identifying }
+        let hidden_rows = ItemRows::new(file.latest_model(), |item| {
+            item.is_set_apart() || !is_content(&column(item.name.clone()))
+        });
+        Self { columns, test, profiled, subjects, identifying, hidden_rows }
     }
 
     /// The term under which a cell counts.
@@ -268,8 +277,7 @@ impl Header {
                 (1920..2099).contains(&year).then(|| plain(&year.to_string()))
             }
             Summary::Tests => {
-                let Roles { code, title, unit, .. } = self.roles;
-                let [code, title, unit] = [code, title, unit].map(|at| at.and_then(&cell));
+                let [code, title, unit] = self.test.map(|at| at.and_then(&cell));
                 if [code, title].into_iter().flatten().any(|id| self.identifying.contains(id)) {
                     return None;
                 }
@@ -283,28 +291,29 @@ impl Header {
 
 /// Values are listed only for kinds and roles that are known to be clinical. An unrecognised column
 /// may hold the names of doctors or villages.
-fn summary(position: usize, column: &Column, section: CareSection, roles: &Roles) -> Summary {
-    use CareSection::{Diagnoses, Medications, Procedures, Results};
+fn summary(column: &Column, has_tests: bool) -> Summary {
+    use ClinicalRole::{Code, Date, Diagnosis, Dose, ItemCode, ItemName, Value};
 
-    let has_role = |role: Option<usize>| role == Some(position);
-    let has_tests = section == Results && roles.value.is_some();
-    let names_row = matches!(section, Diagnoses | Medications | Procedures | Results)
-        && (has_role(roles.title) || has_role(roles.code));
+    let has = |role| has_role(column, role);
     match column.kind {
-        _ if has_role(roles.date) => Summary::Years,
-        _ if has_tests && has_role(roles.value) => Summary::Tests,
+        _ if has(Date) => Summary::Years,
+        _ if has(Value) => Summary::Tests,
         Some(Kind::Sex | Kind::Department) => Summary::Terms,
         Some(Kind::Age) => Summary::Ages,
         // Tests are listed with their results. Other numbers there, and doses, mix units.
-        _ if has_tests || has_role(roles.value) => Summary::Completeness,
+        _ if has_tests || has(Dose) => Summary::Completeness,
         Some(Kind::DiagnosisCode) => Summary::DiagnosisCodes,
-        _ if section == Diagnoses && has_role(roles.code) => Summary::DiagnosisCodes,
+        _ if has(Diagnosis) && has(ItemCode) => Summary::DiagnosisCodes,
         Some(Kind::Diagnosis | Kind::Procedure | Kind::Drug) => Summary::Terms,
-        _ if names_row => Summary::Terms,
-        _ if column.has("concept id code") => Summary::Completeness,
+        _ if has(ItemName) || has(ItemCode) => Summary::Terms,
+        _ if has(Code) => Summary::Completeness,
         Some(Kind::LaboratoryValue | Kind::Amount | Kind::Measure) => Summary::Numbers,
         _ => Summary::Completeness,
     }
+}
+
+fn has_role(column: &Column, role: ClinicalRole) -> bool {
+    column.is_clinical && column.entry.in_catalogue.contains(&role)
 }
 
 /// Whether even the number of patients with a value must stay in the hospital.

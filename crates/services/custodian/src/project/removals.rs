@@ -159,7 +159,7 @@ impl Removals {
     ) -> impl Iterator<Item = (&'a Delivered, bool)> {
         let is_namesake = |earlier: &Delivered| same_header(&earlier.name, &column.name);
         let is_gone =
-            |earlier: &Delivered| file.column_names().all(|it| !same_header(it, &earlier.name));
+            |earlier: &Delivered| file.entry_names().all(|it| !same_header(it, &earlier.name));
         // A new file may continue any table with a column of this name.
         let is_new_file = !self.0.contains_key(&file.path);
         let tables = self.0.iter().filter(move |(path, _)| is_new_file || **path == file.path);

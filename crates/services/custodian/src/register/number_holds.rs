@@ -10,7 +10,7 @@ use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
 use crate::ledger::Ledger;
-use crate::persons::Comparison;
+use crate::persons::{Comparison, Issuer};
 use crate::vault::Vault;
 
 /// Refusals by the label of a dataset in which they cannot be looked up, and by their id if that
@@ -25,6 +25,13 @@ pub(crate) fn shared_numbers_hold(labels: &[String; 2]) -> Hold {
 /// The hold on a dataset in which refusals cannot be looked up, or only those of one `refuser`.
 pub(crate) fn unsearchable_hold(label: &str, refuser: Option<&str>) -> Hold {
     hold(HoldCause::UnsearchableDataset, refuser, &[label.to_owned()])
+}
+
+/// Whether that hold also stops the releases that rest on consents, one of which the refuser may
+/// have given under another number. Only a dataset that names all its patients, under the
+/// hospital's numbers, goes on: there it is the refusal that does not say whose it is.
+pub(crate) fn stops_consents(issuer: Issuer, lies_with_refuser: bool) -> bool {
+    !lies_with_refuser || !issuer.is_hospital()
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -78,9 +85,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let hold = unsearchable_hold(&label, refuser.as_deref());
             if !dismissed.contains(&hold.id) {
-                // Under a declared issuer it is certain that a withdrawal would miss a consent.
-                let dataset =
-                    DatasetReach { id: *id, is_opt_in_too: !self.store.issuer(*id)?.is_hospital() };
+                let is_opt_in_too = stops_consents(self.store.issuer(*id)?, refuser.is_some());
+                let dataset = DatasetReach { id: *id, is_opt_in_too };
                 raised.push((hold, Reach::new(BTreeSet::new(), refusals).within(dataset)));
             }
         }

@@ -8,7 +8,8 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan};
-use medveil_schema::has_word;
+use medveil_deid_core::rules::Rules;
+use medveil_schema::{Column, ColumnRoles, KnownAs, Role};
 
 use super::definition::{Part, Selection, is_named};
 use super::expressions::{self, Attribute, Reads};
@@ -16,10 +17,6 @@ use super::refusal::{COMBINED, HIDDEN, MISMATCH, Stop, refused};
 use crate::classes::scope::Scope;
 use crate::layout::{Layout, SchemaFile};
 use crate::plans::looks_at_table;
-
-/// Headers of the columns from which the length of a stay follows.
-const STAY: &str = "disch dsch dschrg stop end los stay staydays losdays lengthofstay hospitaldays \
-    daysinhospital timeinhospital b15 b20 出院 住院天数";
 
 /// Refuses a selection that does not fit the dataset, or reads more than it would release.
 pub(crate) fn check(selection: &Selection, plan: &Plan, scope: Scope<'_>) -> Result<(), Stop> {
@@ -72,6 +69,31 @@ pub(super) fn header<'a>(file: &'a SchemaFile, name: &str) -> Result<&'a str, St
 
 fn kind(plan: &Plan, file: &SchemaFile, column: &str) -> Option<Kind> {
     file.kinds(plan).get(column).copied().flatten()
+}
+
+/// Whether a recipient may know a shifted date or a measure, so that it may be recoded.
+fn is_known_content(plan: &Plan, file: &SchemaFile, column: &str, knows: Knows) -> bool {
+    let knows_visit = knows != Knows::Demographics;
+    let model = file.model(plan).filter(|_| Rules::of_plan(plan).describes_variables);
+    let place = model.and_then(|model| Some((model, model.position(column)?)));
+    let Some((model, at)) = place.filter(|(model, at)| model.columns[*at].is_confirmed()) else {
+        return knows_visit && file.completed().entry(column).is_some_and(|it| it.seems_stay);
+    };
+    let roles = &ColumnRoles::for_table(model, true)[at];
+    match roles.known_as {
+        _ if model.columns[at].is_date() => knows_visit && roles.ends_stay(true),
+        KnownAs::Demographic => true,
+        KnownAs::Visit => knows_visit,
+        _ => knows_visit && roles.has(Role::StayLength),
+    }
+}
+
+fn may_be_recoded(variable: &Column) -> bool {
+    let known_as = variable.known_as.or(KnownAs::implied_by(variable.kind));
+    !variable.remove
+        && !variable.follows_host()
+        && variable.kind.map(Kind::class) != Some(Class::DirectIdentifier)
+        && (variable.is_demographic() || known_as.is_some_and(|it| it != KnownAs::Chart))
 }
 
 struct Guard<'a> {
@@ -151,6 +173,11 @@ impl Guard<'_> {
         let Some(privacy) = self.plan.privacy.as_ref().filter(|_| looks_at_table(self.plan)) else {
             return Ok(Attribute::Plain);
         };
+        // A criterion would see a variable within the column before it is recoded.
+        let mut within = file.model(self.plan).into_iter().flat_map(|it| it.placed_in(column));
+        if within.any(|(variable, _)| may_be_recoded(variable)) {
+            return Err(refused(HIDDEN, name));
+        }
         let knows = privacy.knows.unwrap_or(Knows::Demographics);
         let is_listed = |name: &str| privacy.quasi_identifiers.iter().any(|n| same_header(n, name));
         let is_diagnosis = |kind| matches!(kind, Some(Kind::Diagnosis | Kind::DiagnosisCode));
@@ -160,7 +187,7 @@ impl Guard<'_> {
                 .any(|(name, kind)| is_diagnosis(*kind) && is_listed(name));
         let is_known = match (kind, change) {
             (Some(Kind::EventDate), Some(Change::Shifted)) | (None | Some(Kind::Measure), _) => {
-                knows != Knows::Demographics && has_word(column, STAY)
+                is_known_content(self.plan, file, column, knows)
             }
             (Some(kind), _) => knows.of(kind),
         };

@@ -19,7 +19,7 @@ use crate::world::*;
 const CUSTODIAN: u8 = 77;
 
 /// The name of a further file that is the source dictionary, and no table.
-const DICTIONARY: &str = "dictionary.toml";
+pub const DICTIONARY: &str = "dictionary.toml";
 
 /// The ledger of a node, which signs with a custodian's account.
 #[derive(Clone)]
@@ -99,12 +99,16 @@ fn hospital_with(more: &[(&'static str, String)]) -> Hospital {
             ),
         ),
     ];
+    hospital_of(&[&tables, more].concat())
+}
+
+fn hospital_of(files: &[(&str, String)]) -> Hospital {
     let world = World::new(3);
     let data = world.home.path().join("data");
     std::fs::remove_file(data.join("visits.csv")).unwrap();
     let dictionary = world.settings().plans.join(format!("schemas/{LABEL}.toml"));
     std::fs::create_dir_all(dictionary.parent().unwrap()).unwrap();
-    for (name, text) in tables.iter().chain(more) {
+    for (name, text) in files {
         let path = if *name == DICTIONARY { &dictionary } else { &data.join(name) };
         std::fs::write(path, text).unwrap();
     }
@@ -171,7 +175,7 @@ fn text(view: &CareView) -> String {
 }
 
 /// The header and the rows of a table, each with `|` between its cells.
-fn table(view: &CareView, name: &str) -> Vec<String> {
+pub fn table(view: &CareView, name: &str) -> Vec<String> {
     let number = view.tables.iter().position(|table| table.name == name);
     let number = number.unwrap_or_else(|| panic!("no {name} in {}", json!(view)));
     let rows = view
@@ -182,7 +186,15 @@ fn table(view: &CareView, name: &str) -> Vec<String> {
 
 /// What the doctor sees of patient 1, in a hospital with these further files.
 fn view_with(more: &[(&'static str, String)]) -> CareView {
-    let hospital = hospital_with(more);
+    first_view(&hospital_with(more))
+}
+
+/// The same in a hospital that has only these files.
+pub fn view_of(files: &[(&str, String)]) -> CareView {
+    first_view(&hospital_of(files))
+}
+
+fn first_view(hospital: &Hospital) -> CareView {
     hospital.form(1, "consent", Purpose::Referral);
     hospital.open(hospital.refer(1, Purpose::Referral).unwrap()).unwrap()
 }

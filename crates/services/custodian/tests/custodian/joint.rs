@@ -501,6 +501,26 @@ fn a_question_cannot_read_a_column_whose_class_is_not_granted() {
 }
 
 #[test]
+fn a_question_cannot_read_a_variable_that_is_removed_or_not_granted() {
+    let (mut study, export) = (Study::new(3, RULES), crate::variables::long(""));
+    for number in 1..=3 {
+        let (folder, (name, text)) = (study.folder(number), &export.files[0]);
+        std::fs::create_dir_all(folder.join("plans/schemas")).unwrap();
+        std::fs::write(folder.join("data").join(name), text).unwrap();
+        let dictionary = folder.join(format!("plans/schemas/{LABEL}.toml"));
+        std::fs::write(dictionary, export.dictionary.to_toml()).unwrap();
+    }
+    study.turn();
+    let by = |column| BY_SEX.replace("visits", "facts").replace("sex", column);
+    study.submit(&by("item"));
+    let cells = study.answer()["cells"].to_string();
+    assert_eq!(["T1", "T7", "T8"].map(|code| cells.contains(code)), [true, false, false]);
+    study.submit(&by("extra"));
+    study.until(|job| job.end.is_some());
+    assert_eq!(study.job().dropped.values().next(), Some(&JobFault::NoColumn));
+}
+
+#[test]
 fn a_held_answer_outlasts_restarts_and_timeouts_and_is_delivered_as_reviewed() {
     let mut study = Study::held();
     let held = |study: &Study, number| {

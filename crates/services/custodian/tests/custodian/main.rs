@@ -20,6 +20,7 @@ mod common_model;
 mod consent_profiles;
 mod crashes;
 mod databases;
+mod dictionaries;
 mod disclosure;
 mod exports;
 mod fhir_server;
@@ -56,6 +57,7 @@ mod sources;
 mod strength;
 mod temporary_refusals;
 mod traces;
+mod variables;
 mod world;
 
 #[path = "../../../../chain/ledger/tests/ledger/common.rs"]

@@ -12,7 +12,7 @@ use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::{RequestId, Slug};
 
 use crate::challenge::audited;
-use crate::latest_refusal::{causes, record, release, row};
+use crate::latest_refusal::{access_after_turns, causes, record, release, row};
 use crate::persons::{PEOPLE, person_row};
 use crate::restores::deny;
 use crate::world::*;
@@ -156,6 +156,32 @@ fn a_dataset_without_names_releases_nothing_under_opt_out_until_its_numbers_are_
     assert_eq!(survey(&world).unsearchable, 1);
     world.keeper().store().confirm_duplicate("S003", &patient(3)).unwrap();
     assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
+}
+
+#[test]
+fn a_withdrawal_under_the_hospitals_number_holds_a_nameless_dataset_with_other_numbers() {
+    let number = |number: u8| format!("S{number:03}");
+    let world = hospital("patient_id", number);
+    admit(&world, patient);
+    consent(&world, (1..=20).map(number));
+    record(&world, &row(&patient(3), "withdrawal", 0));
+    let request = release(&world, ConsentMode::Required);
+    assert_eq!(causes(&world, request), [HoldCause::UnsearchableDataset]);
+    assert!(world.posted(request).is_none() && survey(&world).stops_consents);
+    world.keeper().store().confirm_duplicate("S003", &patient(3)).unwrap();
+    assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
+}
+
+#[test]
+fn such_a_withdrawal_suspends_what_the_nameless_dataset_has_released() {
+    let number = |number: u8| format!("S{number:03}");
+    let world = hospital("patient_id", number);
+    admit(&world, patient);
+    consent(&world, (1..=20).map(number));
+    let request = release(&world, ConsentMode::Required);
+    assert_eq!(access_after_turns(&world, request, 1), Ok(()));
+    record(&world, &row(&patient(3), "withdrawal", 0));
+    assert!(access_after_turns(&world, request, 1).is_err());
 }
 
 #[test]

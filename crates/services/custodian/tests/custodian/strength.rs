@@ -189,3 +189,14 @@ fn a_plan_of_fixed_strength_is_run_as_it_is_written() {
     let figures = world.posted(request).unwrap().value.figures;
     assert_eq!((receipt.plan_sha256, figures.risk_ppm), (world.plan.digest(), 166_667));
 }
+
+#[test]
+fn a_contract_on_an_earlier_built_in_plan_passes_its_audit_with_a_raised_k() {
+    for name in ["gbt-37964-enclave@5", "research-cohort@5"] {
+        let world = hospital(medveil_deid_core::plan::builtin::text(name).unwrap());
+        let request = request(&world, "research", |_| {});
+        let turn = world.keeper().turn().unwrap();
+        assert!(world.posted(request).is_some(), "{name}: {turn:?}");
+        assert_eq!(audited(&world, request, 20).findings, [], "{name}");
+    }
+}

@@ -11,6 +11,7 @@ mod detect;
 mod end_to_end;
 mod error_codes;
 mod fhir_bundles;
+mod guessing;
 mod ledger_signatures;
 mod messages;
 mod microsoft;

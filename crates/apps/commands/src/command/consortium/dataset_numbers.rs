@@ -244,16 +244,16 @@ fn describe_unsearchable(survey: &Survey, console: &Console) -> String {
             format!("只有部分患者缺少可比对的信息，请核对其源数据：{patients}。"),
         );
     }
-    text + match (survey.is_held, survey.issuer.is_hospital()) {
+    text + match (survey.is_held, survey.stops_consents) {
         (false, _) => console.text(
             " You have dismissed that hold, so record each refusal under its numbers too.",
             "您已解除该暂停，每条拒绝或撤回须同时按此数据集的编号登记。",
         ),
-        (true, false) => console.text(
+        (true, true) => console.text(
             " Its releases wait until you settle that: see `medveil consent holds`.",
             "处理之前，其发布暂停：请运行 `medveil consent holds`。",
         ),
-        (true, true) => console.text(
+        (true, false) => console.text(
             " It releases nothing under opt-out until you settle that: see `medveil consent \
              holds`. Under other contracts, a patient's withdrawal counts here only if it names \
              the number in this dataset.",

@@ -8,12 +8,16 @@ use medveil_omop::Mapping;
 use medveil_run::temporary::PrivateFolder;
 use medveil_table::Job;
 
+use crate::command::plan_file::load_schema;
 use crate::console::Console;
 use crate::failure::Failure;
 
 /// The columns of tables. Those that are not named are recognised.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Columns {
+    /// The source dictionary, which says what the columns hold
+    #[arg(long, value_name = "FILE", conflicts_with = "mapping")]
+    pub schema: Option<PathBuf>,
     /// The column with the hospital's patient ids [default: recognised]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
@@ -48,6 +52,7 @@ impl Columns {
     ) -> Result<Found, Failure> {
         let mut named = credential_records::Columns::default();
         Columns {
+            schema: _,
             subject: named.subject,
             code: named.code,
             test: named.test,
@@ -56,7 +61,8 @@ impl Columns {
             measure: named.measure,
             date: named.date,
         } = self.clone();
-        let found = Found::read(inputs, &named, wanted, job);
+        let dictionary = load_schema(self.schema.as_deref())?;
+        let found = Found::read_described(inputs, &dictionary, &named, wanted, job);
         found.inspect(|found| console.report(&found.report)).map_err(|error| match error {
             ReadError::Dataset(error) => error.into(),
             ReadError::MissingColumn(ref name) => {

@@ -1,15 +1,15 @@
-//! Guesses from kinds, classes and headers which columns have a table's dates, names and results.
+//! Drafts from kinds, classes and headers which columns have a table's dates, names and results.
 //!
-//! A wrong guess only changes which figures a profile has. Nothing about a patient may rest on it.
+//! Until a person has confirmed them, these roles only decide which figures a profile has.
 
-use medveil_deid_core::kind::Kind;
-use medveil_ledger::vocabulary::DataClass;
-use medveil_protocol::care::CareSection;
-use medveil_schema::{has_word, table_name};
+use medveil_identifiers::kind::Kind;
 
-use crate::care::column::{Column, NAME};
-use crate::classes::columns::{VISIT, topics};
-use crate::layout::SchemaFile;
+use super::by_column;
+use super::classes::VISIT;
+use super::referrals::{NAME, names_term};
+use crate::clinical::{ClinicalRole, ClinicalRoles, VariableClass, is_personal};
+use crate::header::has_word;
+use crate::model::{self, Table, ValueType, table_name};
 
 const ALLERGY: &str = "allerg intoleran 过敏";
 /// Headers of drugs that the patient must not get.
@@ -25,7 +25,75 @@ const VALUE: &str = "value result 结果 数值";
 const ASIDE: &str = "reason indication type status category method specimen 原因 类型 状态 方法";
 const LATER_DATE: &str = "end stop discharge expir updat creat onset death 出院 结束 停 死亡 发病";
 
+pub(super) fn roles(table: &Table) -> Vec<ClinicalRoles> {
+    use ClinicalRole::{Code, Date, Diagnosis, Dose, ItemCode, ItemName, Term, Unit, Value};
+    use Section::{Diagnoses, Medications, Procedures, Results};
+
+    let columns = Vec::from_iter(table.columns.iter().map(|entry| Column::new(table, entry)));
+    let section = section(table, &columns);
+    let visible = columns.iter().enumerate().filter(|(_, it)| it.is_clinical && it.is_content);
+    let found = Roles::assign(section, visible.collect(), &table.file);
+    let lists_items = matches!(section, Diagnoses | Medications | Procedures | Results);
+    let positions = [
+        (Date, found.date),
+        (if lists_items { ItemName } else { Term }, found.title),
+        (if lists_items { ItemCode } else { Term }, found.code),
+        (Diagnosis, found.code.filter(|_| section == Diagnoses)),
+        (if section == Results { Value } else { Dose }, found.value),
+        (Unit, found.unit),
+    ];
+
+    // Numbers that are codes have no range.
+    let mut all = by_column(table, positions);
+    for (column, roles) in columns.iter().zip(&mut all) {
+        let is_measure =
+            matches!(column.kind, Some(Kind::LaboratoryValue | Kind::Amount | Kind::Measure));
+        roles.extend((is_measure && column.has("concept id code")).then_some(Code));
+    }
+    all
+}
+
+/// What the rows of a table are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Section {
+    Allergies,
+    Diagnoses,
+    Medications,
+    Procedures,
+    Reports,
+    Results,
+    Visits,
+    Other,
+}
+
+struct Column {
+    name: String,
+    kind: Option<Kind>,
+    /// Whether it is about the patient's health, and no key or personal detail.
+    is_clinical: bool,
+    /// Whether a profile may count its values.
+    is_content: bool,
+}
+
 impl Column {
+    fn new(table: &Table, entry: &model::Column) -> Column {
+        let classes = Vec::from_iter(table.data_class.iter().chain(&entry.data_class).flatten());
+        let is_open = !classes.is_empty() && !classes.iter().any(|class| class.is_guarded());
+        let is_text = entry.kind == Some(Kind::FreeText)
+            || matches!(entry.value_type, ValueType::Narrative | ValueType::Text);
+        Column {
+            name: entry.name.clone(),
+            kind: entry.kind,
+            is_clinical: !entry.kind.is_some_and(is_personal)
+                && table.patient.as_ref() != Some(&entry.name),
+            is_content: is_open && !is_text && !entry.remove && entry.key.is_none(),
+        }
+    }
+
+    fn has(&self, words: &str) -> bool {
+        has_word(&self.name, words)
+    }
+
     /// Whether the header has one of these parts. Many run their words together, as in `labresult`.
     fn contains(&self, parts: &str) -> bool {
         let name = self.name.to_lowercase();
@@ -40,12 +108,12 @@ impl Column {
 
 /// The roles of a table's visible columns, by their indexes.
 #[derive(Default)]
-pub(super) struct Roles {
-    pub(super) date: Option<usize>,
-    pub(super) title: Option<usize>,
-    pub(super) code: Option<usize>,
-    pub(super) value: Option<usize>,
-    pub(super) unit: Option<usize>,
+struct Roles {
+    date: Option<usize>,
+    title: Option<usize>,
+    code: Option<usize>,
+    value: Option<usize>,
+    unit: Option<usize>,
 }
 
 /// The columns that have no role yet.
@@ -71,34 +139,41 @@ fn is_apart(file: &str) -> bool {
 }
 
 /// The section of a table's rows. It does not depend on what is withheld.
-pub(super) fn section(file: &SchemaFile, columns: &[Column]) -> CareSection {
-    let name = table_name(&file.path);
-    let topics = file.classes.get("*").cloned().unwrap_or_else(|| topics(name));
-    let is_about = |classes: &[DataClass]| classes.iter().any(|class| topics.contains(class));
+fn section(table: &Table, columns: &[Column]) -> Section {
+    let name = table_name(&table.file);
+    let topics = table.data_class.clone().unwrap_or_default();
+    let is_about = |classes: &[VariableClass]| classes.iter().any(|class| topics.contains(class));
     let clinical = || columns.iter().filter(|column| column.is_clinical && !column.is_allergy());
     let has_kind = |kind| clinical().any(|column| column.kind == Some(kind));
     let has = |words| clinical().any(|column| column.has(words));
     match () {
-        () if is_apart(&file.path) => CareSection::Other,
-        () if has_word(name, ALLERGY) => CareSection::Allergies,
-        () if is_about(&[DataClass::Imaging, DataClass::Pathology, DataClass::Notes]) => {
-            CareSection::Reports
+        () if is_apart(&table.file) => Section::Other,
+        () if has_word(name, ALLERGY) => Section::Allergies,
+        () if is_about(&[
+            VariableClass::Imaging,
+            VariableClass::Pathology,
+            VariableClass::Notes,
+        ]) =>
+        {
+            Section::Reports
         }
-        () if is_about(&[DataClass::Conditions]) => CareSection::Diagnoses,
-        () if is_about(&[DataClass::Medications]) => CareSection::Medications,
-        () if is_about(&[DataClass::Observations, DataClass::VitalSigns]) => CareSection::Results,
-        () if is_about(&[DataClass::Procedures]) => CareSection::Procedures,
-        () if has_word(name, "report 报告") => CareSection::Reports,
-        () if has_word(name, VISIT) => CareSection::Visits,
-        () if has(VALUE) && has(NAME) => CareSection::Results,
-        () if has(VISIT) || has_kind(Kind::Department) => CareSection::Visits,
-        () if has_kind(Kind::Drug) => CareSection::Medications,
-        () => CareSection::Other,
+        () if is_about(&[VariableClass::Conditions]) => Section::Diagnoses,
+        () if is_about(&[VariableClass::Medications]) => Section::Medications,
+        () if is_about(&[VariableClass::Observations, VariableClass::VitalSigns]) => {
+            Section::Results
+        }
+        () if is_about(&[VariableClass::Procedures]) => Section::Procedures,
+        () if has_word(name, "report 报告") => Section::Reports,
+        () if has_word(name, VISIT) => Section::Visits,
+        () if has(VALUE) && has(NAME) => Section::Results,
+        () if has(VISIT) || has_kind(Kind::Department) => Section::Visits,
+        () if has_kind(Kind::Drug) => Section::Medications,
+        () => Section::Other,
     }
 }
 
 impl Roles {
-    pub(super) fn assign(section: CareSection, visible: Vec<(usize, &Column)>, file: &str) -> Self {
+    fn assign(section: Section, visible: Vec<(usize, &Column)>, file: &str) -> Self {
         let (mut free, mut roles) = (Unassigned(visible), Self::default());
         let is_apart = is_apart(file);
         let is_date = |column: &Column| column.kind == Some(Kind::EventDate);
@@ -107,15 +182,15 @@ impl Roles {
             .or_else(|| free.take(|column| is_date(column) && !column.has(LATER_DATE)))
             .or_else(|| free.take(|column| is_date(column) && column.has("onset 发病")));
         let is_own_allergy =
-            |column: &Column| section != CareSection::Allergies && !is_apart && column.is_allergy();
+            |column: &Column| section != Section::Allergies && !is_apart && column.is_allergy();
         free.0.retain(|(_, column)| !is_own_allergy(column));
-        if section == CareSection::Results {
+        if section == Section::Results {
             roles.assign_result(&mut free);
         }
-        if section == CareSection::Medications {
+        if section == Section::Medications {
             roles.assign_dose(&mut free);
         }
-        let is_wide = section == CareSection::Results && roles.value.is_none();
+        let is_wide = section == Section::Results && roles.value.is_none();
         if !is_wide {
             roles.assign_name(section, &mut free);
         }
@@ -132,7 +207,7 @@ impl Roles {
             is_plain(column) && (column.has(VALUE) || is_measured)
         };
         let names =
-            free.all(|column| !is_value(column) && (column.names_item() || column.has(CODE)));
+            free.all(|column| !is_value(column) && (names_term(&column.name) || column.has(CODE)));
         if names.is_empty() {
             return;
         }
@@ -157,12 +232,12 @@ impl Roles {
         }
     }
 
-    fn assign_name(&mut self, section: CareSection, free: &mut Unassigned<'_>) {
+    fn assign_name(&mut self, section: Section, free: &mut Unassigned<'_>) {
         let own_kind = match section {
-            CareSection::Diagnoses => Some(Kind::Diagnosis),
-            CareSection::Medications => Some(Kind::Drug),
-            CareSection::Procedures => Some(Kind::Procedure),
-            CareSection::Visits => Some(Kind::Department),
+            Section::Diagnoses => Some(Kind::Diagnosis),
+            Section::Medications => Some(Kind::Drug),
+            Section::Procedures => Some(Kind::Procedure),
+            Section::Visits => Some(Kind::Department),
             _ => None,
         };
         let is_own = |column: &Column| {
@@ -171,19 +246,19 @@ impl Roles {
                 && !column.has(DOUBT)
                 && !column.has(UNIT)
                 && column.kind != Some(Kind::EventDate)
-                && (!is_diagnosis || section == CareSection::Diagnoses)
+                && (!is_diagnosis || section == Section::Diagnoses)
         };
         let is_code =
             |column: &Column| column.kind == Some(Kind::DiagnosisCode) || column.has(CODE);
         let is_name = |column: &Column| is_own(column) && !is_code(column);
         self.title = free
             .take(|column| is_name(column) && own_kind.is_some() && column.kind == own_kind)
-            .or_else(|| free.take(|column| is_name(column) && column.names_item()))
+            .or_else(|| free.take(|column| is_name(column) && names_term(&column.name)))
             .or_else(|| {
-                let is_allergy = section == CareSection::Allergies;
+                let is_allergy = section == Section::Allergies;
                 free.take(|column| is_allergy && is_name(column) && column.has(ALLERGY))
             });
-        if section != CareSection::Visits {
+        if section != Section::Visits {
             let is_own_code = |column: &Column| is_own(column) && is_code(column);
             self.code = free
                 .take(|column| is_own_code(column) && !column.has("concept"))

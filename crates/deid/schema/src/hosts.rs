@@ -1,0 +1,88 @@
+//! The variables within a column, for readers that take a file's cells as they are.
+
+use medveil_identifiers::cell;
+use medveil_identifiers::kind::{Class, Kind};
+
+use crate::model::{Column, Table};
+use crate::profile::Cells;
+use crate::variables::{Place, Shape};
+
+#[doc(hidden)]
+impl Table {
+    /// The entries that are no columns of the file.
+    pub fn placed(&self) -> impl Iterator<Item = (&Column, &Place)> {
+        self.columns.iter().filter_map(|column| Some((column, column.place.as_ref()?)))
+    }
+
+    /// The variables whose values stand in a column.
+    pub fn placed_in(&self, host: &str) -> impl Iterator<Item = (&Column, &Place)> {
+        let is_host = move |name: &String| cell::same_header(name, host);
+        self.placed().filter(move |(_, place)| place.hosts().iter().any(is_host))
+    }
+
+    /// The table without any notation, and with only some variables beside the file's columns.
+    #[must_use]
+    pub fn placing(&self, is_wanted: impl Fn(&Column, &Place) -> bool) -> Table {
+        let mut table = self.clone();
+        table.columns.retain(|it| it.place.as_ref().is_none_or(|place| is_wanted(it, place)));
+        table.columns.iter_mut().for_each(|column| column.notation = None);
+        table
+    }
+}
+
+#[doc(hidden)]
+impl Column {
+    /// Whether a variable must not pass for the content of the column that holds it.
+    pub fn is_set_apart(&self) -> bool {
+        let class = self.kind.map(Kind::class);
+        self.remove
+            || self.is_demographic()
+            || !matches!(class, None | Some(Class::Sensitive | Class::Other))
+    }
+}
+
+impl Place {
+    /// Whether it is the item with this code.
+    pub fn has_item(&self, code: &str) -> bool {
+        match self {
+            Place::Item { codes, .. } => codes.contains(&cell::identity(code)),
+            Place::Suffix { prefix, .. } => cell::text(code).starts_with(prefix),
+            _ => false,
+        }
+    }
+}
+
+impl Shape {
+    /// The value of each entry in one row of the file.
+    pub fn read_row(&self, cells: &[String]) -> Vec<String> {
+        let row = OneRow(cells);
+        let values = self.read(&row);
+        (0..values.columns()).map(|at| values.text(0, at).to_owned()).collect()
+    }
+
+    /// That row with other `values` for its entries.
+    pub fn write_row(&self, cells: &[String], values: &[String]) -> Vec<String> {
+        let mut written = values.to_vec();
+        self.write(&OneRow(cells), &|_, at| values[at].as_str(), &mut |_, at, text| {
+            text.clone_into(&mut written[at]);
+        });
+        written.truncate(cells.len());
+        written
+    }
+}
+
+struct OneRow<'a>(&'a [String]);
+
+impl Cells for OneRow<'_> {
+    fn rows(&self) -> usize {
+        1
+    }
+
+    fn columns(&self) -> usize {
+        self.0.len()
+    }
+
+    fn text(&self, _row: usize, column: usize) -> &str {
+        &self.0[column]
+    }
+}

@@ -1,0 +1,70 @@
+//! Withholds the variables that stand within the cells of a table.
+
+use medveil_clinical_record::builder::WITHHELD;
+use medveil_ledger::vocabulary::DataClasses;
+use medveil_schema::variables::{AgeReading, Place, Shape};
+
+use super::column::Column;
+use super::person::Person;
+use super::table::{Row, Table, may_leave};
+use crate::layout::SchemaFile;
+use crate::placed::{ItemRows, texts};
+
+/// The variables of a table that are no columns.
+pub(super) struct Variables {
+    shape: Shape,
+    /// In the order of the shape, each with whether it may leave.
+    variables: Vec<(Column, bool)>,
+    hidden_rows: ItemRows,
+    /// The columns with fields or parts.
+    compound: Vec<usize>,
+}
+
+impl Variables {
+    /// `None` if the table has only columns.
+    pub(super) fn new(file: &SchemaFile, patient: &str, classes: &DataClasses) -> Option<Self> {
+        let model = file.latest_model()?.placing(|_, _| true);
+        let shape = Shape::new(&model, &file.path, AgeReading::AsWritten)?;
+        let column = |name: &str| Column::new(file, name.to_owned(), patient);
+        let leaves =
+            |it: &medveil_schema::Column| !it.remove && may_leave(file, &column(&it.name), classes);
+        let places = model.placed().map(|(_, place)| place);
+        let within = places.filter(|it| matches!(it, Place::Json { .. } | Place::Part { .. }));
+        Some(Self {
+            shape,
+            variables: model.placed().map(|(it, _)| (column(&it.name), leaves(it))).collect(),
+            hidden_rows: ItemRows::new(Some(&model), |variable| !leaves(variable)),
+            compound: within.flat_map(Place::hosts).filter_map(|it| model.position(it)).collect(),
+        })
+    }
+
+    /// Notes what a row says about the patient, and withholds what may not leave. Returns whether
+    /// the row may be shown.
+    pub(super) fn apply(&self, table: &Table, row: &mut Row, person: &mut Person) -> bool {
+        let cells = texts(row);
+        let mut values = self.shape.read_row(&cells);
+        if values.len() != cells.len() + self.variables.len() {
+            return false;
+        }
+        for ((column, leaves), value) in self.variables.iter().zip(&mut values[cells.len()..]) {
+            if value.is_empty() {
+                continue;
+            }
+            let columns = std::slice::from_ref(column);
+            // Each part of a name would pass for another name.
+            let source = format!("{}.{}", table.name, column.name);
+            person.add_row(&source, columns, &[Some(value.clone())], table.dates);
+            if !leaves {
+                WITHHELD.clone_into(value);
+            }
+        }
+        if self.hidden_rows.contains(row) {
+            return false;
+        }
+        let written = self.shape.write_row(&cells, &values);
+        for &at in &self.compound {
+            row[at] = Some(written[at].clone()).filter(|cell| !cell.is_empty());
+        }
+        true
+    }
+}

@@ -1,0 +1,191 @@
+//! A variable within a column is protected like a column of its own.
+
+use medveil_custodian::audit::Fault;
+use medveil_custodian::source_check::check_numbers;
+use medveil_deid_core::plan::builtin;
+use medveil_ledger::terms::ConsentMode;
+use medveil_ledger::vocabulary::DataClass::{self, *};
+use medveil_schema::Schema;
+use serde_json::json;
+
+use crate::challenge::audited;
+use crate::cheat::cheated;
+use crate::classes::request;
+use crate::dictionaries::{Export, PLAN, file, listed_classes, released};
+use crate::refusals::refused;
+
+const PATIENT: &str = "name = 'patient_id', type = 'code', kind = 'patient-id', key = 'patient'";
+
+/// A confirmed table of observations, whose `entries` semicolons separate.
+fn export(table: (String, String), entries: &str) -> Export {
+    let lines = [PATIENT].into_iter().chain(entries.trim().split(';')).map(|entry| {
+        let classes = if entry.contains("data-class") { "" } else { ", data-class = []" };
+        let is_known = entry.contains("kind") && !entry.contains("event-date");
+        let known_as = if is_known { "" } else { ", known-as = 'chart'" };
+        format!("{{ {}{classes}{known_as}, confirmed-by = 'Li' }},\n", entry.replace('\n', " "))
+    });
+    let text = format!(
+        "version = 3\n[[table]]\nfile = '{}'\npatient = 'patient_id'\nconfirmed-by = 'Li'
+         data-class = ['observations']\ncolumns = [{}]",
+        table.0,
+        String::from_iter(lines)
+    );
+    Export { files: vec![table], dictionary: Schema::from_toml(&text).unwrap() }
+}
+
+/// A long table, in which `T7` is a restricted test, `T8` is removed, and `T9` is the birth date.
+pub fn long(more: &str) -> Export {
+    let table = file("facts.csv", "patient_id,day,item,value,extra", |n| {
+        let start = format!("@,2025-08-{n:02}");
+        let extra = r#""{""arm"":""left"",""q"":""carrier""}""#;
+        let more = more.replace('@', &start);
+        format!(
+            "{start},T1,7.{n:02},{extra}\n{start},T7,reactive,\n{start},T8,trace,\n\
+             {start},T9,19{}-03-{n:02},\n{more}",
+            50 + n
+        )
+    });
+    let entries = "
+        name = 'day', type = 'date', kind = 'event-date', clinical-role = ['date'];
+        name = 'item', type = 'code', notation = 'items(value)', clinical-role = ['item-code'];
+        name = 'value', kind = 'laboratory-value', of = 'item', clinical-role = ['value'];
+        name = 'extra', type = 'category';
+        name = 'tests', type = 'number', place = 'item(value, item, T1)';
+        name = 'screen', type = 'category', place = 'item(value, item, T7)',
+            data-class = ['restricted'];
+        name = 'drugs', type = 'category', place = 'item(value, item, T8)', remove = true;
+        name = 'born', type = 'date', kind = 'birth-date', place = 'item(value, item, T9)',
+            data-class = ['demographics'];
+        name = 'arm', type = 'category', place = 'json(extra, arm)';
+        name = 'q', type = 'category', place = 'json(extra, q)', data-class = ['genomics']";
+    export(table, entries)
+}
+
+fn births_in_parts() -> Export {
+    let table = file("people.csv", "patient_id,y,m,d,score", |n| {
+        format!("@,{},{},{n},{}\n", 1950 + n, 1 + n % 12, n % 3)
+    });
+    let entries = "
+        name = 'y', type = 'year', kind = 'birth-date';
+        name = 'm', type = 'date-part', kind = 'birth-date';
+        name = 'd', type = 'date-part', kind = 'birth-date';
+        name = 'score', type = 'number';
+        name = 'born', type = 'date', kind = 'birth-date', place = 'date(y, m, d)'";
+    export(table, entries)
+}
+
+#[track_caller]
+fn assert_shows(text: &str, shown: &[&str], hidden: &[&str]) {
+    assert!(shown.iter().all(|part| text.contains(part)), "{text}");
+    assert!(!hidden.iter().any(|part| text.contains(part)), "{text}");
+}
+
+fn release_text(export: &Export, plan: &str, granted: &[DataClass]) -> String {
+    json!(released(&export.hospital_under(plan), export, granted)).to_string()
+}
+
+#[test]
+fn a_variable_that_is_removed_or_not_granted_does_not_leave_in_its_column() {
+    let export = long("");
+    assert!(listed_classes(&export.hospital()).contains(&Some([Observations, Genomics].into())));
+    let hidden = ["trace", "T8", "1951", "reactive", "T7", "carrier"];
+    assert_shows(&release_text(&export, PLAN, &[Observations]), &["T1,7.01", "left"], &hidden);
+    assert_shows(&release_text(&export, PLAN, DataClass::ALL), &hidden[3..], &hidden[..3]);
+}
+
+#[test]
+fn an_item_that_nobody_has_confirmed_is_withheld() {
+    let text = release_text(&long("@,T5,44.4,\n"), PLAN, DataClass::ALL);
+    assert_shows(&text, &["7.01"], &["44.4"]);
+}
+
+#[test]
+fn a_plan_from_before_variables_is_refused() {
+    let world = long("").hospital_under(&PLAN.replace("rules = 6", "rules = 5"));
+    world.keeper().turn().unwrap();
+    let request = request(&world, DataClass::ALL, ConsentMode::OptOut);
+    assert_eq!(refused(&world, request), "custodian.plan_refused");
+}
+
+#[test]
+fn recoded_variables_pass_their_audit() {
+    let years = file("people.csv", "patient_id,y,score", |n| format!("@,{},{}\n", 150 + n, n % 3));
+    let with_offset = "
+        name = 'y', type = 'year', kind = 'birth-date', notation = 'offset(1800)';
+        name = 'score', type = 'number'";
+    let codes = file("facts.csv", "patient_id,code", |n| format!("@,AGE:{}\n@,LAB:1\n", 40 + n));
+    let in_codes = "
+        name = 'code', type = 'code';
+        name = 'age', type = 'number', kind = 'age', place = 'suffix(code, AGE:)'";
+    for (export, label, exact) in [
+        (long(""), "T9,19", "1951"),
+        (births_in_parts(), "1953,,,", "1951"),
+        (export(years, with_offset), "153,", "151"),
+        (export(codes, in_codes), "AGE:", "AGE:41\""),
+    ] {
+        let plan = builtin::text("research-cohort").unwrap();
+        let text = release_text(&export, plan, &[Demographics, Observations]);
+        assert_shows(&text, &[label], &[exact]);
+    }
+}
+
+#[test]
+fn a_false_label_or_a_day_beside_a_label_fails_the_audit() {
+    for (old, new, fault) in [(",19", ",soon", Fault::Label), (",,,", ",,27,", Fault::Value)] {
+        let world = births_in_parts().hospital_under(builtin::text("research-cohort").unwrap());
+        let (world, request) = cheated(world.consenting(1..=20), "people.csv", move |output, _| {
+            output.lines.iter_mut().for_each(|line| *line = line.replace(old, new));
+        });
+        let findings = audited(&world, request, 20).findings;
+        assert!(findings.iter().any(|finding| finding.fault == fault), "{findings:?}");
+    }
+}
+
+#[test]
+fn a_household_shares_its_shift_and_passes_its_audit() {
+    let table = file("visits.csv", "patient_id,home,day", |n| {
+        format!("@,H{0:04},2025-{0:02}-11\n", n.div_ceil(2))
+    });
+    let entries = "
+        name = 'home', type = 'code', kind = 'unique-id', roles = ['group'];
+        name = 'day', type = 'date', kind = 'event-date'";
+    let export = export(table, entries);
+    let world = export.hospital_under(builtin::text("research-cohort").unwrap());
+    assert_eq!(released(&world, &export, DataClass::ALL)[0].len(), 10);
+}
+
+#[test]
+fn a_referral_withholds_variables_and_knows_the_patient_by_them() {
+    let view = long("").referral();
+    assert_eq!(view.patient.birth_date.as_deref(), Some("1951-03-01"));
+    let hidden = ["trace", "T8", "1951", "reactive", "T7", "carrier"];
+    assert_shows(&json!(view.entries).to_string(), &["7.01", "left"], &hidden);
+}
+
+#[test]
+fn a_mapping_reads_a_variable_by_its_name_and_not_as_a_result() {
+    let tables = long("").mapped().unwrap();
+    assert_shows(&tables["person"], &["1951"], &[]);
+    assert_shows(&tables["measurement"], &["7.01"], &["1951", "trace", "T8"]);
+}
+
+#[test]
+fn a_patient_who_is_not_one_cell_is_refused_with_the_cause() {
+    for (setting, cause) in [
+        ("place = 'file()'", "file's name"),
+        ("place = 'part(key, _, 1)'", "not one whole cell"),
+        ("notation = 'within(key)'", "not one whole cell"),
+    ] {
+        let table = file("facts.csv", "patient_id,key", |n| format!("@,S{n}_1\n"));
+        let text = format!(
+            "version = 3\n[[table]]\nfile = 'facts.csv'\npatient = 'patient_id'
+             columns = [{{ name = 'key', type = 'code' }}, {{ {PATIENT}, {setting} }}]"
+        );
+        let export = Export { files: vec![table], dictionary: Schema::from_toml(&text).unwrap() };
+        let world = export.hospital();
+        assert_eq!(world.keeper().turn().unwrap().faulty.len(), 1);
+        let settings = world.settings();
+        let checked = check_numbers(&settings, &settings.datasets[0], &Default::default(), false);
+        assert_shows(&checked.err().unwrap().to_string(), &[cause], &[]);
+    }
+}

@@ -1,0 +1,127 @@
+//! Checks that the stages after the source dictionary do not guess what a column is.
+
+use std::collections::BTreeSet;
+
+use crate::architecture::sources;
+
+/// The crates that read a dictionary.
+const LATER_STAGES: [&str; 8] = [
+    "deid/table",
+    "deid/risk",
+    "deid/report",
+    "deid/run",
+    "services/custodian",
+    "analysis/omop",
+    "analysis/cohort",
+    "analysis/jobs",
+];
+
+/// Their parts that come before it: they recognise files, scan them, and draft or confirm it.
+const EARLIER_STAGES: [(&str, &str); 2] = [
+    ("deid/table", "csv/heading.rs csv/column_names.rs csv/sums.rs csv/look.rs parquet/look.rs"),
+    (
+        "deid/run",
+        "intake/ formats/ scan.rs schema.rs check/ sheet/ source_dictionary/ pipeline/profile.rs \
+         pipeline/schema.rs study_record/mod.rs study_record/schema.rs",
+    ),
+];
+
+/// The drafting module, and the guessers that are exported elsewhere.
+const GUESSERS: &str = "drafting Inference with_proposed_roles for_header StayEnds has_word \
+    header_kind announced names_values holds_values names_record TableScanner detect_first \
+    subject_of find_subject";
+
+const COMPLETES: &str = "completes older or absent dictionaries";
+const NO_MODEL: &str = "serves plans, queries and formats that have no dictionary";
+const BINDS: &str = "detects kinds for plans without a dictionary, whose entries replace them";
+const SCREENS: &str = "screens the item that a cell names, which can only withhold more";
+
+/// Each file that may name some guessers, with the reason.
+const EXCEPTIONS: &[(&str, &str, &str)] = &[
+    ("services/custodian/src/completion.rs", "drafting announced subject_of", COMPLETES),
+    ("analysis/omop/src/completion.rs", "drafting", COMPLETES),
+    ("analysis/jobs/src/input/completion.rs", "drafting", COMPLETES),
+    ("services/custodian/src/care/cells.rs", "announced", SCREENS),
+    ("services/custodian/src/care/masking.rs", "announced", SCREENS),
+    ("analysis/omop/src/mapper/codes.rs", "announced", SCREENS),
+    ("deid/table/src/modelled/answers.rs", "announced", SCREENS),
+    ("deid/table/src/modelled/screen.rs", "announced", SCREENS),
+    ("deid/table/src/watch.rs", "names_values holds_values", "warns of identifiers in cells"),
+    ("deid/table/src/csv/run.rs", "detect_first", BINDS),
+    ("deid/table/src/parquet/run.rs", "detect_first TableScanner", BINDS),
+    ("deid/table/src/parquet/spread/plan.rs", "detect_first", BINDS),
+    ("deid/table/src/modelled/mod.rs", "TableScanner", "makes findings that entries overwrite"),
+    ("deid/table/src/lib.rs", "subject_of", "keeps a released path"),
+    ("deid/table/src/sample.rs", "TableScanner", "tries a rule on a few values"),
+    ("deid/table/src/bind.rs", "subject_of find_subject for_header", NO_MODEL),
+    ("deid/table/src/parquet/reader.rs", "detect_first find_subject", NO_MODEL),
+    ("deid/table/src/local/observe.rs", "for_header", NO_MODEL),
+    ("deid/table/src/local/check.rs", "for_header", NO_MODEL),
+    ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
+    ("deid/run/src/anonymize.rs", "subject_of", NO_MODEL),
+    ("analysis/jobs/src/input/records.rs", "subject_of", NO_MODEL),
+    ("analysis/jobs/src/selection.rs", "subject_of", NO_MODEL),
+];
+
+#[test]
+fn no_stage_after_the_dictionary_names_a_guesser() {
+    let mut found = uses();
+    found.retain(|(file, name)| {
+        let mut own = EXCEPTIONS.iter().filter(|(listed, ..)| listed == file);
+        !own.any(|(_, names, _)| names.split(' ').any(|allowed| allowed == *name))
+    });
+    assert!(found.is_empty(), "read the dictionary instead of these: {found:?}");
+}
+
+#[test]
+fn every_exception_is_still_needed() {
+    let found = uses();
+    for (file, names, reason) in EXCEPTIONS {
+        for name in names.split(' ') {
+            let is_used = found.contains(&((*file).to_owned(), name));
+            assert!(is_used, "{file} {reason}, but no longer names `{name}`");
+        }
+    }
+}
+
+#[test]
+fn a_guesser_is_found_in_code_and_not_in_comments_or_tests() {
+    let text = "use medveil_schema::{has_word as has, Table};\n// announced\n\
+                #[cfg(test)]\nmod tests { header_kind }";
+    assert_eq!(guessers_in(text), ["has_word"]);
+}
+
+/// Each file of a later stage, with each guesser that it names.
+fn uses() -> BTreeSet<(String, &'static str)> {
+    let mut found = BTreeSet::new();
+    for stage in LATER_STAGES {
+        let earlier = EARLIER_STAGES.iter().find(|(own, _)| *own == stage).map_or("", |it| it.1);
+        let files = sources(&format!("{stage}/src"));
+        assert!(!files.is_empty(), "{stage} has moved");
+        for (path, text) in files {
+            let path = path.to_string_lossy().replace('\\', "/");
+            let file = path.rsplit_once("/src/").unwrap().1;
+            let is_earlier = earlier.split_whitespace().any(|part| file.starts_with(part));
+            if !is_earlier && !file.ends_with("tests.rs") {
+                let names = guessers_in(&text).into_iter();
+                found.extend(names.map(|name| (format!("{stage}/src/{file}"), name)));
+            }
+        }
+    }
+    found
+}
+
+fn guessers_in(text: &str) -> Vec<&'static str> {
+    let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or(text);
+    let lines = code
+        .lines()
+        .filter(|line| !["//", "--"].iter().any(|it| line.trim_start().starts_with(it)));
+    let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
+    let mut words = BTreeSet::from_iter(words);
+
+    // Statistics have an `Inference` of their own.
+    if !words.contains("medveil_schema") {
+        words.remove("Inference");
+    }
+    GUESSERS.split(' ').filter(|name| words.contains(name)).collect()
+}
