@@ -262,8 +262,10 @@ const CHINA: &[Purpose] = &[
         plan: "gbt-37964-enclave",
         title: Text { en: "Analyse in a secure environment", zh: "在安全环境内分析" },
         about: Text {
-            en: "Only results leave, so more detail can stay. Follows China's GB/T 37964.",
-            zh: "数据不出域，可保留更多细节。对应 GB/T 37964 的领地公开共享。",
+            en: "Keeps more detail. You provide the environment: Medveil does not stop the rows \
+                 from leaving it. Follows China's GB/T 37964.",
+            zh: "可保留更多细节。安全环境须自行提供，Medveil 不会阻止数据被带出。\
+                 对应 GB/T 37964 的领地公开共享。",
         },
     },
     Purpose {

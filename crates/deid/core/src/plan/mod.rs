@@ -141,7 +141,7 @@ pub enum ReleaseModel {
     Public,
     /// Named recipients under contract.
     Controlled,
-    /// Nobody. Work is done inside a protected environment, and only results leave.
+    /// Recipients who must keep it in a protected environment. Medveil does not enforce that.
     Enclave,
 }
 

@@ -193,7 +193,7 @@ fn head() -> Value {
             "release-model": {
                 "enum": ["public", "controlled", "enclave"],
                 "description": "Who will see the release: anybody, named recipients under \
-                    contract, or nobody outside a protected environment. · 公开、受控或领地共享。",
+                    contract, or users of a protected environment. · 公开、受控或领地共享。",
             },
             "title": text("One sentence on what the plan is for, in English. · 英文用途说明。"),
             "title-zh": text("The same in Chinese. · 中文用途说明。"),
