@@ -39,13 +39,16 @@ impl TellingColumns<'_> {
             "{zh}：结合其他结果可反推出患者的年龄，89 岁以上者也不例外；所列风险已按年龄公开计算"
         ));
         let dates = self.names(|own, change| own.is_derived() && change == Change::Shifted);
-        let dates = dates.map(|Words { en, zh }| words!(
-            "{en}: some dates follow from the day of birth. Here alone, the risk relies on \
+        let dates = dates.map(|Words { en, zh }| {
+            words!(
+                "{en}: some dates follow from the day of birth. Here alone, the risk relies on \
                  the date shift, as far as this release keeps it secret; whoever learns a shift \
                  knows that patient's day of birth",
-                "{zh}：部分日期由出生日期决定。仅就这一点而言，风险按本次发布能隐藏平移量的程度计算；\
+                "{zh}：部分日期由出生日期决定。\
+                 仅就这一点而言，风险按本次发布能隐藏平移量的程度计算；\
                  接收方一旦得知平移量，即可算出该患者确切的出生日期"
-        ));
+            )
+        });
         let overruled = self.names(|own, _| own.is_derived() && own.is_overruled());
         let overruled = overruled.map(|Words { en, zh }| words!(
             "{en}: released on the steward's reason, even if the age or birth that it gives back \
