@@ -145,11 +145,11 @@ impl TellingColumns<'_> {
 }
 
 pub(super) fn conflict(conflict: &SurveyConflict) -> Warning {
-    let (SurveyConflict::Row(name) | SurveyConflict::Derived(name) | SurveyConflict::Item(name, _)) =
-        conflict;
+    use SurveyConflict::{Derived, Item, Row};
+    let (Row(name) | Derived(name) | Item(name, _)) = conflict;
     let name = name.escape_debug();
     match conflict {
-        SurveyConflict::Row(_) => Warning {
+        Row(_) => Warning {
             code: "row-unit",
             words: words!(
                 "{name} was confirmed with one row for each patient or visit, but now repeats \
@@ -158,7 +158,7 @@ pub(super) fn conflict(conflict: &SurveyConflict) -> Warning {
              请删除重复行，或用 `medveil review --row` 更正"
             ),
         },
-        SurveyConflict::Item(_, item) => {
+        Item(_, item) => {
             let item = item.escape_debug();
             Warning {
                 code: DERIVED,
@@ -171,7 +171,7 @@ pub(super) fn conflict(conflict: &SurveyConflict) -> Warning {
                 ),
             }
         }
-        SurveyConflict::Derived(_) => Warning {
+        Derived(_) => Warning {
             code: DERIVED,
             words: words!(
                 "{name} is answered as `not-derived`, yet it predicts the age or birth in this \
