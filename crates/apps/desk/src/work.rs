@@ -53,6 +53,8 @@ pub(super) struct State {
     pub(super) sheet: Option<(u64, Arc<Job<Sheet>>)>,
     /// The name that was last entered to confirm.
     pub(super) confirmer: String,
+    /// What the last uploaded spreadsheet changed, with the revision that it led to.
+    pub(super) imported: (usize, Vec<medveil_words::Words>),
     pub(super) run: Option<Arc<Run>>,
     totals: Option<Totals>,
     /// The images that review pages have shown, by id.

@@ -267,12 +267,24 @@ pub struct ReviewArgs {
     /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
+    /// Say where a variable is, or how it is written, such as visits.seen=date(year, month, day)
+    #[doc(hidden)]
+    #[arg(long = "where", value_name = "TABLE.NAME=PLACE", requires = "by")]
+    pub places: Vec<String>,
     /// Confirm a table with its patient: a column, through:COLUMN, each-row or nobody
     #[arg(long, value_name = "TABLE=PATIENT", requires = "by")]
     pub patient: Vec<String>,
     /// Make TABLE.COLUMN reference another column, or `nothing`
     #[arg(long, value_name = "COLUMN=PARENT", requires = "by")]
     pub join: Vec<String>,
+    /// Say what one row of a table is: patient, visit or detail
+    #[doc(hidden)]
+    #[arg(long, value_name = "TABLE=UNIT", requires = "by")]
+    pub row: Vec<String>,
+    /// Name columns that hold the birth, age, sex, home or ethnicity
+    #[doc(hidden)]
+    #[arg(long = "trait", value_name = "TRAIT=COLUMNS", requires = "by")]
+    pub traits: Vec<String>,
     /// Confirm TABLE.COLUMN with these choices, such as age or category,visit or remove;
     /// `unanswered` stands for all other columns that may identify
     #[arg(long, value_name = "COLUMN=CHOICES", requires = "by")]
@@ -290,7 +302,7 @@ pub struct ReviewArgs {
     /// Put real examples into that file, which is then patient data
     #[arg(long, requires = "write_sheet")]
     pub with_values: bool,
-    /// Take the answers from such a file
+    /// Apply the edits in such a file, and print them
     #[arg(long, value_name = "FILE", requires = "schema")]
     pub read_sheet: Option<PathBuf>,
     /// Settle a question of --json without confirming: TABLE.COLUMN=ANSWER; TABLE.COLUMN alone
@@ -444,7 +456,7 @@ pub enum ReleaseModelArg {
     Public,
     /// Named recipients under contract.
     Controlled,
-    /// A secure environment that only results leave.
+    /// Recipients who must keep the rows in a protected environment.
     Enclave,
 }
 

@@ -26,6 +26,8 @@ pub struct Assessment {
     pub parents: Vec<(String, String)>,
     /// The evidence for the choice, then that for the runner-up.
     pub evidence: Vec<Clue>,
+    /// The positive evidence that it identifies, if that falls short of proof. From rules 6 on.
+    pub sign: Option<Clue>,
 }
 
 /// A choice on thin evidence.
@@ -119,6 +121,17 @@ clues! {
     Screened, 0, "it has typed text, of which only cells without a finding are kept",
         "取值为录入的文字，仅保留未检出标识符的单元格";
     UnknownItems, 0, "no column says what its values are", "没有列说明其取值的含义";
+    Precaution, 60, "part of its header suggests this meaning, and the values fit",
+        "列名的一部分提示此含义，且取值相符";
+    OtherNotation, 0, "its header names a personal detail, but the notation is unknown",
+        "列名表明是个人信息，但取值的写法无法识别";
+    Serial, 0, "its values never recur, like serial numbers",
+        "取值互不重复，像是编号";
+    AreaCodes, 0, "it stands among personal details, and has the form of postcodes or area codes",
+        "与个人信息同表，且取值形似邮政编码或地区代码";
+    DayNumbers, 0, "it names an event, and its numbers may count days from a fixed date",
+        "列名表示某一事件，取值可能是自某个固定日期起的天数";
+    ProperNames, 0, "its values look like names of people or places", "取值像是人名或地名";
 }
 
 impl Assessment {

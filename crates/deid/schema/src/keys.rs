@@ -82,7 +82,8 @@ impl Keys {
             let (a, b) = (roots[a], roots[b]);
             let rank = |at: usize| (keys[at].origin(tables), keys[at].name.len(), at);
             let (kept, merged) = if rank(a) < rank(b) { (a, b) } else { (b, a) };
-            if a == b || keys[merged].origin(tables) != Origin::Inferred {
+            let is_apart = keys[kept].fields(tables).any(|it| it.verdict.column.joins_nothing);
+            if a == b || is_apart || keys[merged].origin(tables) != Origin::Inferred {
                 continue;
             }
             // A table's primary key is not the one that it references, however alike they look.

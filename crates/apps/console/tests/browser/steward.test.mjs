@@ -270,6 +270,7 @@ task("sheet", "a column that may identify leaves only by a decision", async ({ a
   await other.click(exchange);
   await other.upload(["Completed spreadsheet", "填好的表格"], spreadsheet);
   await other.click(["Upload", "上传"]);
+  await other.see(["Changes from the spreadsheet", "表格带来的改动"]);
   await other.click(NEXT);
   await nameStudy(other, ["Share freely under US rules", "按美国法规公开"]);
   await other.see(PREVIEW);
@@ -277,6 +278,26 @@ task("sheet", "a column that may identify leaves only by a decision", async ({ a
   assert.ok((await other.text()).includes(say("The release is ready", "发布包已生成")));
   assert.ok(data.column(`${folder}/visits.csv`, "zq").includes(`${rows[0][2]}`));
   assert.match(fs.readFileSync(`${folder}/receipt.json`, "utf8"), /a dose by age/);
+});
+
+task("answers", "a place, a trait and a finer answer are saved", async ({ actAs }) => {
+  const rows = data.PATIENTS.map((p, at) => [p.id, p.age, (at * 5) % 7, `a${at % 4}/b${at % 3}`]);
+  const table = data.csv([["patient_id", "age", "zq", "arm"], ...rows]);
+  const u = await actAs("desk");
+  await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
+  await u.click(["Add a join or a variable", "添加关联或变量"]);
+  await u.fill(["Where a variable is", "变量的位置"], "visits.half=part(arm, /, 2)");
+  await confirmTables(u);
+  await confirmTables(u);
+  await nameStudy(u);
+  await u.see("visits.half");
+  await u.fill(["Where is the ethnicity", "民族或种族在哪些列"], "zq");
+  await u.within("visits.half").click(["More", "更多"]);
+  await u.within("visits.half").select(["Data class", "数据类别"], ["Genomics", "基因组"]);
+  await u.click(CONFIRM);
+  await u.within("visits.half").see(["Genomics", "基因组"]);
+  const meaning = u.within("visits.zq").scope.locator("select[name$='.meaning']");
+  assert.equal(await meaning.inputValue(), "ethnicity");
 });
 
 task("study", "the next delivery keeps its study's edits, in five steps", async ({ actAs }) => {

@@ -11,6 +11,7 @@ use medveil_web::Look;
 use super::{
     Attempt, confirmer_field, exchange,
     row::{self, Row},
+    traits,
 };
 use crate::{
     Desk, Visitor,
@@ -70,10 +71,12 @@ fn page(
         (progress(look, work, sheet))
         (parts::patient_data_notice(look))
         (attempt.notice(look))
+        (exchange::changes(look, work, revision))
         form method="post" action=(url(number)) data-private {
             (form::revision(revision))
             @if open > 0 {
                 (row::render(look, work, title, &shown[..open], 0, &attempt.fields))
+                @if line.is_none() { (traits::panel(look, sheet, &attempt.fields)) }
                 (confirmer_field(look, work))
                 p .next { button { (look.say("Confirm these columns", "确认以上各列")) } }
             }
@@ -163,6 +166,7 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<Schema, SheetError> {
     for (prefix, _) in fields.rows("", "ids") {
         row::apply(sheet, &mut edit, &prefix, fields)?;
     }
+    traits::apply(sheet, &mut edit, fields)?;
     edit.finish()
 }
 

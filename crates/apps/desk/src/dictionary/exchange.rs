@@ -11,6 +11,7 @@ use axum::{
 use maud::{Markup, html};
 use medveil_run::sheet::Values;
 use medveil_schema::Schema;
+use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
@@ -18,6 +19,7 @@ use crate::{
     failure::FailurePage,
     files::attachment,
     form::{self, Fields},
+    parts,
     tools::Failed,
     work::Work,
 };
@@ -67,6 +69,14 @@ pub(super) fn panel(visitor: &Visitor, work: &Work, revision: usize) -> Markup {
     } }
 }
 
+/// What an uploaded spreadsheet has changed, until the next edit.
+pub(super) fn changes(look: &Look, work: &Work, revision: usize) -> Markup {
+    let (at, changes) = work.state().imported.clone();
+    let changes = changes.into_iter().filter(|_| at == revision);
+    let lines = Vec::from_iter(changes.map(|change| change.into_language(look.language)));
+    parts::notices(look.say("Changes from the spreadsheet", "表格带来的改动"), &lines, 50)
+}
+
 async fn download(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
     let is_real = visitor.parameters.get("values").is_some_and(|values| values == "real");
@@ -87,13 +97,20 @@ async fn upload(
         let file = form.next_field().await.map_err(Failed::new)?.ok_or_else(Failed::empty)?;
         if file.file_name().is_some_and(|name| name.to_lowercase().ends_with(".toml")) {
             let text = file.text().await.map_err(Failed::new)?;
-            return Schema::from_toml(&text).map_err(Failed::coded);
+            return Ok((Schema::from_toml(&text).map_err(Failed::coded)?, Vec::new()));
         }
         let bytes = file.bytes().await.map_err(Failed::new)?;
-        spawn(move |_| sheet.import(&bytes).map_err(Failed::coded)).await
+        let returned = spawn(move |_| sheet.read_returned(&bytes).map_err(Failed::coded)).await;
+        returned.map(|returned| (returned.dictionary, returned.changes))
     };
-    let dictionary = Arc::new(read.await.map_err(|failed| visitor.failure(failed, Some(&work)))?);
-    Ok(visitor.save(&work, &Fields::default(), "/columns", |draft| draft.dictionary = dictionary))
+    let (dictionary, changes) =
+        read.await.map_err(|failed| visitor.failure(failed, Some(&work)))?;
+    let response = visitor.save(&work, &Fields::default(), "/columns", |draft| {
+        draft.dictionary = Arc::new(dictionary);
+    });
+    let revision = work.draft().0;
+    work.state().imported = (revision, changes);
+    Ok(response)
 }
 
 async fn reuse(

@@ -3,10 +3,12 @@
 //! The pages render the library's [`Sheet`], which `medveil review` uses too.
 
 mod columns;
+mod details;
 mod exchange;
 mod legacy;
 mod row;
 mod tables;
+mod traits;
 
 use std::sync::Arc;
 

@@ -2,11 +2,15 @@
 
 use maud::{Markup, html};
 use medveil_errors::message;
-use medveil_run::sheet::{Aspect, Choice, Edit, Entry, Example, Line, Sheet, SheetError};
+use medveil_run::sheet::{Aspect, Choice, Edit, Entry, Example, Facet, Line, Sheet, SheetError};
 use medveil_web::Look;
 use medveil_words::Text;
 
-use super::{decode, doubts, encode, status_mark};
+use super::{
+    decode,
+    details::{self, DetailFields},
+    doubts, encode, status_mark,
+};
 use crate::{
     form::{self, Fields},
     parts::{self, Tone, mark},
@@ -45,7 +49,12 @@ pub(super) fn render(
                 @if row.is_open() { (controls.bulk_box()) }
             } });
         } else {
-            cells.push(vec![names, row.examples(look), controls.content(), controls.decision()]);
+            cells.push(vec![
+                names,
+                row.examples(look),
+                controls.content(row.entries),
+                controls.decision(),
+            ]);
         }
     }
     html! {
@@ -140,7 +149,10 @@ impl<'a> Row<'a> {
     /// Every column of a bulk or doubtful row, so that none is confirmed unseen.
     fn members(&self, look: &Look) -> Markup {
         html! { ul .values.checks[self.bulk.is_some()] { @for entry in self.entries { li {
-            div .note { bdi { (entry.id) } }
+            div .note {
+                bdi { (entry.id) }
+                @for title in details::titles(look, &entry.details) { " · " (title) }
+            }
             @for (at, example) in entry.examples.iter().take(2).enumerate() {
                 @if at > 0 { (look.say("; ", "；")) }
                 (pair(look, example))
@@ -171,27 +183,30 @@ struct Controls<'a> {
 }
 
 impl Controls<'_> {
-    fn content(&self) -> Markup {
+    fn content(&self, entries: &[Entry]) -> Markup {
         let (look, entry) = (self.look, self.entry);
-        let details = [Aspect::Precision, Aspect::Role].map(|aspect| entry.choice(aspect));
-        let unusual = details.iter().flatten().filter(|choice| !choice.is_usual());
-        let titles = Vec::from_iter(unusual.map(|it| it.title().in_language(look.language)));
+        let folded = [Aspect::Precision, Aspect::Role].map(|aspect| entry.choice(aspect));
+        let unusual = folded.iter().flatten().filter(|choice| !choice.is_usual());
+        let mut titles = Vec::from_iter(unusual.map(|it| look.text(&it.title()).to_owned()));
+        titles.extend(details::titles(look, entries.iter().flat_map(|entry| &entry.details)));
+        let finer =
+            DetailFields { prefix: self.prefix, facets: &Facet::OF_COLUMNS, typed: self.typed };
         html! {
             (self.select(Aspect::Meaning))
-            @if details.iter().any(Option::is_some) {
-                details {
-                    summary .note {
-                        @if titles.is_empty() { (look.say("More", "更多")) }
-                        (titles.join(look.say("; ", "；")))
-                    }
-                    @for choice in details.iter().flatten() { (self.select(choice.aspect())) }
-                    @if entry.choice(Aspect::Precision).is_some() {
-                        (self.text(
-                            "placeholders",
-                            look.say("Dates that mean none (YYYY-MM-DD)", "占位日期（YYYY-MM-DD）"),
-                            &entry.placeholders.join(" ")
-                        ))
-                    }
+            details {
+                (details::summary(look, &titles))
+                @for choice in folded.iter().flatten() { (self.select(choice.aspect())) }
+                @if entry.choice(Aspect::Precision).is_some() {
+                    (self.text(
+                        "placeholders",
+                        look.say("Dates that mean none (YYYY-MM-DD)", "占位日期（YYYY-MM-DD）"),
+                        &entry.placeholders.join(" ")
+                    ))
+                }
+                @if entries.iter().all(|other| other.details == entry.details) {
+                    (finer.render(look, &entry.id, &entry.details))
+                } @else {
+                    small { (look.say("These columns differ in the rest.", "其余设置各列不同。")) }
                 }
             }
         }
@@ -283,7 +298,9 @@ pub(super) fn apply(
     }
     let names = || Aspect::ALL.iter().map(|aspect| aspect.name());
     let choices: Vec<Choice> = names().map(value).filter_map(Choice::from_name).collect();
-    let is_corrected = names().chain(["placeholders"]).any(|name| changed(name).is_some());
+    let details = DetailFields { prefix, facets: &Facet::OF_COLUMNS, typed: fields }.changed()?;
+    let is_corrected =
+        !details.is_empty() || names().chain(["placeholders"]).any(|name| changed(name).is_some());
     let is_decided = !value(Aspect::Leaves.name()).is_empty() || !value("bulk").is_empty();
     let accepts = is_decided && fields.find("only").is_none();
     for id in value("ids").split_whitespace().map(decode) {
@@ -295,7 +312,7 @@ pub(super) fn apply(
             ));
         }
         if is_corrected || accepts && sheet.entry(&id).is_none_or(|it| !it.status.is_confirmed()) {
-            edit.confirm(&id, &choices)?;
+            edit.confirm_with(&id, &choices, &details)?;
         }
         if let Some(days) = changed("placeholders") {
             let days = days.split([' ', ',', '，', '、']).filter(|day| !day.is_empty());

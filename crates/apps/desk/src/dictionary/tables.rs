@@ -9,11 +9,15 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_run::sheet::{Edit, JoinLine, Patient, Sheet, SheetError, TableLine};
+use medveil_run::sheet::{Edit, Facet, JoinLine, Patient, Sheet, SheetError, TableLine};
 use medveil_schema::Schema;
 use medveil_web::Look;
 
-use super::{Attempt, confirmer_field, decode, doubts, encode, exchange, status_mark};
+use super::{
+    Attempt, confirmer_field, decode,
+    details::{self, DetailFields},
+    doubts, encode, exchange, status_mark,
+};
 use crate::{
     Desk, Visitor, diagram,
     failure::FailurePage,
@@ -103,7 +107,15 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
             (join_field(look, &format!("{at}.{number}"), join, typed))
         } };
         let patient = patient_field(look, &format!("{at}.patient"), table, typed);
-        vec![about, html! { div .how { (patient) } }, joins]
+        let finer = DetailFields { prefix: &format!("{at}."), facets: &Facet::OF_TABLES, typed };
+        let answers = html! { div .how {
+            (patient)
+            details {
+                (details::summary(look, &details::titles(look, &table.details)))
+                (finer.render(look, &table.file, &table.details))
+            }
+        } };
+        vec![about, answers, joins]
     };
     let rows = sheet.tables.iter().enumerate().map(row);
     html! {
@@ -114,7 +126,7 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
         )) }
         @if sheet.tables.len() > 1 { (diagram::tables(look, scan)) }
         (parts::table(look, look.say("Patients and joins", "患者与关联"), &heads, rows))
-        (new_join(look, sheet))
+        (additions(look, sheet, typed))
         p .note { (look.say(
             "A correction can change the other proposals, so this page then returns for you to \
              confirm them.",
@@ -171,7 +183,7 @@ fn join_field(look: &Look, prefix: &str, join: &JoinLine, typed: &Fields) -> Mar
     }
 }
 
-fn new_join(look: &Look, sheet: &Sheet) -> Markup {
+fn additions(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
     let options = html! {
         option value="" { "–" }
         @for table in &sheet.tables {
@@ -180,11 +192,16 @@ fn new_join(look: &Look, sheet: &Sheet) -> Markup {
             }
         }
     };
-    html! { details {
-        summary { (look.say("Add a join", "添加关联")) }
+    html! { details open[!typed.get("place").is_empty()] {
+        summary { (look.say("Add a join or a variable", "添加关联或变量")) }
         div .filters {
             label { (look.say("Join this column", "关联列")) select name="column" { (options) } }
             label { (look.say("To this column", "目标列")) select name="parent" { (options) } }
+        }
+        label .field {
+            (look.say("Where a variable is (TABLE.NAME=PLACE)", "变量的位置（表.名称=位置）"))
+            input name="place" value=(typed.get("place")) spellcheck="false"
+                placeholder="visits.seen=date(year, month, day)";
         }
     } }
 }
@@ -230,9 +247,15 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<(Schema, bool), SheetError> {
     if is_corrected {
         set_join(sheet, &mut edit, &column, &parent)?;
     }
+    if !fields.get("place").is_empty() {
+        edit.locate_by_text(fields.get("place"))?;
+        is_corrected = true;
+    }
     let mut unchanged = Vec::new();
     for (prefix, table) in fields.rows("", "table") {
         let table = decode(table);
+        let finer = DetailFields { prefix: &prefix, facets: &Facet::OF_TABLES, typed: fields };
+        edit.describe_table(&table, &finer.changed()?)?;
         for (join, column) in fields.rows(&prefix, "column") {
             if let Some(parent) = fields.changed(&format!("{join}parent")).map(decode) {
                 set_join(sheet, &mut edit, &decode(column), &parent)?;

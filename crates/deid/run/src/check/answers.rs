@@ -22,7 +22,8 @@ impl Inspection<'_> {
         evidence: Words,
         mut answers: Vec<Answer>,
     ) -> Option<&mut Question> {
-        if self.is_reviewed(place) || !self.asked.insert(place) {
+        if self.is_reviewed(place) || self.column(place).follows_host() || !self.asked.insert(place)
+        {
             return None;
         }
         let mut general = vec![self.confirming(place)];
@@ -70,6 +71,7 @@ impl Inspection<'_> {
         // The file's own label is read again with each extract.
         column.label = self.declared(place).and_then(|declared| declared.label.clone());
         column.reviewed = true;
+        column.place.clone_from(&self.column(place).place);
         (self.input_name(place.0).to_owned(), column)
     }
 
@@ -83,6 +85,7 @@ impl Inspection<'_> {
         edited(Column::default(), |new| {
             (new.name, new.label) = (old.name.clone(), old.label.clone());
             (new.value_type, new.required) = (value_type, old.required);
+            (new.place, new.joins_nothing) = (old.place.clone(), old.joins_nothing);
         })
     }
 

@@ -1,14 +1,15 @@
 //! Kept columns that disclose by themselves: row numbers, and identifiers under a wrong entry.
 
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::Table;
 use medveil_schema::screen::{certainly_stray, stray};
-use medveil_words::words;
+use medveil_words::{Words, words};
 
 use super::concern::ColumnConcern;
 use super::objections::DisputedColumn;
 use super::sample::{ColumnSample, number};
 use super::treatment::{ActionBasis, is_clinical, is_impersonal};
-use super::{ColumnId, Inspection};
+use super::{ColumnId, Inspection, TableSamples};
 
 /// Fewer rows prove nothing.
 const FEWEST_ROWS: usize = 20;
@@ -29,25 +30,11 @@ impl Inspection<'_> {
     /// The identifiers in sampled cells of confirmed columns, so that a review shows them. They
     /// stop a run only once its rows are written, when the refusal can name their records.
     pub(super) fn sampled_identifiers(&self) -> Vec<DisputedColumn> {
-        let identifies = |kind: &Kind| kind.class() == Class::DirectIdentifier;
-        let is_tested = |place: &ColumnId| {
-            let column = self.column(*place);
-            self.is_confirmed(*place)
-                && self.is_shown(*place)
-                && column.may_hold_results()
-                && column.kind != Some(Kind::FreeText)
-                && column.of.is_none()
-                && !column.is_screened_by_cell()
-        };
+        let is_tested = |place: &ColumnId| self.is_confirmed(*place) && self.is_shown(*place);
         let dispute = |place: ColumnId| {
-            let column = self.column(place);
-            let kind = self.sample(place).labels.iter().find_map(|value| {
-                let kind = certainly_stray(column, value, identifies)?;
-                stray(column, value, identifies).map(|_| kind)
-            })?;
-            let title = kind.title().zh;
-            let evidence = words!("has a value of the kind `{kind}`", "含有“{title}”");
-            Some((self.tables[place.0].file.clone(), column.name.clone(), evidence))
+            let table = &self.tables[place.0];
+            let evidence = self.samples.stray_identifier(table, place.1)?;
+            Some((table.file.clone(), self.column(place).name.clone(), evidence))
         };
         self.places().filter(is_tested).filter_map(dispute).collect()
     }
@@ -113,6 +100,28 @@ impl Inspection<'_> {
             );
             self.dispute(place, evidence);
         }
+    }
+}
+
+impl TableSamples {
+    /// Says which identifier a sampled cell has, if the column's entry allows none.
+    pub(crate) fn stray_identifier(&self, table: &Table, at: usize) -> Option<Words> {
+        let column = &table.columns[at];
+        if is_impersonal(table, column)
+            || !column.may_hold_results()
+            || column.kind == Some(Kind::FreeText)
+            || column.of.is_some()
+            || column.is_screened_by_cell()
+        {
+            return None;
+        }
+        let identifies = |kind: &Kind| kind.class() == Class::DirectIdentifier;
+        let kind = self.table(&table.file)[at].labels.iter().find_map(|value| {
+            let kind = certainly_stray(column, value, identifies)?;
+            stray(column, value, identifies).map(|_| kind)
+        })?;
+        let title = kind.title().zh;
+        Some(words!("has a value of the kind `{kind}`", "含有“{title}”"))
     }
 }
 

@@ -150,6 +150,7 @@ impl<'a> Inspection<'a> {
     fn varied_columns(&self, table: usize) -> impl Iterator<Item = ColumnId> {
         (0..self.samples(table).len()).map(move |column| (table, column)).filter(move |place| {
             self.sample(*place).labels.len() > 1
+                && !self.column(*place).follows_host()
                 && !is_impersonal(&self.tables[table], self.column(*place))
         })
     }

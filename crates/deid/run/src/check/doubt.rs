@@ -23,5 +23,7 @@ pub(crate) enum DoubtSubject {
     /// The column may need more protection.
     Leak,
     Join,
+    /// Nothing shows that the column is harmless, and nothing that it is not.
+    Guess,
     Other,
 }

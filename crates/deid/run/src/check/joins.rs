@@ -61,7 +61,7 @@ impl<'a> Inspection<'a> {
         };
         let is_key = column.primary || self.is_link(place);
         let sample = self.sample(place);
-        (!sample.values.hashes.is_empty())
+        (!sample.values.hashes.is_empty() && !column.follows_host())
             .then(|| JoinCandidate::new(place, sample, is_key, exposure))
     }
 

@@ -82,6 +82,7 @@ pub(crate) fn inspect(
             .map(|source| (source.name.as_str(), source.input_name()))
             .collect(),
         asked: BTreeSet::new(),
+        demoted: BTreeMap::new(),
         questions: Vec::new(),
         disputes: Vec::new(),
         warnings: Vec::new(),
@@ -110,6 +111,10 @@ pub(crate) fn inspect(
     inspection.check_measurability();
     inspection.name_uncompared();
     let in_cells = inspection.sampled_identifiers();
+    let mut doubts = outcome::doubts(&inspection.questions, sources);
+    if request.rules().describes_variables {
+        inspection.demote(&mut doubts);
+    }
     let Inspection { tables, questions, mut disputes, warnings, emptied_durations, .. } =
         inspection;
     let schema = Schema::new(tables).with_assessments(inferred);
@@ -117,7 +122,7 @@ pub(crate) fn inspect(
     disputes.extend(in_cells);
     let findings = CheckFindings {
         is_checked: !schema.tables().is_empty(),
-        doubts: outcome::doubts(&questions, sources),
+        doubts,
         questions: concern::rank(questions),
         disputes,
         joins,
@@ -196,6 +201,8 @@ struct Inspection<'a> {
     /// The name of each file in the input, by its name in the release.
     input_names: BTreeMap<&'a str, &'a str>,
     asked: BTreeSet<ColumnId>,
+    /// The lesser subjects of the questions about leaks that have little or no evidence.
+    demoted: BTreeMap<ColumnId, DoubtSubject>,
     questions: Vec<Question>,
     disputes: Vec<DisputedColumn>,
     warnings: Vec<(String, Warning)>,

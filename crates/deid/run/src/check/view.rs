@@ -11,7 +11,7 @@ use medveil_words::{Words, words};
 use super::answers::describe_treatment;
 use super::doubt::{ColumnDoubt, DoubtSubject};
 use super::inclusion::lookups;
-use super::sample::ColumnSample;
+use super::sample::{ColumnSample, number};
 use super::treatment::ColumnTreatment;
 use super::{CheckFindings, Question, TableSamples};
 use crate::request::Request;
@@ -27,6 +27,11 @@ pub(crate) struct ColumnHandling {
 
 impl ColumnHandling {
     pub(crate) fn new(plan: &Plan, table: &Table, column: &Column) -> ColumnHandling {
+        if let Some(date) = table.date_with_part(column).filter(|_| !column.remove) {
+            let name = table.columns[date].name.escape_debug();
+            let description = words!("it is a part of {name}", "是 {name} 的一部分");
+            return ColumnHandling { change: Change::Kept, is_readable: false, description };
+        }
         let treatment = ColumnTreatment::new(plan, table, column);
         let (change, plain) = (treatment.change, describe_treatment(&treatment, column));
         let description = match (change, &plain) {
@@ -106,6 +111,14 @@ impl TableSamples {
     /// The number of sampled rows in which a column has a value.
     pub(crate) fn filled(&self, file: &str, column: usize) -> usize {
         filled(&self.table(file)[column]).count()
+    }
+
+    /// The median of a column's distinct values, if most are numbers.
+    pub(crate) fn median(&self, file: &str, column: usize) -> Option<f64> {
+        let sample = &self.table(file)[column];
+        let mut numbers: Vec<f64> = sample.examples().filter_map(number).collect();
+        numbers.sort_by(f64::total_cmp);
+        (numbers.len() * 2 > sample.examples().count()).then(|| numbers[numbers.len() / 2])
     }
 
     pub(crate) fn is_unique(&self, file: &str, column: usize) -> bool {

@@ -1,6 +1,8 @@
 //! What a person can say about a column or a table, in plain words.
 
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::clinical::VariableClass;
+use medveil_schema::variables::Notation;
 use medveil_schema::{Column, DatePrecision, KnownAs, Role, Table, ValueType};
 use medveil_words::{Text, Words, words};
 use serde::{Serialize, Serializer};
@@ -34,6 +36,8 @@ enum ChoiceEffect {
     Written(Option<Kind>, ValueType),
     AgeIn(&'static str),
     Leaves(bool),
+    /// The column is withheld, and stays open.
+    Unknown,
     KnownAs(KnownAs),
     Precision(DatePrecision),
     ExportStamp,
@@ -127,7 +131,7 @@ impl Choice {
             ChoiceEffect::Kind(_) | ChoiceEffect::Written(..) | ChoiceEffect::AgeIn(_) => {
                 Aspect::Meaning
             }
-            ChoiceEffect::Leaves(_) => Aspect::Leaves,
+            ChoiceEffect::Leaves(_) | ChoiceEffect::Unknown => Aspect::Leaves,
             ChoiceEffect::KnownAs(_) => Aspect::KnownAs,
             ChoiceEffect::Precision(_) | ChoiceEffect::ExportStamp => Aspect::Precision,
             ChoiceEffect::Role(_) => Aspect::Role,
@@ -144,6 +148,11 @@ impl Choice {
         )
     }
 
+    /// The answer "do not know".
+    pub(super) fn unknown() -> Choice {
+        *CHOICES.iter().find(|it| it.effect == ChoiceEffect::Unknown).expect("it is listed")
+    }
+
     /// Writes the choice into an entry, if its aspect applies.
     pub(super) fn apply(self, column: &mut Column) {
         if self.aspect().read(column).is_none() {
@@ -155,8 +164,10 @@ impl Choice {
             ChoiceEffect::AgeIn(unit) => {
                 redefine(column, Some(Kind::Age), ValueType::Number);
                 column.unit = Some(unit.to_owned());
+                column.notation.take_if(|it| matches!(it, Notation::Units(_)));
             }
             ChoiceEffect::Leaves(leaves) => column.remove = !leaves,
+            ChoiceEffect::Unknown => {}
             ChoiceEffect::KnownAs(known_as) => column.known_as = Some(known_as),
             ChoiceEffect::Precision(precision) => {
                 (column.precision, column.export_stamp) = (Some(precision), false);
@@ -255,9 +266,17 @@ pub(super) fn is_identifier(column: &Column) -> bool {
 pub(super) fn redefine(column: &mut Column, kind: Option<Kind>, value_type: ValueType) {
     let old = std::mem::replace(column, blank(&column.name));
     (column.kind, column.value_type) = (kind, value_type);
+    column.place.clone_from(&old.place);
+    column.notation.clone_from(&old.notation);
+    if kind == Some(Kind::Age) && matches!(column.notation, Some(Notation::Units(_))) {
+        column.unit.clone_from(&old.unit);
+    } else {
+        column.notation.take_if(|it| matches!(it, Notation::Units(_)));
+    }
     if is_identifier(column) {
         (column.key, column.space, column.primary) = (old.key, old.space, old.primary);
         (column.integer, column.pad, column.trim) = (old.integer, old.pad, old.trim);
+        column.roles.extend(old.roles.get(&Role::Group));
     } else if column.is_date() {
         (column.precision, column.placeholders) = (old.precision, old.placeholders);
         column.export_stamp = old.export_stamp;
@@ -266,6 +285,13 @@ pub(super) fn redefine(column: &mut Column, kind: Option<Kind>, value_type: Valu
     } else if column.may_hold_results() && old.may_hold_results() {
         (column.of, column.items) = (old.of, old.items);
     }
+    // The values give back an age, or tell of HIV, whatever they are called.
+    if column.may_hold_results() || kind == Some(Kind::EventDate) {
+        column.derived_from = old.derived_from.filter(|traits| !traits.is_empty());
+    }
+    let guarded = [VariableClass::Restricted, VariableClass::Genomics];
+    column.data_class = old.data_class.filter(|own| guarded.iter().any(|it| own.contains(it)));
+    column.joins_nothing = old.joins_nothing;
     (column.label, column.required, column.remove) = (old.label, old.required, old.remove);
 }
 
@@ -325,6 +351,7 @@ choices! {
 
     "keep", Leaves(true), "As the plan allows", "按方案处理";
     "remove", Leaves(false), "Never leaves", "不发布";
+    "unknown", Unknown, "Do not know", "不清楚";
 
     "demographic", KnownAs(KnownAs::Demographic), "Anyone who knows the patient", "认识患者的人";
     "visit", KnownAs(KnownAs::Visit), "Anyone who knows of the visit", "知道该次就诊的人";

@@ -6,8 +6,9 @@ use medveil_errors::{Coded, message};
 use medveil_schema::{Column, Schema, Table, dates};
 
 use super::choice::is_identifier;
-use super::{Aspect, Choice, EntryId, Sheet, SheetError, Status};
-use crate::source_dictionary::{STANDARD, blank, updated};
+use super::places::PlaceAnswer;
+use super::{Aspect, Choice, Detail, EntryId, Facet, Sheet, SheetError, Status};
+use crate::source_dictionary::{STANDARD, is_blank, unanswered, updated};
 
 /// Answers to one sheet. An answer that is refused changes nothing.
 #[derive(Clone)]
@@ -22,7 +23,11 @@ pub struct Edit<'a> {
     pub(super) related: BTreeSet<EntryId>,
     /// The columns that were taken for the patient's, and are inferred again.
     pub(super) reopened: BTreeSet<EntryId>,
+    pub(super) places: Vec<PlaceAnswer>,
     answers: BTreeMap<EntryId, ColumnAnswer>,
+    /// The columns of which the person has said "do not know".
+    unknown: BTreeSet<EntryId>,
+    table_details: BTreeMap<usize, Vec<Detail>>,
 }
 
 #[derive(Clone, Default)]
@@ -30,6 +35,7 @@ struct ColumnAnswer {
     by: Option<String>,
     choices: BTreeMap<Aspect, Choice>,
     overruled: Option<String>,
+    details: Vec<Detail>,
     placeholders: Option<BTreeSet<String>>,
 }
 
@@ -51,7 +57,10 @@ impl<'a> Edit<'a> {
             named: BTreeSet::new(),
             related: BTreeSet::new(),
             reopened: BTreeSet::new(),
+            places: Vec::new(),
             answers: BTreeMap::new(),
+            unknown: BTreeSet::new(),
+            table_details: BTreeMap::new(),
         }
     }
 
@@ -82,13 +91,22 @@ impl<'a> Edit<'a> {
                 ));
             }
         }
+        if choices.contains(&Choice::unknown()) {
+            self.unknown.insert(entry.place);
+        }
+        if self.unknown.contains(&entry.place) {
+            return Ok(());
+        }
+        let accepts_precaution = entry.is_precaution && given.contains_key(&Aspect::Meaning);
         let mut answer = self.answers.get(&entry.place).cloned().unwrap_or_default();
         answer.choices.extend(given);
         answer.choices.retain(|aspect, choice| entry.choice(*aspect) != Some(*choice));
-        let is_answered = [Aspect::Leaves, Aspect::Meaning, Aspect::Precision]
-            .iter()
-            .any(|it| answer.choices.contains_key(it));
-        if entry.needs_answer && !is_answered && !self.related.contains(&entry.place) {
+        let is_answered = accepts_precaution
+            || [Aspect::Leaves, Aspect::Meaning, Aspect::Precision]
+                .iter()
+                .any(|it| answer.choices.contains_key(it));
+        let is_key = self.related.contains(&entry.place) && is_identifier(self.column(entry.place));
+        if entry.needs_answer && !is_answered && !is_key {
             return Err(message!(
                 "sheet.unanswered",
                 "`{id}` may identify people; say what it is, or whether it leaves (`keep` or \
@@ -111,6 +129,78 @@ impl<'a> Edit<'a> {
         }
         self.answers.insert(entry.place, answer);
         Ok(())
+    }
+
+    /// Like [`confirm`](Edit::confirm), with finer answers too.
+    #[doc(hidden)]
+    pub fn confirm_with(
+        &mut self,
+        id: &str,
+        choices: &[Choice],
+        details: &[Detail],
+    ) -> Result<(), SheetError> {
+        let entry = self.sheet.find_entry(id)?;
+        Detail::check(id, details, &Facet::OF_COLUMNS)?;
+        // What links patients is an identifier.
+        let mut choices = choices.to_vec();
+        if details.iter().any(Detail::makes_group)
+            && (entry.needs_answer || !is_identifier(self.column(entry.place)))
+        {
+            choices.retain(|it| entry.choice(Aspect::Meaning) != Some(*it));
+            if choices.iter().all(|it| it.aspect() != Aspect::Meaning) {
+                choices.extend(Choice::from_name("unique-id"));
+            }
+        }
+        self.confirm(id, &choices)?;
+        let answer = self.answers.entry(entry.place).or_default();
+        answer.details.extend_from_slice(details);
+        if details.iter().any(|detail| !entry.details.contains(detail)) {
+            answer.by = Some(self.by.clone());
+        }
+        Ok(())
+    }
+
+    /// Says what a table's rows are. That does not confirm its patient and its joins.
+    #[doc(hidden)]
+    pub fn describe_table(&mut self, table: &str, details: &[Detail]) -> Result<(), SheetError> {
+        let at = self.sheet.find_table(table)?;
+        Detail::check(table, details, &Facet::OF_TABLES)?;
+        if !details.is_empty() {
+            self.table_details.entry(at).or_default().extend_from_slice(details);
+        }
+        Ok(())
+    }
+
+    /// [`locate`](Edit::locate) for the text `TABLE.NAME=PLACE`. Both parts may contain `=`.
+    #[doc(hidden)]
+    pub fn locate_by_text(&mut self, text: &str) -> Result<(), SheetError> {
+        let mut splits =
+            text.match_indices('=').map(|(at, _)| (&text[..at], text[at + 1..].trim()));
+        let split = splits.find(|(_, place)| {
+            let rest = place.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+            rest.len() < place.len() && (rest.is_empty() || rest.trim().starts_with(['(', '（']))
+        });
+        let (id, place) = split.or(text.split_once('=')).unwrap_or((text, ""));
+        self.locate(id.trim(), place)
+    }
+
+    /// Like [`confirm_with`](Self::confirm_with), for choices that a person has typed. A meaning
+    /// then settles a doubt even if it is the proposed one, which a form would send untouched.
+    #[doc(hidden)]
+    pub fn confirm_typed(
+        &mut self,
+        id: &str,
+        choices: &[Choice],
+        details: &[Detail],
+    ) -> Result<(), SheetError> {
+        let entry = self.sheet.find_entry(id)?;
+        let has = |aspect| choices.iter().any(|choice| choice.aspect() == aspect);
+        let is_settled = entry.needs_answer
+            && has(Aspect::Meaning)
+            && !has(Aspect::Leaves)
+            && !self.answers.contains_key(&entry.place);
+        let leaves = Aspect::Leaves.read(self.column(entry.place)).filter(|_| is_settled);
+        self.confirm_with(id, &[choices, leaves.as_slice()].concat(), details)
     }
 
     /// Records why a column may leave although the check objects. The reason enters the receipt.
@@ -156,7 +246,7 @@ impl<'a> Edit<'a> {
     /// The answers would lose a join, or leave a table without its path to the patients.
     pub fn finish(mut self) -> Result<Schema, SheetError> {
         let (mut answers, before) = (std::mem::take(&mut self.answers), self.tables.clone());
-        answers.retain(|_, answer| answer.by.is_some());
+        answers.retain(|place, answer| answer.by.is_some() && !self.unknown.contains(place));
         for (place, answer) in &answers {
             if let Some(meaning) = answer.choices.get(&Aspect::Meaning) {
                 meaning.apply(self.column_mut(*place));
@@ -164,6 +254,13 @@ impl<'a> Edit<'a> {
             }
         }
         self.tables = Schema::new(self.tables).with_proposed_roles().tables().to_vec();
+        if self.sheet.describes_variables {
+            self.tables = Schema::new(self.tables).with_proposed_meanings().tables().to_vec();
+        }
+        if self.sheet.models.iter().any(|table| table.data_class.is_some()) {
+            let proposed = medveil_schema::drafting::propose_clinical(Schema::new(self.tables));
+            self.tables = proposed.tables().to_vec();
+        }
         for (place, answer) in &answers {
             let shown = self.sheet.find_entry(&self.sheet.id(*place))?;
             let known_as = self.sheet.models[place.0].columns[place.1].known_as;
@@ -174,6 +271,7 @@ impl<'a> Edit<'a> {
             }
             let others = answer.choices.values().filter(|it| it.aspect() != Aspect::Meaning);
             others.for_each(|choice| choice.apply(column));
+            answer.details.iter().for_each(|detail| detail.apply(column));
             column.overruled = answer.overruled.clone().or(column.overruled.take());
             if let Some(days) = answer.placeholders.as_ref().filter(|_| column.is_date()) {
                 column.placeholders.clone_from(days);
@@ -185,7 +283,8 @@ impl<'a> Edit<'a> {
         let keys = self.confirmed_keys();
         let tables: Vec<_> =
             (0..self.tables.len()).filter_map(|at| self.table(at, &keys)).collect();
-        let tables = updated(self.sheet.given.tables(), &tables);
+        let mut tables = updated(self.sheet.given.tables(), &tables);
+        self.apply_places(&mut tables);
         Schema::from_toml(&Schema::new(tables).to_toml()).map_err(|error| error.to_message())
     }
 
@@ -193,7 +292,8 @@ impl<'a> Edit<'a> {
     /// withheld stays unlisted, and so withheld, until it is confirmed.
     fn table(&self, at: usize, keys: &BTreeSet<&String>) -> Option<Table> {
         let (line, model) = (&self.sheet.tables[at], &self.tables[at]);
-        let is_answered = self.answers.range((at, 0)..(at + 1, 0)).next().is_some();
+        let is_answered = self.answers.range((at, 0)..(at + 1, 0)).next().is_some()
+            || self.table_details.contains_key(&at);
         if line.status < Status::Open && !self.named.contains(&at) && !is_answered {
             return None;
         }
@@ -211,10 +311,15 @@ impl<'a> Edit<'a> {
             } else if entry.status < Status::Open && line.status != Status::New {
                 return None;
             } else if self.reopened.contains(&place) && !is_fact {
-                column = blank(&column.name);
+                column = unanswered(&column);
             } else if !is_fact && !column.reviewed {
                 let given = old.get(&column.name).copied().cloned();
-                column = given.unwrap_or_else(|| blank(&column.name));
+                column = given.filter(|it| !is_blank(it)).unwrap_or_else(|| unanswered(&column));
+            }
+            if self.unknown.contains(&place) {
+                // Pseudonyms protect a key, and other columns depend on it.
+                column.remove |= !self.is_link(place) && self.partners(place).len() == 1;
+                (column.confirmed_by, column.overruled, column.reviewed) = (None, None, false);
             }
             Some(column)
         };
@@ -223,6 +328,8 @@ impl<'a> Edit<'a> {
             if is_decided { model.clone() } else { fitted.cloned().unwrap_or_default() };
         (table.file, table.keep_types) = (line.file.clone(), model.keep_types);
         table.columns = model.columns.iter().enumerate().filter_map(column).collect();
+        let details = self.table_details.get(&at).into_iter().flatten();
+        details.for_each(|detail| detail.apply_to_table(&mut table));
         Some(table)
     }
 

@@ -4,11 +4,15 @@
 //! it. Such a file travels by e-mail, so its examples are masked unless the steward asks otherwise.
 
 use medveil_errors::message;
-use medveil_words::{Language, Text, Words};
+use medveil_words::{Language, Text, Words, words};
 use rust_xlsxwriter::{DataValidation, Format, Formula, Workbook, XlsxError, utility};
 
+use super::import::stamp;
 use super::preview::to_csv;
-use super::{Aspect, Entry, Line, Sheet, SheetError, Status, TableLine};
+use super::{
+    Aspect, Choice, Detail, Entry, Facet, Line, Sheet, SheetError, Status, TableLine, TraitLine,
+};
+use crate::source_dictionary::list;
 
 /// How a spreadsheet shows the examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +37,21 @@ pub(super) enum SheetField {
     Joins,
     Placeholders,
     Reason,
+    Detail(Facet),
+    /// What the row said when it was written.
+    Stamp,
 }
 
-pub(super) const FIELDS: [SheetField; 14] = [
+/// What a row is about.
+#[derive(Clone, Copy)]
+pub(super) enum RowSubject<'a> {
+    Table(&'a TableLine),
+    Question(&'a TraitLine),
+    Column(&'a Entry),
+}
+
+/// INVARIANT: stamps in sheets that are on their way have this order.
+pub(super) const FIELDS: [SheetField; 21] = [
     SheetField::Line,
     SheetField::Name,
     SheetField::Input,
@@ -50,9 +66,16 @@ pub(super) const FIELDS: [SheetField; 14] = [
     SheetField::Placeholders,
     SheetField::Choice(Aspect::Role),
     SheetField::Reason,
+    SheetField::Detail(Facet::Row),
+    SheetField::Detail(Facet::Stability),
+    SheetField::Detail(Facet::Derivation),
+    SheetField::Detail(Facet::Group),
+    SheetField::Detail(Facet::Class),
+    SheetField::Detail(Facet::Clinical),
+    SheetField::Stamp,
 ];
 
-type ExportedRow = [String; FIELDS.len()];
+pub(super) type ExportedRow = [String; FIELDS.len()];
 
 impl SheetField {
     pub(super) fn title(self) -> Text {
@@ -67,6 +90,8 @@ impl SheetField {
             SheetField::Joins => Text::new("Joins", "关联到"),
             SheetField::Placeholders => Text::new("Dates that mean none", "占位日期"),
             SheetField::Reason => Text::new("Reason to overrule the check", "不采纳核查意见的理由"),
+            SheetField::Detail(facet) => facet.title(),
+            SheetField::Stamp => Text::new("As sent (do not edit)", "校验码（请勿修改）"),
         }
     }
 }
@@ -99,12 +124,15 @@ impl Sheet {
         let text = Format::new().set_num_format("@").set_text_wrap();
         let (bold, wanted) =
             (text.clone().set_bold(), text.clone().set_background_color(0xFF_F2CC));
-        let (first, last) = (self.tables.len() as u32 + 1, rows.len() as u32 - 1);
+        let faint = Format::new().set_num_format("@").set_font_color(0x99_9999);
+        let (first, last) =
+            ((self.tables.len() + self.traits.len()) as u32 + 1, rows.len() as u32 - 1);
         let sheet = book.add_worksheet().set_name(language.say("Confirm", "确认表"))?;
         for (row, cells) in (0..).zip(&rows) {
             for ((column, field), cell) in (0..).zip(FIELDS).zip(cells) {
                 let format = match field {
                     _ if row == 0 => &bold,
+                    SheetField::Stamp => &faint,
                     SheetField::ConfirmedBy if cell.is_empty() => &wanted,
                     SheetField::Choice(Aspect::Leaves) if cell.is_empty() && row >= first => {
                         &wanted
@@ -125,12 +153,21 @@ impl Sheet {
             DataValidation::new().allow_list_formula(Formula::new(format!("=Choices!{range}")))
         };
         for (column, field) in (0..).zip(FIELDS).filter(|_| first <= last) {
+            if let SheetField::Detail(facet) = field {
+                let titles = facet.options().into_iter().map(|it| it.1.in_language(language));
+                let rule = offer(titles.map(str::to_owned).collect());
+                let rule = rule.show_error_message(!facet.is_multiple());
+                sheet.add_data_validation(1, column, last, column, &rule)?;
+            }
             let SheetField::Choice(aspect) = field else { continue };
-            let titles = aspect.choices().into_iter().map(|it| it.title().in_language(language));
+            let unknown = (aspect != Aspect::Leaves).then(Choice::unknown);
+            let choices = aspect.choices().into_iter().chain(unknown);
+            let titles = choices.map(|it| it.title().in_language(language));
             let rule = offer(titles.map(str::to_owned).collect());
             sheet.add_data_validation(first, column, last, column, &rule)?;
             for (row, table) in (1..).zip(&self.tables).filter(|_| aspect == Aspect::Meaning) {
                 let titles = table.patient_choices().into_iter().map(|it| it.title());
+                let titles = titles.chain([Choice::unknown().title().into()]);
                 let rule = offer(titles.map(|it| it.into_language(language)).collect());
                 sheet.add_data_validation(row, column, row, column, &rule)?;
             }
@@ -140,11 +177,27 @@ impl Sheet {
     }
 
     fn rows(&self, language: Language, values: Values) -> Vec<ExportedRow> {
-        let writer = SheetWriter { sheet: self, language, values };
         let mut rows = vec![FIELDS.map(|field| field.title().in_language(language).to_owned())];
-        rows.extend(self.tables.iter().map(|table| writer.table(table)));
+        for (subject, mut row) in self.unstamped_rows(language, values) {
+            row[FIELDS.len() - 1] = stamp(subject, &row);
+            rows.push(row);
+        }
+        rows
+    }
+
+    pub(super) fn unstamped_rows(
+        &self,
+        language: Language,
+        values: Values,
+    ) -> Vec<(RowSubject<'_>, ExportedRow)> {
+        let (writer, mut rows) = (SheetWriter { sheet: self, language, values }, Vec::new());
+        rows.extend(self.tables.iter().map(|it| (RowSubject::Table(it), writer.table(it))));
+        rows.extend(self.traits.iter().map(|it| (RowSubject::Question(it), writer.question(it))));
         for (number, line) in (1..).zip(&self.lines) {
-            rows.extend(line.entries.iter().map(|entry| writer.column(number, line, entry)));
+            let entries = line.entries.iter();
+            rows.extend(
+                entries.map(|it| (RowSubject::Column(it), writer.column(number, line, it))),
+            );
         }
         rows
     }
@@ -162,6 +215,7 @@ impl SheetWriter<'_> {
             SheetField::Line => self.language.say("Table", "表").to_owned(),
             SheetField::Name => table.file.clone(),
             SheetField::Input => self.examples(table.examples.iter()),
+            SheetField::Detail(facet) => self.detail(&table.details, facet),
             SheetField::Notes => self.notes(&table.status, table.doubts.iter().cloned()),
             SheetField::Choice(Aspect::Meaning) if !table.needs_answer => {
                 table.patient.title().into_language(self.language)
@@ -200,7 +254,33 @@ impl SheetWriter<'_> {
                 entry.placeholders.iter().map(|day| format!("[{day}]")).collect()
             }
             SheetField::Reason => entry.overruled.clone().unwrap_or_default(),
+            SheetField::Detail(facet) => self.detail(&entry.details, facet),
+            SheetField::Stamp => String::new(),
         })
+    }
+
+    fn question(&self, line: &TraitLine) -> ExportedRow {
+        FIELDS.map(|field| match field {
+            SheetField::Line => self.language.say("Question", "问题").to_owned(),
+            SheetField::Name => line.about.question().in_language(self.language).to_owned(),
+            SheetField::Notes => {
+                let found = match line.columns.is_empty() {
+                    true => self.language.say("none", "无").to_owned(),
+                    false => list(&line.columns, 12).into_language(self.language),
+                };
+                let notes = words!(
+                    "Found: {found}. Name any other in the next cell.",
+                    "已找到：{found}。如有遗漏，请在右侧单元格填写列名。"
+                );
+                notes.into_language(self.language)
+            }
+            _ => String::new(),
+        })
+    }
+
+    fn detail(&self, details: &[Detail], facet: Facet) -> String {
+        let detail = details.iter().find(|detail| detail.facet() == facet);
+        detail.map(|detail| detail.title().into_language(self.language)).unwrap_or_default()
     }
 
     fn examples<'a>(&self, values: impl Iterator<Item = &'a String>) -> String {

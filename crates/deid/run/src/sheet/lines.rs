@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::{Column, Form, KnownAs, header_family};
+use medveil_schema::{Column, Form, KnownAs, ValueType, header_family};
 use medveil_words::Text;
 use serde::Serialize;
 
@@ -39,6 +39,20 @@ pub(super) struct ColumnTraits<'a> {
 }
 
 impl Bulk {
+    pub(super) const ALL: [Bulk; 11] = [
+        Bulk::Categories,
+        Bulk::Dates,
+        Bulk::WholeNumbers,
+        Bulk::Flags,
+        Bulk::Measurements,
+        Bulk::Constants,
+        Bulk::CodeLists,
+        Bulk::Pseudonyms,
+        Bulk::Removed,
+        Bulk::Empty,
+        Bulk::Standard,
+    ];
+
     pub fn title(self) -> Text {
         match self {
             Bulk::Categories => Text::new("Other categories and codes", "其他分类与编码"),
@@ -73,7 +87,7 @@ impl Bulk {
             1 if is_content => Bulk::Constants,
             _ if model.known_as != Some(KnownAs::Chart) => return None,
             _ if model.is_date() && change != Change::Removed => Bulk::Dates,
-            _ if !is_content => return None,
+            _ if !is_content || model.value_type == ValueType::Narrative => return None,
             2 | 3 => Bulk::Flags,
             _ if is_number && is_measured => Bulk::Measurements,
             _ if is_number => Bulk::WholeNumbers,

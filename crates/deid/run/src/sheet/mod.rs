@@ -10,7 +10,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `choice` | what a person can say, in both languages |
+//! | `choice`, `detail` | what a person can say, in both languages |
+//! | `doubts`, `traits` | the columns that demand an answer; the direct questions |
 //! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
 //! | `edit`, `relations` | answers about columns, and about patients and joins |
 //! | `export`, `import` | the sheet as a spreadsheet |
@@ -18,25 +19,35 @@
 //! Examples are patient data, so the types that hold them have no `Debug`.
 
 mod choice;
+mod detail;
+mod doubts;
 mod edit;
 mod export;
 mod import;
 mod lines;
+mod places;
 mod preview;
 mod proposal;
 mod relations;
+mod traits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_errors::message;
-use medveil_schema::{Form, Schema, Table};
+use medveil_schema::{Column, Form, Schema, Table};
 use medveil_words::{Words, words};
 use serde::Serialize;
 
 pub use self::choice::{Aspect, Choice, Patient};
+#[doc(hidden)]
+pub use self::detail::{Detail, Facet};
 pub use self::edit::Edit;
 pub use self::export::Values;
+#[doc(hidden)]
+pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
+#[doc(hidden)]
+pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
 
 /// Why an answer or a spreadsheet is refused. It names the column, and never a value.
@@ -50,6 +61,11 @@ pub struct Sheet {
     /// The urgent ones first, and the bulk ones last.
     pub lines: Vec<Line>,
     pub notes: Vec<Words>,
+    #[doc(hidden)]
+    pub traits: Vec<TraitLine>,
+    /// Whether the plan's rules know the settings of dictionary 3.
+    #[serde(skip)]
+    describes_variables: bool,
     /// The check's doubts, in the form that `--answer` settles.
     #[serde(skip)]
     pub questions: Vec<Question>,
@@ -80,6 +96,8 @@ pub struct TableLine {
     /// Values of the column that leads to the patient.
     pub examples: Vec<String>,
     pub joins: Vec<JoinLine>,
+    #[doc(hidden)]
+    pub details: Vec<Detail>,
     pub doubts: Vec<Words>,
     /// Whether one number may stand for several people, so that the patient must be named.
     pub needs_answer: bool,
@@ -121,6 +139,8 @@ pub struct Entry {
     pub treatment: Words,
     /// The confirmed or proposed choices.
     pub choices: Vec<Choice>,
+    #[doc(hidden)]
+    pub details: Vec<Detail>,
     pub doubts: Vec<Words>,
     /// Whether it may identify, so that nothing is proposed for [`Aspect::Leaves`].
     pub needs_answer: bool,
@@ -135,6 +155,11 @@ pub struct Entry {
     forms: BTreeSet<Form>,
     #[serde(skip)]
     is_unique: bool,
+    #[serde(skip)]
+    median: Option<f64>,
+    /// Whether its proposed meaning protects it, so that to repeat that meaning is an answer.
+    #[serde(skip)]
+    is_precaution: bool,
 }
 
 /// A value, and what the plan makes of it.
@@ -196,6 +221,10 @@ impl Sheet {
         })
     }
 
+    fn model(&self, entry: &Entry) -> &Column {
+        &self.models[entry.place.0].columns[entry.place.1]
+    }
+
     fn id(&self, (table, column): EntryId) -> String {
         self.tables[table].id(&self.tables[table].columns[column])
     }
@@ -232,6 +261,10 @@ impl Entry {
     /// `None` if the aspect does not apply, or needs an answer.
     pub fn choice(&self, aspect: Aspect) -> Option<Choice> {
         self.choices.iter().copied().find(|choice| choice.aspect() == aspect)
+    }
+
+    fn is_derived(&self) -> bool {
+        self.details.iter().any(|it| it.facet() == Facet::Derivation && !it.is_usual())
     }
 }
 

@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::Kind;
 use medveil_errors::Coded;
-use medveil_schema::{Assessment, Clue, Column, Form, Table, ValueType, table_name};
+use medveil_schema::{Assessment, Clue, Column, Form, Role, Table, table_name};
 use medveil_words::{Text, Words, words};
 
-use super::choice::is_identifier;
+use super::doubts::{self, ExposedColumn};
 use super::lines::{self, Bulk, ColumnTraits};
 use super::preview::ExamplePreview;
 use super::relations::parents;
-use super::{Aspect, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine};
+use super::{Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine};
 use crate::check::{ColumnDoubt, ColumnHandling, DoubtSubject, TableSamples};
 use crate::error::DatasetError;
 use crate::pipeline::{self, SchemaDecision};
@@ -35,7 +34,10 @@ impl Sheet {
             pipeline::propose(request, &mut sources, record.as_ref(), job)?;
         let (sources, preview) =
             (&sources.files, ExamplePreview::new(request, &sources.files, &model, job)?);
-        let model = model.with_proposed_roles();
+        let mut model = model.with_proposed_roles();
+        if request.rules().describes_variables {
+            model = medveil_schema::drafting::propose_clinical(model);
+        }
         let assessments = model.assessments().iter();
         let proposer = SheetProposer {
             request,
@@ -63,7 +65,7 @@ impl Sheet {
         for (line, entries) in lines.iter().map(|line| &line.entries).enumerate() {
             by_id.extend(entries.iter().enumerate().map(|(at, it)| (it.id.clone(), (line, at))));
         }
-        Ok(Sheet {
+        let sheet = Sheet {
             tables,
             lines,
             notes,
@@ -72,7 +74,10 @@ impl Sheet {
             given: request.study.extract().map(|given| given.schema().clone()).unwrap_or_default(),
             fitted: fitted.tables.clone(),
             by_id,
-        })
+            traits: Vec::new(),
+            describes_variables: request.rules().describes_variables,
+        };
+        Ok(sheet.with_traits())
     }
 }
 
@@ -141,6 +146,7 @@ impl<'a> SheetProposer<'a> {
         let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
         TableLine {
             patient: Patient::new(model),
+            details: Detail::of_table(model),
             columns: model.columns.iter().map(|column| column.name.clone()).collect(),
             examples: inputs.map(|example| example.input.clone()).collect(),
             joins: places().filter_map(|place| self.join(place)).collect(),
@@ -163,6 +169,8 @@ impl<'a> SheetProposer<'a> {
         let guessed = self.assessments.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
         let checked = self.doubts.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
         let others = guessed.chain(checked).filter_map(|(file, header)| locate(file, header));
+        let may_join = |(table, at): EntryId| !self.models[table].columns[at].joins_nothing;
+        let others = others.filter(|other| may_join(*other) && may_join(place));
         let candidates: BTreeSet<EntryId> =
             others.chain(parent).filter(|it| *it != place).collect();
         let matched = parent.and_then(|(other, at)| {
@@ -194,20 +202,27 @@ impl<'a> SheetProposer<'a> {
         let doubt = self.doubts.get(&self.key(place));
         let doubt =
             doubt.filter(|doubt| doubt.subject != DoubtSubject::Join || model.key.is_none());
-        let is_exposed = handling.is_readable && distinct > 0 && !status.is_confirmed();
-        let is_rare = !table.reference && self.samples.is_rare(&table.file, place.1);
-        let suspicion = suspicion(model, &forms, is_rare).filter(|_| is_exposed);
+        let is_exposed =
+            handling.is_readable && distinct > 0 && !model.follows_host() && !status.is_confirmed();
+        let precaution = self.assessments.get(&self.key(place)).filter(|found| {
+            found.sign == Some(Clue::Precaution) && !status.is_confirmed() && !model.remove
+        });
+        let precaution = precaution.and_then(|found| doubts::sign(found));
+        let is_precaution = precaution.is_some();
+        let doubt = doubt.filter(|doubt| doubt.subject != DoubtSubject::Guess && !is_precaution);
+        let suspicion = precaution.or_else(|| is_exposed.then(|| self.suspicion(place, &forms))?);
         let is_stamp = handling.change == Change::Shifted
             && distinct == 1
             && table.link().is_some()
             && !model.export_stamp
             && self.samples.filled(&table.file, place.1) >= MANY_ROWS;
-        let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then_some(ONE_DAY));
+        let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then(|| ONE_DAY.into()));
         let objection = objections.get(&model.name).filter(|_| model.is_confirmed_by_person());
         let may_leak =
             doubt.is_some_and(|it| matches!(it.subject, DoubtSubject::Leak | DoubtSubject::Join));
         let needs_answer = suspicion.is_some() || is_exposed && may_leak;
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
+        let doubt = doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none());
         let evidence = doubt.map(|doubt| doubt.in_input(self.sources)).or(objection.cloned());
         let is_screened = handling.change == Change::Kept
             && examples.iter().any(|example| example.output.is_empty());
@@ -220,11 +235,11 @@ impl<'a> SheetProposer<'a> {
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
-            label: model.label.clone(),
+            label: label(model),
             examples,
             treatment,
             choices: aspects.filter_map(|aspect| aspect.read(model)).collect(),
-            doubts: Vec::from_iter(evidence.or(suspicion.map(Words::from))),
+            doubts: Vec::from_iter(evidence.or(suspicion)),
             needs_answer,
             is_disputed: model.overruled.is_none()
                 && (objection.is_some()
@@ -234,6 +249,9 @@ impl<'a> SheetProposer<'a> {
             status,
             place,
             forms,
+            details: Detail::of_column(model),
+            median: self.samples.median(&table.file, place.1),
+            is_precaution,
             is_unique: self.samples.is_unique(&table.file, place.1),
         };
         let change = handling.change;
@@ -241,7 +259,28 @@ impl<'a> SheetProposer<'a> {
             &entry,
             &ColumnTraits { model, change, distinct, is_reference: table.reference },
         );
-        (entry, bulk)
+        // A line in bulk would hide where a variable is, and what it gives away.
+        let is_plain = !entry.is_derived()
+            && !model.roles.contains(&Role::Group)
+            && location(model).is_none()
+            && table.date_with_part(model).is_none();
+        (entry, bulk.filter(|_| is_plain))
+    }
+
+    /// Why a column that leaves readable may identify.
+    fn suspicion(&self, place: EntryId, forms: &BTreeSet<Form>) -> Option<Words> {
+        let (table, at) = (&self.models[place.0], place.1);
+        let column = ExposedColumn {
+            model: &table.columns[at],
+            forms,
+            assessment: self.assessments.get(&self.key(place)).copied(),
+            is_rare: !table.reference && self.samples.is_rare(&table.file, at),
+            is_numeric: self.samples.median(&table.file, at).is_some(),
+        };
+        match self.request.rules().describes_variables {
+            true => column.evidence().or_else(|| self.samples.stray_identifier(table, at)),
+            false => column.suspicion().map(Words::from),
+        }
     }
 
     fn key(&self, (table, column): EntryId) -> (&'a str, &'a str) {
@@ -253,28 +292,16 @@ impl<'a> SheetProposer<'a> {
     }
 }
 
-/// Why a column that leaves readable may identify, however sure the classifier is.
-fn suspicion(model: &Column, forms: &BTreeSet<Form>, is_rare: bool) -> Option<Text> {
-    let is_unknown = matches!(model.kind, None | Some(Kind::Measure));
-    let has = |form| forms.contains(&form);
-    Some(match model.value_type {
-        ValueType::Public => return None,
-        _ if is_identifier(model) => Text::new("is an identifier", "属于标识符"),
-        form if form == ValueType::Narrative || model.kind == Some(Kind::FreeText) => Text::new(
-            "is typed text, in which the text cleaner can miss a name",
-            "为录入的文字，文本清理可能漏检人名",
-        ),
-        _ if has(Form::Identifier) || is_unknown && has(Form::Name) => {
-            Text::new("has values that look like names or identifiers", "部分取值像是姓名或标识符")
-        }
-        _ if is_unknown && has(Form::Date) => {
-            Text::new("has values that look like dates", "部分取值像是日期")
-        }
-        _ if is_unknown && is_rare && forms.iter().any(|form| *form != Form::Number) => {
-            Text::new("has values that few rows share", "取值很少重复")
-        }
-        _ => return None,
-    })
+fn label(model: &Column) -> Option<String> {
+    model.label.clone().into_iter().chain(location(model)).reduce(|a, b| format!("{a}; {b}"))
+}
+
+/// Where a variable is, or how it is written. The name of an item says that already.
+fn location(model: &Column) -> Option<String> {
+    match &model.place {
+        Some(place) => place.item_column().is_none().then(|| String::from(place.clone())),
+        None => model.notation.as_ref().filter(|it| !it.is_spelling()).cloned().map(String::from),
+    }
 }
 
 fn status(novelty: Option<&DictionaryGap>, confirmed_by: &Option<String>) -> Status {

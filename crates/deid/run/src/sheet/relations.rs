@@ -43,7 +43,7 @@ impl Edit<'_> {
         let old = columns.find(|place| self.is_link(*place));
         self.reopened.extend(old.filter(|old| !self.column(*old).is_confirmed()));
         let table = &mut self.tables[at];
-        (table.patient, table.through) = (None, None);
+        (table.patient, table.through, table.row) = (None, None, None);
         (table.reference, table.confirmed_by) = (*patient == Patient::Nobody, None);
         match (patient, link) {
             (Patient::Through(header), _) => table.through = Some(header.clone()),
@@ -57,7 +57,7 @@ impl Edit<'_> {
     pub fn set_join(&mut self, id: &str, parent: Option<&str>) -> Result<(), SheetError> {
         let child = self.sheet.find_entry(id)?.place;
         let shown = self.sheet.tables[child.0].joins.iter().find(|join| join.column == id);
-        if shown.and_then(|join| join.parent.as_deref()) == parent {
+        if parent.is_some() && shown.and_then(|join| join.parent.as_deref()) == parent {
             return Ok(());
         }
         match parent.map(|parent| self.sheet.find_entry(parent)).transpose()? {
@@ -82,17 +82,28 @@ impl Edit<'_> {
                     self.column_mut(place).primary = false;
                 }
                 let partners = self.partners(parent.place);
+                partners.iter().for_each(|place| self.column_mut(*place).joins_nothing = false);
                 let lacks_primary = !partners.iter().any(|place| self.column(*place).primary);
                 self.column_mut(parent.place).primary |= lacks_primary && parent.is_unique;
             }
-            None => {
-                self.column_mut(child).key = None;
-                self.ensure_key(child);
-            }
+            None if self.column(child).joins_nothing => return Ok(()),
+            None => self.detach(child),
         }
         let confirmed_by = &mut self.tables[child.0].confirmed_by;
         *confirmed_by = confirmed_by.is_some().then(|| self.by.clone());
         Ok(())
+    }
+
+    /// Ends a column's join, and keeps inference from finding it again.
+    fn detach(&mut self, child: EntryId) {
+        if parents(&self.tables).contains_key(&child) {
+            self.column_mut(child).key = None;
+            self.ensure_key(child);
+        }
+        if self.sheet.describes_variables && self.partners(child).len() == 1 {
+            self.column_mut(child).joins_nothing = true;
+            self.related.insert(child);
+        }
     }
 
     /// Draws what follows from a column's new meaning: its partners keep joining it, and a table
@@ -243,7 +254,7 @@ impl Edit<'_> {
     }
 
     /// A column with all that join it.
-    fn partners(&self, place: EntryId) -> Vec<EntryId> {
+    pub(super) fn partners(&self, place: EntryId) -> Vec<EntryId> {
         let key = self.column(place).key.as_ref();
         key.and_then(|key| members(&self.tables).remove(key)).unwrap_or_else(|| vec![place])
     }

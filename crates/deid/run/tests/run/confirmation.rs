@@ -1,5 +1,8 @@
 //! The confirmation sheet, and later exports under a confirmed source dictionary.
 
+mod asking;
+mod returned;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;

@@ -169,6 +169,7 @@ impl<'a> Extract<'a> {
             runner_up,
             parents: Vec::new(),
             evidence: clues,
+            sign: None,
         }
     }
 

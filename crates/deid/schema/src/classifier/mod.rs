@@ -14,6 +14,7 @@
 //!   reading of an identifying kind beats it.
 //!
 //! A close result becomes a [`Doubt`](crate::Doubt), and so does one that little supports.
+//! Only a doubt with one of the `signs` demands an answer on the confirmation sheet.
 
 mod assess;
 mod births;
@@ -25,11 +26,14 @@ mod dictionaries;
 mod families;
 mod name_parts;
 mod neighbours;
+mod partial_values;
 mod patients;
+mod precautions;
 mod readers;
 mod references;
 mod relatives;
 mod second_look;
+mod signs;
 mod sites;
 mod stays;
 #[cfg(test)]
@@ -45,7 +49,9 @@ use medveil_identifiers::kind::Kind;
 
 pub(crate) use self::date_marks::propose as propose_date_marks;
 pub(crate) use self::dictionaries::apply_dictionaries;
+pub(crate) use self::name_parts::adopt_shared_names;
 use self::neighbours::Neighbours;
+pub(crate) use self::signs::note_signs;
 pub(crate) use self::sites::names_site;
 pub(crate) use self::stays::propose as propose_stay;
 use crate::draft::{Draft, Verdict};
@@ -102,6 +108,10 @@ pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>
     Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise(classifier);
     if classifier >= Classifier::Dictionary {
         name_parts::revise(profiles, &mut verdicts);
+    }
+    if classifier >= Classifier::Variables {
+        partial_values::revise(profiles, &mut verdicts);
+        precautions::revise(profiles, &headers, &mut verdicts);
     }
     families::share_kinds(profiles, &headers, &mut verdicts);
     (headers, verdicts)

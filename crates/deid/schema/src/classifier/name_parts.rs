@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::is_eastern;
 
-use crate::draft::Verdict;
+use crate::draft::{Draft, Field, Origin, Verdict};
 use crate::evidence::Clue;
 use crate::model::ValueType;
 use crate::profile::ColumnProfile;
@@ -25,6 +25,31 @@ pub(super) fn revise(profiles: &[ColumnProfile], verdicts: &mut [Verdict]) {
             && names.iter().any(|at| repeats(profile, &profiles[*at]))
         {
             verdict.revise(ValueType::Text, Some(Kind::PersonName), &[Clue::Derived]);
+        }
+    }
+}
+
+/// Finds the columns whose values are names in another column, such as the logins of staff. As
+/// study content they would stop a confirmed release.
+pub(crate) fn adopt_shared_names(tables: &mut [Draft]) {
+    let is_named = |field: &&Field| {
+        field.verdict.column.kind == Some(Kind::PersonName)
+            && (field.origin != Origin::Inferred
+                || field.verdict.grounds.clues.contains(&Clue::Header))
+    };
+    let named = tables.iter().flat_map(|draft| &draft.fields).filter(is_named);
+    let names: BTreeSet<u64> =
+        named.flat_map(|it| it.values.sample.entries.keys().copied()).collect();
+    for field in tables.iter_mut().flat_map(|draft| &mut draft.fields) {
+        if field.origin == Origin::Inferred
+            && matches!(field.verdict.column.kind, None | Some(Kind::FreeText | Kind::Measure))
+            && field.values.sample.entries.keys().all(|hash| names.contains(hash))
+            && field
+                .glimpse
+                .as_ref()
+                .is_some_and(|values| values.percent(|it| !text::is_plain(it)) >= 80)
+        {
+            field.verdict.revise(ValueType::Text, Some(Kind::PersonName), &[Clue::Derived]);
         }
     }
 }

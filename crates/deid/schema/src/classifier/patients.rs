@@ -147,7 +147,11 @@ fn lists_staff(draft: &Draft) -> bool {
 }
 
 /// Whether a column is called `id` or `record_id` and repeats, as in a long table of measurements.
+/// A file's name counts too.
 fn is_only_key(draft: &Draft, at: usize) -> bool {
+    if draft.is_file_name(at) {
+        return true;
+    }
     let Field { header, values, .. } = &draft.fields[at];
     // Two values do not stand for people who have a hundred ages.
     let outnumbers = |other: &Field| {

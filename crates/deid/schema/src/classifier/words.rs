@@ -26,6 +26,9 @@ word_lists! {
     relative beside_relative episode credential clinical_code
     table_filler code_list template diagnosis_table
     lifetime not_a_lifetime site staff in_charge name_part maker remark clinical_text
+    birth_stem year_part month_part day_part sex_stem ethnic_stem ethnic_group marital_stem
+    education_stem schooling occupation_stem language home_stem name_code
+    clinical_stem clinical_endings narration
 }
 
 #[derive(Deserialize)]

@@ -1,6 +1,8 @@
 //! The sheet as text.
 
-use medveil_run::sheet::{Aspect, Entry, Example, Line, Sheet, Status, TableLine};
+use medveil_run::sheet::{
+    Aspect, Detail, Entry, Example, Facet, Line, Sheet, Status, TableLine, TraitLine,
+};
 
 use crate::args::ReviewArgs;
 use crate::console::{Console, printable, wrap};
@@ -13,7 +15,17 @@ pub(super) fn sheet(sheet: &Sheet, only_open: bool, console: &Console) -> Result
     for (number, shown) in (1..).zip(&sheet.lines).filter(|(_, it)| !only_open || it.is_open()) {
         console.print(line(number, shown, console))?;
     }
-    Ok(())
+    sheet.traits.iter().try_for_each(|line| console.print(question(line, console)))
+}
+
+/// A direct question, with the columns that answer it so far.
+pub(super) fn question(line: &TraitLine, console: &Console) -> String {
+    let found = match line.columns.is_empty() {
+        true => console.text("(none found)", "（未找到）").to_owned(),
+        false => console.list(&line.columns, 12),
+    };
+    let question = line.about.question().in_language(console.language());
+    wrap(&printable(&format!("{question} {found}")), 4)
 }
 
 pub(super) fn table(table: &TableLine, console: &Console) -> String {
@@ -22,7 +34,7 @@ pub(super) fn table(table: &TableLine, console: &Console) -> String {
     if !table.examples.is_empty() {
         patient = format!("{patient} ({})", table.examples.join(", "));
     }
-    let mut rows = vec![patient];
+    let mut rows = vec![patient + &details(&table.details, console)];
     for join in &table.joins {
         let (column, candidates) = (&join.column, console.list(&join.candidates, 3));
         let matched = join.matched.map(|percent| format!(" ({percent} %)")).unwrap_or_default();
@@ -42,7 +54,9 @@ pub(super) fn table(table: &TableLine, console: &Console) -> String {
 
 pub(super) fn line(number: usize, line: &Line, console: &Console) -> String {
     let Some(bulk) = line.bulk else { return columns(number, &line.entries, console) };
-    let row = |entry: &Entry| format!("{}: {}", entry.id, examples(entry, console));
+    let row = |entry: &Entry| {
+        format!("{}: {}{}", entry.id, examples(entry, console), details(&entry.details, console))
+    };
     let rows = match line.is_open() {
         true => line.entries.iter().map(row).collect(),
         false => vec![console.list(&Vec::from_iter(line.entries.iter().map(|it| &it.id)), 8)],
@@ -74,7 +88,13 @@ pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> St
         }
     });
     let choices: Vec<_> = choices.chain([first.treatment.in_language(language).into()]).collect();
-    rows.push(choices.join(console.text("; ", "；")));
+    let common = details(&first.details, console);
+    rows.push(choices.join(console.text("; ", "；")) + &common);
+    for entry in entries {
+        let own = details(&entry.details, console);
+        let shown = if own.is_empty() { " []" } else { &own };
+        rows.extend((own != common).then(|| format!("{}{shown}", entry.id)));
+    }
     rows.extend(first.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
     let remarks = [
         (
@@ -100,7 +120,23 @@ pub(super) fn choices(console: &Console) -> String {
         });
         [aspect.title().in_language(console.language()).to_owned(), rows.collect()].concat()
     };
-    Aspect::ALL.map(aspect).join("\n")
+    let facets = Facet::OF_COLUMNS.map(|it| facet(it, console));
+    [Aspect::ALL.map(aspect), facets].concat().join("\n")
+}
+
+pub(super) fn facet(facet: Facet, console: &Console) -> String {
+    let language = console.language();
+    let answers = facet.options().into_iter().flat_map(|(name, _)| facet.parse(name));
+    let rows =
+        answers.map(|it| format!("\n  {:<23} {}", it.name(), it.title().in_language(language)));
+    [facet.title().in_language(language).to_owned(), rows.collect()].concat()
+}
+
+/// The finer answers, for the end of a row.
+fn details(details: &[Detail], console: &Console) -> String {
+    let unusual = details.iter().filter(|detail| !detail.is_usual());
+    let words = Vec::from_iter(unusual.map(|detail| console.say(detail.name(), detail.title().zh)));
+    if words.is_empty() { String::new() } else { format!(" [{}]", words.join(", ")) }
 }
 
 pub(super) fn conclusion(sheet: &Sheet, args: &ReviewArgs, console: &Console) {

@@ -17,7 +17,7 @@ use serde_json::json;
 use super::plan_file::{load_plan, load_schema, version_of_study};
 use super::{job, write_new};
 use crate::args::ReviewArgs;
-use crate::console::{Console, interruptible};
+use crate::console::{Console, interruptible, printable};
 use crate::failure::Failure;
 
 /// Applies the answers of the command line, and shows the sheet. At a terminal it asks.
@@ -25,14 +25,27 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     let dictionary = load_schema(args.schema.as_deref().filter(|file| file.exists()))?;
     let sheet = make_sheet(args, &dictionary, console)?;
     let mut review = Review { args, console, dictionary, sheet, is_changed: false };
+    let mut changes = Vec::new();
     if let Some(path) = &args.read_sheet {
         let bytes = std::fs::read(path).map_err(|error| error.to_message());
-        let read = bytes.and_then(|bytes| review.sheet.import(&bytes));
-        review.update(read.map_err(|error| Failure::invalid(error.located(path.display())))?)?;
+        let read = bytes.and_then(|bytes| review.sheet.read_returned(&bytes));
+        let returned = read.map_err(|error| Failure::invalid(error.located(path.display())))?;
+        review.update(returned.dictionary)?;
+        changes = returned.changes;
     }
     review.update(answers::apply(&args.answer, &review.sheet.questions, &review.dictionary)?)?;
     flags::apply(&mut review)?;
-    let lists = [&args.answer, &args.patient, &args.join, &args.set, &args.confirm, &args.overrule];
+    let lists = [
+        &args.answer,
+        &args.patient,
+        &args.join,
+        &args.set,
+        &args.confirm,
+        &args.overrule,
+        &args.places,
+        &args.row,
+        &args.traits,
+    ];
     let has_answers = args.read_sheet.is_some() || lists.iter().any(|list| !list.is_empty());
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
     if let Some(path) = &args.write_sheet {
@@ -51,7 +64,11 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
             "questions": sheet.questions,
             "confirmed": sheet.is_confirmed(),
             "sheet": sheet,
+            "changes": changes,
         }));
+    }
+    for change in &changes {
+        console.paragraph(printable(change.in_language(console.language())), 2)?;
     }
     display::conclusion(sheet, args, console);
     Ok(())

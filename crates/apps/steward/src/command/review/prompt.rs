@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use medveil_run::sheet::{Edit, Entry, Patient, SheetError, TableLine};
+use medveil_run::sheet::{Edit, Entry, Facet, Patient, SheetError, TableLine};
 use medveil_words::Text;
 
 use super::{Review, display, flags};
@@ -22,6 +22,7 @@ pub(super) fn run(review: &mut Review<'_>) -> Result<(), Failure> {
         by = name;
     }
     prompt.tables(review, &by)?;
+    prompt.traits(review, &by)?;
     if prompt.has_quit {
         return Ok(());
     }
@@ -66,23 +67,57 @@ impl Prompt<'_> {
         }
     }
 
+    /// Asks for the columns with a birth, a home and so on that inference has missed.
+    fn traits(&mut self, review: &mut Review<'_>, by: &str) -> Result<(), Failure> {
+        let mut edit = review.sheet.edit(by).map_err(Failure::invalid)?;
+        let mut is_answered = false;
+        for line in &review.sheet.traits {
+            self.show(&display::question(line, self.console))?;
+            while let Some(answer) =
+                self.read(OTHERS)?.filter(|it| !matches!(&**it, "" | "unknown"))
+            {
+                if is_help(&answer) {
+                    let ids = Vec::from_iter(review.sheet.entries().map(|entry| &entry.id));
+                    self.console.paragraph(self.console.list(&ids, 200), 0)?;
+                } else if self.attempt(&mut edit, |edit| edit.name_trait(line.about, &answer)) {
+                    is_answered = true;
+                    break;
+                }
+            }
+        }
+        if is_answered {
+            let dictionary = edit.finish().map_err(Failure::invalid)?;
+            review.update(dictionary)?;
+        }
+        Ok(())
+    }
+
     /// Returns the answer that was accepted.
     fn table(&mut self, edit: &mut Edit<'_>, table: &TableLine) -> Result<Option<String>, Failure> {
         self.show(&display::table(table, self.console))?;
         while let Some(answer) = self.read(ACCEPT)? {
             let apply = |edit: &mut Edit<'_>| match answer.split_once('=') {
+                Some(_) if answer.starts_with(WHERE) => {
+                    let text = answer[WHERE.len()..].trim();
+                    edit.locate_by_text(&table.id(text.strip_prefix(&table.id("")).unwrap_or(text)))
+                }
                 Some((column, parent)) if !table.columns.contains(&answer) => {
                     let header = column.strip_prefix(&table.id("")).unwrap_or(column);
                     flags::join(edit, &table.id(header.trim()), parent.trim())
                 }
                 _ if answer.is_empty() => edit.confirm_table(&table.name),
                 _ => {
+                    let details = flags::details(&answer);
+                    if let Some(details) = details.filter(|_| !table.columns.contains(&answer)) {
+                        return edit.describe_table(&table.name, &details?);
+                    }
                     edit.set_patient(&table.name, &Patient::from_name(&answer))?;
                     if table.needs_answer { edit.confirm_table(&table.name) } else { Ok(()) }
                 }
             };
             if is_help(&answer) {
                 self.show(TABLE_HELP.in_language(self.console.language()))?;
+                self.show(&Facet::OF_TABLES.map(|it| display::facet(it, self.console)).join("\n"))?;
                 self.console.paragraph(self.console.list(&table.columns, 200), 0)?;
             } else if self.attempt(edit, apply) {
                 return Ok(Some(answer));
@@ -170,14 +205,19 @@ fn is_help(answer: &str) -> bool {
     matches!(answer, "?" | "？" | "help")
 }
 
+const WHERE: &str = "where ";
 const NAME: Text = Text::new("Your name, for the dictionary", "您的姓名（记入字典）");
 const ACCEPT: Text = Text::new(
     "Enter: right; ?: how to correct; skip; quit",
     "回车：无误；?：如何更正；skip：跳过；quit：保存并退出",
 );
 const DECIDE: Text = Text::new(
-    "keep; remove; ?: other choices; skip; quit",
-    "keep：发布；remove：不发布；?：其他选项；skip：跳过；quit：保存并退出",
+    "keep; remove; unknown; ?: other choices; skip; quit",
+    "keep：发布；remove：不发布；unknown：不清楚；?：其他；skip：跳过；quit：退出",
+);
+const OTHERS: Text = Text::new(
+    "Enter: no others; or name them; ?: list the columns; skip",
+    "回车：没有遗漏；如有请输入列名；?：列出各列；skip：跳过",
 );
 const COLUMNS: Text = Text::new(
     "Now the columns. A value without an arrow leaves as it is.",
@@ -189,13 +229,15 @@ const TABLE_HELP: Text = Text::new(
   each-row             each row is a different patient
   nobody               the table lists codes, staff or places
   COLUMN=TABLE.COLUMN  this column joins that one
-  COLUMN=nothing       this column joins nothing",
+  COLUMN=nothing       this column joins nothing
+  where NAME=PLACE     a variable that is no column: where seen=date(y, m, d)",
     "  列名          该列标识患者
   through:列名  通过该列关联到含有患者的表
   each-row      每行是一名不同的患者
   nobody        该表是编码、人员或地点的字典表
   列名=表.列    该列关联到另一列
-  列名=nothing  该列不关联任何列",
+  列名=nothing  该列不关联任何列
+  where 名称=位置  不单独成列的变量，如 where seen=date(y, m, d)",
 );
 const COLUMN_HELP: Text = Text::new(
     "  category,visit          these choices for the whole line

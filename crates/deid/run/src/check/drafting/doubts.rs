@@ -7,6 +7,7 @@ use medveil_schema::{Assessment, Clue, Doubt, Topic, ValueType};
 use medveil_words::{Words, words};
 
 use crate::check::concern::ColumnConcern;
+use crate::check::doubt::{DoubtSubject, DoubtsByColumn};
 use crate::check::question::Answer;
 use crate::check::{ColumnId, Inspection, edited};
 
@@ -26,6 +27,17 @@ impl Inspection<'_> {
             if let Some(mut first) = asked.next() {
                 asked.for_each(|question| first.absorb(question));
                 self.questions.push(first);
+            }
+        }
+    }
+
+    /// Keeps the doubts with little evidence from demanding an answer on the sheet.
+    pub(in crate::check) fn demote(&self, doubts: &mut DoubtsByColumn) {
+        for (place, subject) in &self.demoted {
+            let key = (self.tables[place.0].file.clone(), self.column(*place).name.clone());
+            let doubt = doubts.get_mut(&key);
+            if let Some(doubt) = doubt.filter(|doubt| doubt.subject == DoubtSubject::Leak) {
+                doubt.subject = *subject;
             }
         }
     }
@@ -102,7 +114,10 @@ impl Inspection<'_> {
         }
         let parents = doubt.parents.iter().filter_map(|(file, name)| self.find(file, name));
         answers.extend(parents.take(3).map(|parent| self.joining(place, parent)));
-        self.ask(place, concern, describe(doubt), answers);
+        if self.ask(place, concern, describe(doubt), answers).is_some() {
+            // The sheet asks about these by their signs.
+            self.demoted.insert(place, DoubtSubject::Guess);
+        }
     }
 }
 

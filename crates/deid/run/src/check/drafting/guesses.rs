@@ -12,7 +12,7 @@ use crate::check::outcome::ObservedJoin;
 use crate::check::question::Answer;
 use crate::check::sample::number;
 use crate::check::treatment::{ActionBasis, is_impersonal};
-use crate::check::{ColumnId, Inspection};
+use crate::check::{ColumnId, DoubtSubject, Inspection};
 
 impl Inspection<'_> {
     pub(in crate::check) fn name_guesses(&mut self, table: usize) {
@@ -118,7 +118,9 @@ impl Inspection<'_> {
                 .into_iter()
                 .chain(kinds.map(|kind| self.with_kind(place, kind)))
                 .collect();
-            self.ask(place, ColumnConcern::PossibleLeak, evidence, answers);
+            if self.ask(place, ColumnConcern::PossibleLeak, evidence, answers).is_some() {
+                self.demoted.insert(place, DoubtSubject::Other);
+            }
         }
     }
 

@@ -29,6 +29,7 @@ impl Inspection<'_> {
             self.column(*place).key.as_ref().is_some_and(|key| !anchored.contains(key))
                 && self.treatment(*place).change.is_token()
                 && !self.sample(*place).values.is_unique
+                && !self.column(*place).joins_nothing
         };
         let loose: Vec<ColumnId> = self.places().filter(is_loose).collect();
         for table in loose.chunk_by(|a, b| a.0 == b.0) {
@@ -99,6 +100,10 @@ impl Inspection<'_> {
         if other.change == Change::Removed {
             let is_personal = !self.tables[parent.0].reference && !self.tables[child.0].reference;
             return own.is_kept() && is_personal && found.strength == JoinStrength::Distinctive;
+        }
+        // A kept copy of a key is a leak, whatever that key joins.
+        if self.column(child).joins_nothing || self.column(parent).joins_nothing && !own.is_kept() {
+            return false;
         }
         match found.strength {
             JoinStrength::Distinctive => true,
@@ -279,6 +284,9 @@ pub(super) fn referencing(column: &Column, target: &Column) -> Column {
         (new.required, new.reviewed, new.primary) = (column.required, false, false);
         (new.confirmed_by, new.overruled, new.known_as) = (None, None, None);
         (new.roles, new.fact, new.series) = Default::default();
+        (new.stability, new.derived_from, new.joins_nothing) = Default::default();
+        new.place.clone_from(&column.place);
+        (new.data_class, new.clinical_role) = (column.data_class.clone(), None);
         // As a second number of the row's patient, a mother's number would merge her with her baby.
         if new.kind.map(Kind::namespace) == Some(Kind::UniqueId.namespace()) {
             new.kind = Some(Kind::UniqueId);

@@ -1,6 +1,7 @@
 //! Gives a kept column that discloses a protected one that column's treatment.
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::Kind;
 use medveil_schema::{Column, ValueType};
 use medveil_words::Words;
 
@@ -10,7 +11,7 @@ use crate::check::disclosure::{ColumnDisclosure, ColumnRelation};
 use crate::check::question::Answer;
 use crate::check::sample::ColumnSample;
 use crate::check::treatment::ActionBasis;
-use crate::check::{ColumnId, Inspection, edited};
+use crate::check::{ColumnId, DoubtSubject, Inspection, edited};
 
 impl Inspection<'_> {
     pub(in crate::check) fn protect(
@@ -44,6 +45,18 @@ impl Inspection<'_> {
         let own = self.sample(place);
         if let Some(question) = self.ask(place, concern, evidence, answers) {
             question.show_beside(own, other);
+            // Many columns go with a flag, and terms go with the times at which they were in use.
+            let is_usual = match found.relation {
+                ColumnRelation::Determines => other.labels.len() <= 3,
+                ColumnRelation::Groups => {
+                    self.column(source).kind == Some(Kind::EventDate)
+                        && own.percent(|text| text.contains(char::is_numeric)) < 50
+                }
+                _ => false,
+            };
+            if is_usual && !found.is_firm {
+                self.demoted.insert(place, DoubtSubject::Other);
+            }
         }
     }
 
