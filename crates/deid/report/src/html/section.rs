@@ -38,7 +38,7 @@ pub(super) fn release_model(model: ReleaseModel) -> Text {
             zh: "受控公开共享：签约的特定接收方",
         },
         ReleaseModel::Enclave => Text {
-            en: "enclave: the recipient gets every row, and must keep it in a protected environment",
+            en: "enclave: the recipient gets every row and must keep it in a protected environment",
             zh: "领地公开共享：接收方取得全部记录，须自行将其限制在受保护的环境内",
         },
     }
