@@ -16,7 +16,7 @@ use crate::roles::KnownAs;
 use crate::text;
 
 pub(super) fn revise(profiles: &[ColumnProfile], headers: &[Header], verdicts: &mut [Verdict]) {
-    for ((profile, header), verdict) in profiles.iter().zip(headers).zip(verdicts) {
+    for ((profile, header), verdict) in profiles.iter().zip(headers).zip(&mut *verdicts) {
         let is_open = matches!(verdict.column.kind, None | Some(Kind::Measure))
             || verdict.grounds.clues == [Clue::Rare];
         if !is_open || profile.values.distinct() < 2 {
@@ -34,6 +34,27 @@ pub(super) fn revise(profiles: &[ColumnProfile], headers: &[Header], verdicts: &
         if let Some((value_type, kind)) = meaning {
             verdict.revise(value_type, kind, &[Clue::Precaution]);
             verdict.column.known_as = kind.is_none().then_some(KnownAs::Demographic);
+        }
+    }
+    complete_with_age(profiles, headers, verdicts);
+}
+
+/// Finds the age of a table that gives the sex. Without it, k would seem to be met.
+fn complete_with_age(profiles: &[ColumnProfile], headers: &[Header], verdicts: &mut [Verdict]) {
+    let has = |kind: Kind| verdicts.iter().any(|it| it.column.kind == Some(kind));
+    if !has(Kind::Sex) || has(Kind::Age) || has(Kind::BirthDate) {
+        return;
+    }
+    for ((profile, header), verdict) in profiles.iter().zip(headers).zip(verdicts) {
+        let column = Candidate::bare(profile, header);
+        // Years of smoking or of illness begin near zero.
+        if verdict.column.kind.is_none()
+            && words().years.split_whitespace().any(|end| header.joined.ends_with(end))
+            && column.distinct() >= 10
+            && column.within(15.0, 110.0) >= 95
+            && column.reaches(60.0, 110.0)
+        {
+            verdict.revise(ValueType::Number, Some(Kind::Age), &[Clue::Precaution]);
         }
     }
 }

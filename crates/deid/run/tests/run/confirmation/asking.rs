@@ -138,3 +138,12 @@ fn a_column_with_the_names_of_another_is_proposed_as_names() {
     source.release().unwrap();
     assert!(source.released("people", "zq").is_empty());
 }
+
+#[test]
+fn adult_years_beside_the_sex_are_the_missing_age() {
+    let source = Source::empty();
+    source.write("people", "patient_id,qgndr,qyrs,packyrs", |n| {
+        format!("P{},{},{},{}", 40_100 + 7 * n, 1 + n % 2, 20 + n * 37 % 67, n * n % 71)
+    });
+    assert_eq!(source.sheet().traits[1].columns, ["people.qyrs"]);
+}
