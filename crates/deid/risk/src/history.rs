@@ -18,6 +18,7 @@ pub(crate) struct ColumnInfo {
     /// As in its [marks](crate::ColumnMarks).
     pub(crate) is_overruled: bool,
     pub(crate) is_expendable_group: bool,
+    pub(crate) is_expendable_score: bool,
 }
 
 /// What a study's earlier deliveries tell about a patient with frozen labels.

@@ -54,6 +54,8 @@ pub struct ColumnMarks {
     pub is_overruled: bool,
     /// Whether it groups patients, and may be emptied to meet the limit.
     pub is_expendable_group: bool,
+    /// Whether it is a derived number, and may be emptied to meet the limit.
+    pub is_expendable_score: bool,
 }
 
 /// The part that a column plays in a search.

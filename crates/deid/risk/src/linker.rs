@@ -85,6 +85,9 @@ pub struct Breakdown {
     /// Without the group keys that may be emptied; `None` if there are none.
     #[doc(hidden)]
     pub groups: Option<Omission>,
+    /// The same for the derived numbers.
+    #[doc(hidden)]
+    pub scores: Option<Omission>,
     /// The share of patients whom derived columns find, however large the classes are.
     #[doc(hidden)]
     pub derived_floor: f64,
@@ -221,6 +224,7 @@ impl Linker {
                 is_detail: layout.grain == Grain::Detail,
                 is_overruled: marks.get(at).is_some_and(|own| own.is_overruled),
                 is_expendable_group: marks.get(at).is_some_and(|own| own.is_expendable_group),
+                is_expendable_score: marks.get(at).is_some_and(|own| own.is_expendable_score),
             };
             table.columns = layout.columns.iter().enumerate().map(info).collect();
         }
@@ -349,15 +353,22 @@ impl Linker {
         let without_texts =
             if clues.has_texts() { grade(HintColumns::Without(&[])) } else { Some(all) };
         let texts = omission(&texts, without_texts);
-        let keys = (0..).zip(&self.columns).filter(|(_, column)| column.is_expendable_group);
-        let keys: Vec<ColumnId> = keys.map(|(at, _)| at).collect();
-        let groups = (!keys.is_empty())
-            .then(|| omission(&keys, self.assumed_grade(&|at| counted(at) && !keys.contains(&at))));
+        let mut expendable: [Vec<ColumnId>; 2] = Default::default();
+        for (at, column) in (0..).zip(&self.columns) {
+            expendable[0].extend(column.is_expendable_group.then_some(at));
+            expendable[1].extend(column.is_expendable_score.then_some(at));
+        }
+        let [groups, scores] = expendable.map(|own| {
+            (!own.is_empty()).then(|| {
+                omission(&own, self.assumed_grade(&|at| counted(at) && !own.contains(&at)))
+            })
+        });
         let derived_floor = match self.guide.has_derived && assumed != Knowledge::NamedColumns {
             true => derived::least_risk(&population, &derived::disclosures(&population, &counted)),
             false => 0.0,
         };
-        let mut found = Breakdown { grade: all, texts, echoes: Vec::new(), groups, derived_floor };
+        let mut found =
+            Breakdown { grade: all, texts, echoes: Vec::new(), groups, scores, derived_floor };
         let worst = clues.worst_columns(assumed);
         // Often one column is to blame, or a code and its name.
         let few = (1..worst.len().min(3)).map(|count| &worst[..count]);

@@ -81,7 +81,8 @@ impl<'a> LanguageEdition<'a> {
         let changed = file.search.as_ref().filter(|search| search.changed());
         let local = changed.and_then(LocalRecoding::new);
         for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
-            let kind = column.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
+            let whole = table.date_with_part(column).map_or(column, |date| &table.columns[date]);
+            let kind = whole.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
             let parent = self.parents.get(&column.key).filter(|_| !column.primary);
             let search = file.search.iter().flat_map(|search| &search.columns);
             let is_coarser = search.into_iter().any(|c| c.column == column.name && c.level > 0);

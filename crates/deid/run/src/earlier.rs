@@ -23,6 +23,7 @@ use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, message, phrase, recall};
 use medveil_platform::paths;
 use medveil_report::{FileReport, Warning};
+use medveil_schema::Table;
 use medveil_table::Tie;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
@@ -30,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::DatasetError;
 use crate::formats::{Format, Structure};
 use crate::linked::{LinkedTable, PatientComparison};
+use crate::released_variables;
 use crate::request::Request;
 use crate::source::{open, parts, released};
 use crate::verify::verify;
@@ -234,6 +236,7 @@ fn read(
     }
     let (mut tables, mut patients) = (Vec::new(), Vec::new());
     let first_tie = ties.len();
+    let schema = receipt.schema().unwrap_or_default();
     for file in &receipt.files {
         let Some(columns) = file.patients.as_ref().filter(|columns| columns.linkable) else {
             continue;
@@ -245,8 +248,10 @@ fn read(
             ties.push(tie);
         }
         tables.push((at, file.path.clone(), columns.clone()));
-        patients
-            .push((folder.join(&file.path).display().to_string(), of_file(folder, file, &silent)?));
+        patients.push((
+            folder.join(&file.path).display().to_string(),
+            of_file(folder, file, schema.table(&file.path), &silent)?,
+        ));
     }
     // Values repeat within a resource, and the receipt does not say how often.
     let counts = |file: &&FileReceipt| {
@@ -263,7 +268,12 @@ fn read(
     Ok(VerifiedRelease { loss, has_former_pseudonyms, receipt, tables, patients })
 }
 
-fn of_file(folder: &Path, file: &FileReceipt, job: &Job<'_>) -> Result<Persons, DatasetError> {
+fn of_file(
+    folder: &Path,
+    file: &FileReceipt,
+    model: Option<&Table>,
+    job: &Job<'_>,
+) -> Result<Persons, DatasetError> {
     let path = paths::join(folder, &file.path);
     let shown = || path.display().to_string();
     let columns = file.patients.as_ref().expect("only tables that tell patients are read");
@@ -291,6 +301,11 @@ fn of_file(folder: &Path, file: &FileReceipt, job: &Job<'_>) -> Result<Persons, 
             )
             .into(),
         ));
+    }
+    if let Some(model) = model.filter(|model| released_variables::has_variables(model)) {
+        let hints = Dialect::from_description(&file.format).map(|dialect| dialect.hints());
+        let job = &Job { hints: hints.unwrap_or_default(), ..*job };
+        return released_variables::patients(&source, model, columns, job);
     }
     let persons = source.table()?.patients(input, &file.format, columns, job);
     let persons = persons.map_err(|error| DatasetError::Table { file: shown(), error })?;

@@ -8,6 +8,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::Message;
 use medveil_schema::locator::Purpose;
+use medveil_schema::meaning::DerivedItems;
 use medveil_schema::{Join, Schema};
 use serde::Serialize;
 
@@ -118,7 +119,7 @@ pub fn scan_extract(
     }
     let mut schema = schema.with_proposed_meanings();
     let mut index = tables.index(&schema, None)?.finish();
-    crate::meaning::complete(&mut schema, &mut index);
+    crate::meaning::complete(&mut schema, &mut index, DerivedItems::Deferred);
     let has_joins = schema.tables().len() > 1;
     let joins = if has_joins { index.joins().to_vec() } else { Vec::new() };
     Ok(ExtractScan { files, schema, joins, inputs, detected_kinds })

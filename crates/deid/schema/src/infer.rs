@@ -117,8 +117,12 @@ impl Inference {
             self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
         }
         if profile.located.is_empty() {
-            let guesses = drafts_variables && standard.is_none() && profile.dictionary.is_none();
-            self.clues.insert(profile.file.clone(), Clues::new(profiles, &fields, guesses));
+            let guesses = self.classifier >= Classifier::Dictionary
+                && standard.is_none()
+                && profile.dictionary.is_none();
+            let mut clues = Clues::new(profiles, &fields, guesses);
+            clues.proposes = drafts_variables;
+            self.clues.insert(profile.file.clone(), clues);
         }
         let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();
         self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));

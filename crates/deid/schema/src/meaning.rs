@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::groups::{GroupLinks, LARGEST_GROUP, PatientGroup, ShiftOwners};
 pub use self::rows::RowCounts;
-pub use self::survey::{Survey, SurveyConflict};
+pub use self::survey::{DerivedItems, Survey, SurveyConflict};
 use crate::model::{Column, Schema, Table};
 use crate::roles::Role;
 use crate::sample::{SEED, hash, mix};

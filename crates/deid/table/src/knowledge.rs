@@ -73,6 +73,11 @@ pub(crate) fn marks(terms: &Terms<'_>, binding: &Binding) -> Vec<ColumnMarks> {
         is_overruled: binding.rules.describes_variables
             && column.is_derived()
             && column.is_overruled(),
+        is_expendable_score: derived_from(binding, at, column).is_some()
+            && !column.is_date()
+            && !column.is_overruled()
+            && !(column.place.is_none() && column.roles.contains(&SourceRole::Results))
+            && is_expendable(terms, column),
         is_expendable_group: binding.rules.describes_variables
             && column.groups_patients()
             && is_expendable(terms, column),

@@ -55,6 +55,16 @@ impl Variables {
                     }
                 }
             }
+            // An item without a kind of its own is a result like the others in its column.
+            if let (Place::Item { value, .. }, None) = (place, entry.kind)
+                && !entry.follows_host()
+                && !entry.is_demographic()
+                && !is_removed
+                && let Some(host) =
+                    table.position(value).filter(|at| table.columns[*at].may_hold_results())
+            {
+                table.columns[at].kind = table.columns[host].kind;
+            }
             table.columns[at].remove = is_removed;
         }
         for at in 0..table.columns.len() {
@@ -162,6 +172,16 @@ impl Binding {
             let empty = (rows.rows() - filled.len()) as u64;
             done.counts[at] = Counts { kept, changed, removed, invalid, empty };
         }
+    }
+
+    /// Whether a variable is the file's name, or a part of it.
+    pub(crate) fn is_from_file_name(&self, at: usize) -> bool {
+        self.variables().is_some_and(|(_, table)| match &table.columns[at].place {
+            Some(Place::Part { column, .. }) => {
+                table.position(column).is_some_and(|host| host < at && self.is_from_file_name(host))
+            }
+            place => *place == Some(Place::File),
+        })
     }
 
     /// Whether the released file has a column for this entry.

@@ -72,7 +72,20 @@ impl TellingColumns<'_> {
                  可用 `--need 列` 保留该列，但人口学信息会更粗"
             )
         });
+        let scores =
+            self.select(&|own, _, is_emptied| is_emptied && own.is_derived() && !own.is_date());
+        let scores = scores.map(|Words { en, zh }| {
+            words!(
+                "{en}: emptied, because a patient's age could be computed from it and other \
+                 results. The recipient can estimate it from the released age. To keep it, release \
+                 more patients, or accept the risk with `medveil review --overrule`",
+                "{zh}：已清空，因为结合其他结果可由其反推出患者的年龄；\
+                 接收方可用发布的年龄自行估算。\
+                 如需保留，请增加患者数，或用 `medveil review --overrule` 接受该风险"
+            )
+        });
         let all = [
+            (DERIVED, scores),
             ("patient-groups", emptied),
             (DERIVED, numbers),
             (DERIVED, dates),

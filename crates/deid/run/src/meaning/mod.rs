@@ -10,6 +10,7 @@ pub(crate) mod messages;
 
 use medveil_deid_core::job::Job;
 use medveil_report::Warning;
+use medveil_schema::meaning::DerivedItems;
 use medveil_schema::meaning::RowCounts;
 use medveil_schema::{Index, Schema};
 use medveil_table::Grain;
@@ -21,22 +22,33 @@ use crate::source::Source;
 use crate::terms::FileTerms;
 
 /// Completes a dictionary with what an index has found, and warns where the two disagree.
-pub(crate) fn complete(model: &mut Schema, index: &mut Index) -> Vec<Warning> {
+pub(crate) fn complete(model: &mut Schema, index: &mut Index, items: DerivedItems) -> Vec<Warning> {
     let Some(survey) = index.take_survey() else { return Vec::new() };
     index.identifiers().links.withdraw_repeats(model);
-    survey.complete(model).iter().map(messages::conflict).collect()
+    survey.complete(model, items).iter().map(messages::conflict).collect()
 }
 
-/// The same for a run that stops before its index. A cluster indexes its tables only once.
+/// How a release treats derived items. A complete schema gains no entries.
+pub(crate) fn derived_items(request: &Request<'_>) -> DerivedItems {
+    let is_final = request.study.extract().is_some_and(|given| given.is_final());
+    match (request.plan.recodes_locally(), is_final) {
+        (false, _) => DerivedItems::WithColumn,
+        (true, false) => DerivedItems::Separate,
+        (true, true) => DerivedItems::Deferred,
+    }
+}
+
+/// Like [`complete`], for a run that stops before its index. A cluster indexes its tables only once.
 pub(crate) fn survey(
     request: &Request<'_>,
     sources: &[Source],
     model: &mut Schema,
+    items: DerivedItems,
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     if request.rules().describes_variables && crate::cluster::of(sources).is_none() {
         let mut index = InputTables::of_run(request, sources, job).index(model, None)?.finish();
-        complete(model, &mut index);
+        complete(model, &mut index, items);
     }
     Ok(())
 }

@@ -24,6 +24,7 @@ use std::path::Path;
 
 use medveil_deid_core::job::Job;
 use medveil_schema::locator::Purpose;
+use medveil_schema::meaning::DerivedItems;
 
 use self::bound_plan::BoundPlan;
 use self::check::Check;
@@ -81,7 +82,13 @@ pub(crate) fn checked_schema(
     let Profile { mut inputs, inference, samples } =
         Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Release)?;
     let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
-    crate::meaning::survey(request, &inputs.sources.files, &mut decision.model, job)?;
+    crate::meaning::survey(
+        request,
+        &inputs.sources.files,
+        &mut decision.model,
+        crate::meaning::derived_items(request),
+        job,
+    )?;
     Ok((decision.model, decision.findings))
 }
 
@@ -95,6 +102,12 @@ pub(crate) fn propose(
     let Profile { mut inputs, inference, samples } =
         Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Review)?;
     let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?;
-    crate::meaning::survey(request, &inputs.sources.files, &mut decision.model, job)?;
+    crate::meaning::survey(
+        request,
+        &inputs.sources.files,
+        &mut decision.model,
+        DerivedItems::Deferred,
+        job,
+    )?;
     Ok((decision, samples))
 }

@@ -46,6 +46,7 @@ impl<'a> Schema<'a> {
         source_dictionary::require_confirmation(inputs.request, &model)?;
         variables::require_renamed(&model, &inputs.sources.files)?;
         let (extract, conflicts) = extract(&inputs, model, &findings)?;
+        variables::follow_places(extract.schema(), &mut inputs.sources.files);
         let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
         let (study, mut identity_warnings) =
@@ -158,7 +159,8 @@ fn extract(
         let index = request.study.extract().map(|given| given.index().record_local());
         index.unwrap_or_default()
     };
-    let conflicts = crate::meaning::complete(&mut model, &mut index);
+    let conflicts =
+        crate::meaning::complete(&mut model, &mut index, crate::meaning::derived_items(request));
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     let renamed = sources
         .iter()

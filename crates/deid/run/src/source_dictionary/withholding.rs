@@ -88,6 +88,7 @@ impl FittedDictionary {
         mut withheld: Vec<String>,
     ) -> Result<(), DatasetError> {
         let mut tables = model.tables().to_vec();
+        let mut first_file = None;
         for source in sources {
             let file = source.input_name();
             let Ok(at) = tables.binary_search_by_key(&&source.name, |table| &table.file) else {
@@ -105,6 +106,7 @@ impl FittedDictionary {
                     }
                     (column.remove, column.confirmed_by) = (true, None);
                     withheld.push(name);
+                    first_file.get_or_insert(&source.name);
                 }
             }
         }
@@ -114,7 +116,8 @@ impl FittedDictionary {
                 "new or changed, and withheld until confirmed with `medveil review`: {en}",
                 "以下内容为新增或已变化，用 `medveil review` 确认之前不予发布：{zh}"
             );
-            findings.warn(&first.file, Warning { code: Warning::UNCONFIRMED_WITHHELD, words });
+            let file = first_file.unwrap_or(&first.file);
+            findings.warn(file, Warning { code: Warning::UNCONFIRMED_WITHHELD, words });
             *model = Schema::new(tables).with_assessments(model);
         }
         Ok(())

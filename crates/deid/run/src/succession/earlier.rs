@@ -150,7 +150,8 @@ fn read_table(
         }
         ControlFlow::Continue(())
     };
-    released(&path, &file.format).ok()?.read_rows(job, &mut add).ok()?;
+    let source = released(&path, &file.format).ok()?;
+    crate::released_variables::read_rows(&source, model, job, &mut add).ok()?;
     has_patients.then_some(())
 }
 

@@ -19,7 +19,7 @@ pub struct Clues {
     pub numbers: Vec<(usize, Column)>,
     /// The columns that may name items, the likeliest first.
     pub(super) item_columns: Vec<usize>,
-    value_columns: Vec<usize>,
+    pub(super) value_columns: Vec<usize>,
     /// The columns of codes with a family, such as `AGE:77`.
     family_columns: Vec<usize>,
     /// Whether a release screens the values by the names of their items.
@@ -28,6 +28,8 @@ pub struct Clues {
     pub(super) dates: Vec<(String, Vec<usize>)>,
     pub(super) json: Vec<usize>,
     guesses: bool,
+    /// Whether places are proposed. Rules 5 only withhold the items that would identify.
+    pub(crate) proposes: bool,
 }
 
 impl Clues {
@@ -55,7 +57,31 @@ impl Clues {
         }
         ranked.sort_unstable();
         clues.item_columns = ranked.into_iter().map(|(_, at)| at).collect();
+        clues.add_namesakes(profiles, fields);
         clues
+    }
+
+    /// Beside `exam_value`, the terms in `exam_path` are items, and `exam_text` has values too.
+    fn add_namesakes(&mut self, profiles: &[ColumnProfile], fields: &[Field]) {
+        let Some(&value) = self.value_columns.first() else { return };
+        let name = self.headers[value].to_lowercase();
+        let stem = ["value", "result", "结果"].iter().find_map(|end| name.strip_suffix(end));
+        let Some(stem) = stem.filter(|stem| !stem.is_empty()) else { return };
+        for at in (0..fields.len()).rev() {
+            let header = self.headers[at].to_lowercase();
+            let Some(rest) = header.strip_prefix(stem) else { continue };
+            let column = &fields[at].verdict.column;
+            if at > value && rest == "text" && !self.value_columns.contains(&at) {
+                self.value_columns.push(at);
+            } else if at < value
+                && self.item_columns.is_empty()
+                && !column.is_direct_identifier()
+                && profiles[at].percent(text::is_measurement) < 50
+                && may_name_items(column, &profiles[at])
+            {
+                self.item_columns.push(at);
+            }
+        }
     }
 
     /// Proposes nothing within the columns for which the plan has a rule of its own.
@@ -70,10 +96,20 @@ impl Clues {
             let columns = declared.columns.iter().filter(move |it| it.roles.contains(&role));
             columns.filter_map(|column| self.position(&column.name))
         };
-        let item = with_role(Role::TestName).chain(self.item_columns.iter().copied()).next()?;
-        let mut values = self.value_columns.clone();
+        let confirmed = |at: &usize| {
+            declared.columns.iter().find(|it| it.name == self.headers[*at] && it.is_confirmed())
+        };
+        let may_be_content =
+            |at: &usize| confirmed(at).is_none_or(|it| it.may_hold_results() && !it.remove);
+        let may_be_items = |at: &usize| {
+            confirmed(at).is_none_or(|it| it.may_hold_results() || it.kind == Some(Kind::UniqueId))
+        };
+        let likely = self.item_columns.iter().copied().filter(may_be_items);
+        let item = with_role(Role::TestName).chain(likely).next()?;
+        let mut values: Vec<usize> =
+            self.value_columns.iter().copied().filter(may_be_content).collect();
         if values.is_empty() {
-            values.extend(with_role(Role::Results));
+            values.extend(with_role(Role::Results).filter(may_be_content));
         }
         values.retain(|at| *at != item);
         let is_long = !values.is_empty() || self.family_columns.contains(&item);
@@ -88,7 +124,7 @@ impl Clues {
 fn holds_results(column: &Column, header: &Header) -> bool {
     let name = column.name.to_lowercase();
     let is_named = holds_values(&column.name)
-        || header.has("value val nval tval result answer response orres stresn stresc")
+        || header.has("value val nval tval qval aval result answer response orres stresn stresc")
         || ["结果", "答案", "值"].iter().any(|end| name.ends_with(end));
     is_named
         && !is_about_result(&name)
@@ -99,9 +135,7 @@ fn holds_results(column: &Column, header: &Header) -> bool {
 /// How surely a column names the items; the lowest rank is the best.
 fn item_rank(column: &Column, header: &Header, values: &ColumnProfile) -> Option<u8> {
     let name = column.name.to_lowercase();
-    let cells: u64 = values.values.entries.values().map(|(_, count)| count).sum();
-    let distinct = values.values.entries.len() as u64;
-    if distinct < 2 || cells * 2 < distinct * 3 || column.is_date() || is_about_result(&name) {
+    if !may_name_items(column, values) {
         return None;
     }
     let is_item = header.has(ITEM_WORDS) || ITEM_WORDS_ZH.iter().any(|word| name.contains(word));
@@ -119,9 +153,19 @@ fn item_rank(column: &Column, header: &Header, values: &ColumnProfile) -> Option
     }
 }
 
+fn may_name_items(column: &Column, values: &ColumnProfile) -> bool {
+    let cells: u64 = values.values.entries.values().map(|(_, count)| count).sum();
+    let distinct = values.values.entries.len() as u64;
+    distinct >= 2
+        && cells * 2 >= distinct * 3
+        && !column.is_date()
+        && !is_about_result(&column.name.to_lowercase())
+}
+
 /// Whether a header names a property of a result, rather than its item or its value.
 fn is_about_result(name: &str) -> bool {
-    "unit uom flag status type date time range normal ref group 单位 参考 正常 标志 时间 日期 类型 危急"
+    "unit uom flag status type date time range normal ref group \
+     单位 参考 正常 标志 时间 日期 类型 危急"
         .split(' ')
         .any(|word| name.contains(word))
 }
@@ -159,7 +203,7 @@ fn is_between(cell: &str, low: u32, high: u32) -> bool {
 }
 
 const ITEM_WORDS: &str = "item itemid concept question variable field attribute param analyte \
-    component loinc";
+    component loinc qnam qlabel";
 const ITEM_WORDS_ZH: [&str; 5] = ["项目", "问题", "题目", "指标", "字段"];
 const YEARS: [&str; 8] = ["year", "yyyy", "yob", "yy", "yr", "年份", "年", "y"];
 const MONTHS: [&str; 9] = ["month", "mon", "mth", "mob", "mm", "mo", "m", "月份", "月"];

@@ -146,6 +146,7 @@ impl<'a> Locator<'a> {
             } else if self.purpose == Purpose::Release
                 && column.is_confirmed()
                 && column.follows_host()
+                && column.derived_from.is_none()
             {
                 self.located.set_aside.push(column.clone());
             } else {
@@ -212,7 +213,7 @@ impl<'a> Locator<'a> {
         let escapes = |item: &items::NewItem| item.escapes_screening(is_screened);
         let begins_list = self.purpose == Purpose::Review
             && !new.is_empty()
-            && (!self.is_closed || new.iter().any(escapes));
+            && (self.proposes() || new.iter().any(escapes));
         let lists = is_listed || begins_list;
         if lists {
             let values = long.values.iter().map(|at| headers[*at].clone()).collect();
@@ -233,10 +234,17 @@ impl<'a> Locator<'a> {
             let Some(Notation::Items(values)) = &column.notation else { return None };
             Some((item, values.iter().filter_map(|name| self.clues.position(name)).collect()))
         });
-        let (item, values): (usize, Vec<usize>) = listed.or_else(|| {
+        let (item, mut values): (usize, Vec<usize>) = listed.or_else(|| {
             let (item, values) = self.clues.long_columns(self.declared)?;
             table.columns[item].notation.is_none().then_some((item, values))
         })?;
+        if self.purpose == Purpose::Review && self.is_closed {
+            // A new column of values may repeat the items that identify.
+            let is_new = |at: &usize| {
+                !values.contains(at) && self.declaration(&self.clues.headers[*at]).is_none()
+            };
+            values.extend(Vec::from_iter(self.clues.value_columns.iter().copied().filter(is_new)));
+        }
         let labels = self.clues.item_columns.iter().copied();
         let labels = labels.filter(|at| *at != item && !values.contains(at)).take(3).collect();
         (item < self.clues.headers.len()).then_some(LongColumns { item, values, labels })
@@ -265,7 +273,7 @@ impl<'a> Locator<'a> {
     }
 
     fn proposes(&self) -> bool {
-        self.purpose == Purpose::Review && !self.is_closed
+        self.purpose == Purpose::Review && !self.is_closed && self.clues.proposes
     }
 
     /// Whether the dictionary leaves open what a column holds.

@@ -11,6 +11,7 @@ use crate::model::{Column, Table, ValueType};
 use crate::profile::Cells;
 use crate::roles::Role;
 use crate::sample::{SEED, Sample, hash, mix};
+use crate::variables::Notation;
 use crate::{dates, screen, text};
 
 /// The position of a column, and the layout of its table.
@@ -92,9 +93,7 @@ impl FirstValues {
                 match (variable, items.get(&at).map(|names| cell(*names))) {
                     (Variable::Number(host), Some(name)) => {
                         if self.items.len() < NAMED_ITEMS {
-                            self.items
-                                .entry(hash(name))
-                                .or_insert_with(|| name.chars().take(60).collect());
+                            self.items.entry(hash(name)).or_insert_with(|| name.to_owned());
                         }
                         patient.add(Variable::Item(host, hash(name)), seen);
                     }
@@ -186,7 +185,7 @@ impl Observation {
 }
 
 /// For each column with the results of several items, the column that names them.
-fn item_columns(table: &Table) -> BTreeMap<usize, usize> {
+pub(super) fn item_columns(table: &Table) -> BTreeMap<usize, usize> {
     let with = |role| table.columns.iter().position(|column| column.roles.contains(&role));
     let usual = with(Role::TestName).or_else(|| with(Role::Item));
     let mut all = BTreeMap::new();
@@ -198,6 +197,11 @@ fn item_columns(table: &Table) -> BTreeMap<usize, usize> {
             let stated = column.of.as_ref().and_then(|name| table.position(name));
             let names = stated.or(usual.filter(|_| column.roles.contains(&Role::Results)));
             all.extend(names.map(|names| (at, names)));
+        }
+    }
+    for (names, column) in table.columns.iter().enumerate() {
+        if let Some(Notation::Items(hosts)) = &column.notation {
+            all.extend(hosts.iter().filter_map(|host| Some((table.position(host)?, names))));
         }
     }
     all

@@ -4,13 +4,15 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_identifiers::cell::identity;
 use medveil_identifiers::kind::Kind;
 
-use super::first_values::{FirstValues, PatientValues, Variable};
+use super::first_values::{FirstValues, PatientValues, Variable, item_columns};
 use super::{RowCounts, derivation, layout_id};
 use crate::block_patients::BlockPatients;
-use crate::model::{Schema, Table};
+use crate::model::{Column, Schema, Table};
 use crate::profile::Cells;
+use crate::variables::{ItemCodes, Place};
 
 /// The evidence on rows and on derived columns. It holds patient data.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -28,6 +30,17 @@ pub enum SurveyConflict {
     Derived(String),
     /// This `table.column` counts as derived for the sake of the item with this name.
     Item(String, String),
+}
+
+/// What becomes of a derived item that has no entry of its own.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum DerivedItems {
+    /// It gets one, so that recoding can give it up without the other results.
+    Separate,
+    /// Its whole column counts as derived.
+    WithColumn,
+    /// It is left to the release.
+    Deferred,
 }
 
 impl Survey {
@@ -52,7 +65,7 @@ impl Survey {
     }
 
     /// Fills in `row` and `derived_from` where they are open, and corrects a refuted `row`.
-    pub fn complete(&self, schema: &mut Schema) -> Vec<SurveyConflict> {
+    pub fn complete(&self, schema: &mut Schema, items: DerivedItems) -> Vec<SurveyConflict> {
         let patients = self.values.as_ref().map(FirstValues::patients).unwrap_or_default();
         let mut seen = BTreeSet::new();
         let all = schema.tables.iter().flat_map(variables).flatten().chain(common_items(&patients));
@@ -68,24 +81,48 @@ impl Survey {
             table.row = row;
 
             for (at, variable) in variables(table).into_iter().enumerate() {
-                let mut own = derived.iter().filter(|(found, _)| match **found {
-                    Variable::Item(host, _) => variable == Some(Variable::Number(host)),
-                    found => variable == Some(found),
-                });
-                let Some((found, kind)) = own.next() else { continue };
-                let name = table.qualify(&table.columns[at].name);
-                table.columns[at].derived_from.get_or_insert_with(|| [*kind].into());
-                if !table.columns[at].is_derived() {
-                    conflicts.push(SurveyConflict::Derived(name));
-                } else if let (Variable::Item(_, item), Some(values)) = (found, &self.values) {
-                    conflicts.extend(
-                        values.items.get(item).map(|item| SurveyConflict::Item(name, item.clone())),
-                    );
+                for (found, kind) in &derived {
+                    let item = match *found {
+                        Variable::Item(host, item) if variable == Some(Variable::Number(host)) => {
+                            self.values.as_ref().and_then(|values| values.items.get(&item))
+                        }
+                        found if variable == Some(found) => None,
+                        _ => continue,
+                    };
+                    let own = item.and_then(|item| item_entry(table, at, item, items));
+                    if item.is_some() && own.is_none() && items == DerivedItems::Deferred {
+                        continue;
+                    }
+                    let at = own.unwrap_or(at);
+                    let name = table.qualify(&table.columns[at].name);
+                    table.columns[at].derived_from.get_or_insert_with(|| [*kind].into());
+                    if !table.columns[at].is_derived() {
+                        conflicts.push(SurveyConflict::Derived(name));
+                    } else if let (Some(item), None) = (item, own) {
+                        conflicts.push(SurveyConflict::Item(name, item.chars().take(60).collect()));
+                    }
                 }
             }
         }
         conflicts
     }
+}
+
+/// The entry of one item in the column `host`. A new one means what its column means.
+fn item_entry(table: &mut Table, host: usize, code: &str, items: DerivedItems) -> Option<usize> {
+    let values = Some(&table.columns[host]).filter(|values| values.derived_from.is_none())?;
+    let item = table.columns[*item_columns(table).get(&host)?].name.clone();
+    let codes = ItemCodes { exact: [identity(code).into_owned()].into(), ..ItemCodes::default() };
+    let place = Some(Place::Item { value: values.name.clone(), item, codes });
+    let listed = table.columns.iter().position(|column| column.place == place);
+    let name = format!("{}[{code}]", values.name);
+    if listed.is_some() || items != DerivedItems::Separate || table.position(&name).is_some() {
+        return listed;
+    }
+    let roles = BTreeSet::new();
+    let entry = Column { name, place, roles, of: None, fact: None, label: None, ..values.clone() };
+    table.columns.push(entry);
+    Some(table.columns.len() - 1)
 }
 
 /// The items that enough patients have, the commonest first.

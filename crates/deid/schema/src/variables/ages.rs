@@ -95,6 +95,7 @@ impl AgesWithUnit {
         match text::number(&age.replace(',', ".")).zip(per_year) {
             Some((age, per_year)) if self.is_whole => (age.abs() / per_year).floor().to_string(),
             Some((age, per_year)) => format!("{:.4}", age.abs() / per_year),
+            None if per_year.is_some() && !self.is_whole => cells[at].to_string(),
             None => "unknown unit".to_owned(),
         }
     }

@@ -243,7 +243,7 @@ impl Column {
     pub fn follows_host(&self) -> bool {
         self.place.as_ref().is_some_and(|place| place.item_column().is_some())
             && !self.remove
-            && !self.may_identify()
+            && matches!(self.kind, None | Some(Kind::LaboratoryValue | Kind::Measure))
             && self.value_type != ValueType::Narrative
             && self.known_as.is_none_or(|known_as| known_as == KnownAs::Chart)
             && self.derived_from.as_ref().is_none_or(|traits| traits.is_empty())

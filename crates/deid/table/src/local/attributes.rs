@@ -3,6 +3,7 @@
 use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Knows;
 use medveil_schema::{KnownAs, Role as SourceRole};
 
 use super::RecodingSettings;
@@ -198,8 +199,13 @@ impl AttributeInput<'_> {
             let classes = settings.frozen().into_iter().flat_map(|earlier| &earlier.classes);
             classes.flat_map(|class| &class.labels).any(|(at, _)| positions.contains(at))
         };
-        // Without dates, the ages are a patient's only timeline, and must stay apart.
+        // Without dates, the ages are a patient's only timeline, and stay apart where each visit
+        // is protected by itself. Elsewhere a patient's several labels would be a class of one.
+        let has_one_class = settings.allows_ageing
+            && settings.privacy.knows.is_none_or(|knows| knows == Knows::Demographics)
+            && !settings.knows_everything;
         let is_timeline = kind == Some(Kind::Age)
+            && !has_one_class
             && varies
             && !columns.iter().any(|(table, _)| self.tables[*table].is_dated)
             && !is_frozen();

@@ -123,6 +123,12 @@ pub(super) fn table(
             columns.push(column);
         }
     }
+    // A patient's own file can hold no class. Its labels are those of the class among all files.
+    if observed.headers.iter().any(|header| header.is_file_name) {
+        for column in &mut columns {
+            column.is_key &= column.attribute.is_none_or(|attribute| !attribute.of_patient);
+        }
+    }
     let frozen = problem.settings.frozen();
     let classes = match frozen {
         Some(_) => table.enforce_among_newcomers(&mut columns),

@@ -73,6 +73,8 @@ pub(super) struct ColumnHeader {
     pub(super) is_key: bool,
     /// Whether it names the patient of each record.
     pub(super) is_patient: bool,
+    /// Whether it is the name of the file, which then has the records of one patient.
+    pub(super) is_file_name: bool,
 }
 
 /// A column, with a dictionary of its values.
@@ -315,6 +317,7 @@ impl ObservedColumn {
             is_death: false,
             is_key: false,
             is_patient: false,
+            is_file_name: false,
         }
     }
 
@@ -580,6 +583,7 @@ fn headers(binding: &Binding) -> Vec<ColumnHeader> {
             is_death: binding.roles[at].has(SourceRole::Death),
             is_key: change.is_token(),
             is_patient: binding.patient == Some(at),
+            is_file_name: binding.patient == Some(at) && binding.is_from_file_name(at),
         }
     };
     binding.columns.iter().enumerate().map(header).collect()

@@ -10,9 +10,9 @@
 //! 3. When they can grow no more, the columns of step 1 go in any case.
 //! 4. Dates go, and all starts again.
 //!
-//! From rules 6 on, a group key goes first unless somewhat larger classes will do. Classes that
-//! have grown for a column start again from k once it has gone. And nothing is given up for the
-//! sake of derived columns that no class size would hide: the run is refused.
+//! From rules 6 on, a derived number or a group key goes first, unless somewhat larger classes will
+//! do. Classes that have grown for a column start again from k once it has gone. And nothing is
+//! given up for a derived column that must stay and that no class size hides: the run is refused.
 //!
 //! Classes also grow, but nothing goes, until a small cohort has a [reserve](Tightening::target).
 
@@ -90,11 +90,21 @@ impl Tightening {
             let class_size = (grown.ceil() as usize).min(patients / 3 + 1);
             return (class_size > size).then(|| Tightening { class_size, ..self.clone() });
         }
-        if found.derived_floor > if size < most { limit } else { limit / 2.0 } {
+        let is_hopeless = found.derived_floor > if size < most { limit } else { limit / 2.0 };
+        let must_go =
+            |scores: &&Omission| is_hopeless || room.loses_first(found.grade.guess, scores);
+        if let Some(scores) = found.scores.as_ref().filter(must_go)
+            && !scores.columns.iter().all(|column| self.left_out.contains(column))
+        {
+            let mut next = Tightening { class_size: 0, ..self.clone() };
+            next.left_out.extend(scores.columns.iter().cloned());
+            return Some(next);
+        }
+        if is_hopeless {
             return None;
         }
         let (mut next, mut guess) = (self.clone(), found.grade.guess);
-        if let Some(groups) = found.groups.as_ref().filter(|it| room.loses_groups(guess, it)) {
+        if let Some(groups) = found.groups.as_ref().filter(|it| room.loses_first(guess, it)) {
             next.left_out.extend(groups.columns.iter().cloned());
             if next != *self {
                 return Some(Tightening { class_size: 0, ..next });
@@ -161,7 +171,7 @@ impl ClassHeadroom {
         size_for(self.size, guess, self.limit) <= GROWTH_BEFORE_CHART * self.least
     }
 
-    fn loses_groups(self, guess: f64, without: &Omission) -> bool {
+    fn loses_first(self, guess: f64, without: &Omission) -> bool {
         guess - without.guess > self.tolerated_risk()
             && (self.size >= self.most || !self.can_outgrow(guess))
     }

@@ -43,7 +43,7 @@ fn egfr_is_found_across_tables_also_if_rounded_or_of_kidney_patients() {
 }
 
 #[test]
-fn egfr_is_found_and_named_among_the_items_of_a_long_table() {
+fn egfr_alone_is_emptied_among_the_items_of_a_long_table() {
     let mut text = String::from("patient_id,test_date,test_name,result\n");
     for (at, visit) in (0..150).flat_map(|at| [(at, 0), (at, 1)]) {
         let creatinine = 45 + draw(at, 2 + visit, 80);
@@ -51,8 +51,13 @@ fn egfr_is_found_and_named_among_the_items_of_a_long_table() {
         text += &format!("{row},Creatinine,{creatinine}\n{row},eGFR,{:.1}\n", egfr(at, creatinine));
     }
     let files = [adults(0..150), ("labs.csv", text)];
-    let refusal = Hospital::new().describe_and_release("a", &files, COHORT, "").err().unwrap();
-    assert!(refusal.contains("labs.result") && refusal.contains("`eGFR`"), "{refusal}");
+    let hospital = Hospital::new();
+    let outcome = hospital.describe_and_release("a", &files, COHORT, "").unwrap();
+    hospital.prove("a");
+    assert!(warnings(&outcome.released, "derived-columns").contains("labs.result[eGFR]: emptied"));
+    assert!(stated(&outcome) <= 0.2);
+    let text = std::fs::read_to_string(hospital.path("a/labs.csv")).unwrap();
+    assert_eq!([",eGFR,\n", ",Creatinine,\n"].map(|end| text.matches(end).count()), [300, 0]);
 }
 
 #[test]
@@ -89,7 +94,7 @@ fn results_that_only_rise_with_age_are_not_derived() {
 }
 
 #[test]
-fn a_derived_age_is_refused_by_name_until_it_is_removed_or_overruled() {
+fn a_score_that_gives_the_age_is_emptied_unless_it_is_overruled() {
     let files = kidneys(80, 1);
     let release = |setting: &str| {
         let hospital = Hospital::new();
@@ -101,8 +106,9 @@ fn a_derived_age_is_refused_by_name_until_it_is_removed_or_overruled() {
         hospital.prove("a");
         (outcome, hospital.rows("a/labs.csv", &[2, 3]) == hospital.rows("a.in/labs.csv", &[2, 3]))
     };
-    let refusal = Hospital::new().describe_and_release("a", &files, COHORT, "").err().unwrap();
-    assert!(refusal.contains("labs.egfr") && refusal.contains("--overrule"), "{refusal}");
+    let (emptied, is_unchanged) = release("remove = false");
+    assert!(warnings(&emptied.released, "derived-columns").contains("labs.egfr: emptied"));
+    assert!(!is_unchanged && stated(&emptied) <= 0.2);
     assert!(stated(&release("remove = true").0) <= 0.2);
 
     let (overruled, is_unchanged) = release("overruled = 'the outcome of the study'");

@@ -43,7 +43,10 @@ fn survey(rows: &[[String; 6]], partition: usize) -> (Schema, usize) {
         driver.absorb(task.into_part());
     }
     let mut index = driver.finish();
-    index.take_survey().unwrap().complete(&mut schema);
+    index
+        .take_survey()
+        .unwrap()
+        .complete(&mut schema, medveil_schema::meaning::DerivedItems::WithColumn);
     index.identifiers().links.withdraw_repeats(&mut schema);
     (schema, index.identifiers().links.groups().len())
 }

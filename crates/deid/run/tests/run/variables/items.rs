@@ -54,10 +54,13 @@ fn an_item_that_is_a_birth_date_keeps_only_its_year() {
 
 #[test]
 fn an_identifying_item_is_withheld_from_drafts_and_under_dictionaries_without_items() {
-    let older = confirmed("hipaa-safe-harbor@5", &["DEM:birth", "pulse"]).dictionary.to_toml();
+    let older = confirmed("hipaa-safe-harbor@5", &["weight", "pulse"]).dictionary.to_toml();
     assert!(!older.contains("item("));
-    for dictionary in [&older.replace("version = 3", "version = 2"), "version = 2"] {
-        let mut export = Export::new(HARBOR);
+    let older = &*older.replace("version = 3", "version = 2");
+    for (plan, dictionary) in
+        [(HARBOR, older), (HARBOR, "version = 2"), ("hipaa-safe-harbor@5", older)]
+    {
+        let mut export = Export::new(plan);
         write(&export, &["DEM:birth", "pulse"]);
         export.dictionary = Schema::from_toml(dictionary).unwrap();
         assert!(export.release().contains("facts.nval[DEM:birth]"));
@@ -173,4 +176,16 @@ fn a_typed_column_gets_the_labels_of_its_items() {
     export.release();
     let rows = export.rows("facts.parquet");
     assert_eq!([0, 1, 78].map(|row| &*rows[row]["value"]), ["90+", "95", "56"]);
+}
+
+#[test]
+fn labels_in_items_are_compared_with_an_earlier_release() {
+    let mut export = confirmed(COHORT, &["DEM:birth", "pulse"]);
+    export.release_once();
+    let first = released(&export, "DEM:birth");
+    std::fs::rename(export.path("out"), export.path("first")).unwrap();
+    export.earlier = vec![export.path("first")];
+    let compared = export.release_once().released.receipt.earlier.unwrap();
+    assert_eq!((compared.releases[0].tied, compared.joined.below), (PATIENTS as u64, 0));
+    assert_eq!(released(&export, "DEM:birth"), first);
 }

@@ -34,6 +34,7 @@ struct Export {
     folder: tempfile::TempDir,
     plan: String,
     dictionary: Schema,
+    earlier: Vec<PathBuf>,
 }
 
 impl Export {
@@ -45,7 +46,7 @@ impl Export {
         let plan = builtin::text(plan)
             .expect("it is built in")
             .replace("order = \"random\"", "order = \"source\"");
-        Export { folder, plan, dictionary: Schema::default() }
+        Export { folder, plan, dictionary: Schema::default(), earlier: Vec::new() }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -62,6 +63,7 @@ impl Export {
     fn run(&self) -> Run {
         let mut options = RunOptions::default();
         options.key = Some(self.path("key"));
+        options.earlier.clone_from(&self.earlier);
         options.schema = Some(self.dictionary.clone());
         options.require_confirmed = !self.dictionary.tables().is_empty();
         Run::new(Plan::from_toml(&self.plan).expect("a valid plan"), options)

@@ -213,3 +213,42 @@ fn the_order_of_day_and_month_does_not_depend_on_the_first_rows() {
     export.release_once();
     assert!(!distinct(&export.rows("visits.csv"), "visit_date").contains(""));
 }
+
+#[test]
+fn ages_in_a_file_for_each_patient_form_classes_over_all_files() {
+    let mut export = Export::new(COHORT);
+    export.write(
+        "outcomes",
+        "record_id,score",
+        (0..30).map(|n| format!("{},{}.5", patient(n), n % 2)),
+    );
+    for n in 0..30 {
+        let pulses = (0..6).map(|hour| format!("pulse,{}.5", 60 + hour));
+        export.write(
+            &format!("icu/{}", patient(n)),
+            "parameter,value",
+            pulses.chain([format!("age,{}", 30 + n)]),
+        );
+    }
+    export.confirm(&[]);
+    assert_eq!(export.release_once().released.report.verdict, medveil_report::Verdict::Met);
+    let mut rows = export.rows("icu");
+    rows.retain(|row| row["parameter"] == "age");
+    let ages = distinct(&rows, "value");
+    assert!(ages.len() > 1 && !ages.contains(""));
+    assert!(ages.iter().all(|age| rows.iter().filter(|row| row["value"] == *age).count() >= 5));
+}
+
+#[test]
+fn a_patient_with_several_ages_and_no_dates_is_in_one_class() {
+    let mut export = Export::new(COHORT);
+    export.write(
+        "stays",
+        "patient_id,age",
+        (0..120).map(|n| format!("{},{}", patient(n / 2), 20 + n / 2 + n % 2)),
+    );
+    export.confirm(&[]);
+    export.release();
+    let rows = export.rows("stays.csv");
+    assert!(rows.chunks(2).all(|own| own[0] == own[1]) && distinct(&rows, "age").len() > 3);
+}
