@@ -247,6 +247,15 @@ impl Server {
         let bearer = token.map(|token| format!("Bearer {token}"));
         let bearer = bearer.as_deref().map(|bearer| ("authorization", bearer));
         let headers: Vec<_> = bearer.into_iter().chain([ELSEWHERE]).collect();
+
+        // The tests of a shared site use one address, and a fast machine exceeds its rate.
+        for _ in 0..20 {
+            let answer = self.ask(method, path, &headers, body);
+            if answer.status != 429 {
+                return answer;
+            }
+            std::thread::sleep(std::time::Duration::from_millis(250));
+        }
         self.ask(method, path, &headers, body)
     }
 
