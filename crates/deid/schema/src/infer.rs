@@ -71,7 +71,8 @@ impl Inference {
         profile.finish();
         let weighs_evidence = self.classifier != Classifier::Version3;
         let profiles = &profile.columns;
-        let names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
+        let mut names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
+        names.truncate(names.len() - profile.located.iter().flat_map(|it| &it.place).count());
         let (standard, (headers, verdicts)) = if weighs_evidence {
             (
                 Standard::recognise(&names, classifier::standards()),
@@ -86,6 +87,7 @@ impl Inference {
             // Sites put source keys into fields that are meant for codes.
             let has_ids = values.percent(|value| pattern::uuid(value.as_bytes())) >= 50;
             let known = known.filter(|known| !has_ids || is_record_number(known.kind));
+            let known = known.filter(|_| fields.len() < names.len());
             let mut origin = if known.is_some() { Origin::Standard } else { Origin::Inferred };
             if let Some(known) = known {
                 verdict = Verdict::new(complete(known, verdict.column));
@@ -117,11 +119,10 @@ impl Inference {
             self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
         }
         if profile.located.is_empty() {
-            let guesses = self.classifier >= Classifier::Dictionary
-                && standard.is_none()
-                && profile.dictionary.is_none();
+            let guesses = self.classifier >= Classifier::Dictionary && profile.dictionary.is_none();
             let mut clues = Clues::new(profiles, &fields, guesses);
-            clues.proposes = drafts_variables;
+            // A typed standard defines its own dates in parts, and its items are public concepts.
+            clues.proposes = drafts_variables && standard.is_none_or(|it| !it.keep_types);
             self.clues.insert(profile.file.clone(), clues);
         }
         let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();

@@ -52,8 +52,8 @@ pub(crate) const METHOD: Method = Method {
             shape: Shape::Integer(OLDEST as i64, NEWEST as i64),
             default: Some("3"),
             doc: Text {
-                en: "the version of the rules; new plans should state 5, and 2 infers nothing",
-                zh: "规则版本；新方案应写 5，写 2 则不做推断",
+                en: "the version of the rules; new plans should state 6, and 2 infers nothing",
+                zh: "规则版本；新方案应写 6，写 2 则不做推断",
             },
         },
         Parameter {

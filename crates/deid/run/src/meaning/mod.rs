@@ -38,7 +38,7 @@ pub(crate) fn derived_items(request: &Request<'_>) -> DerivedItems {
     }
 }
 
-/// Like [`complete`], for a run that stops before its index. A cluster indexes its tables only once.
+/// Like [`complete`], for a run that stops before its index. A cluster indexes only once.
 pub(crate) fn survey(
     request: &Request<'_>,
     sources: &[Source],

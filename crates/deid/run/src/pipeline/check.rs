@@ -94,10 +94,7 @@ impl<'a> Check<'a> {
         };
         if refused.is_some() {
             add_breach(&mut report, refused);
-            let telling = TellingColumns { sources: &schema.sources.files, ..telling };
-            report.reasons.extend(telling.ways_out());
-            let items = schema.identity_warnings.iter().filter(|warning| warning.code == DERIVED);
-            report.reasons.extend(items.map(|warning| warning.words.clone()));
+            add_ways_out(schema, &telling, &mut report);
         }
         let mut report = refuse_if_breached(request, report)?;
         add_breach(&mut report, stated);
@@ -205,6 +202,14 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
         refusals => refusals.to_vec(),
     };
     refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
+}
+
+/// A refusal is for the steward alone, so it names the tables as the input does.
+fn add_ways_out(schema: &Schema<'_>, telling: &TellingColumns<'_>, report: &mut Report) {
+    let telling = TellingColumns { sources: &schema.sources.files, ..*telling };
+    report.reasons.extend(telling.ways_out());
+    let items = schema.identity_warnings.iter().filter(|warning| warning.code == DERIVED);
+    report.reasons.extend(items.map(|warning| warning.words.clone()));
 }
 
 fn add_breach(report: &mut Report, reason: Option<Words>) {

@@ -224,14 +224,7 @@ impl<'a> SheetProposer<'a> {
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
         let doubt = doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none());
         let evidence = doubt.map(|doubt| doubt.in_input(self.sources)).or(objection.cloned());
-        let is_screened = handling.change == Change::Kept
-            && examples.iter().any(|example| example.output.is_empty());
-        let treatment = if is_screened {
-            let (en, zh) = (&handling.description.en, &handling.description.zh);
-            words!("{en}, but some values are withheld", "{zh}，但部分取值不予发布")
-        } else {
-            handling.description
-        };
+        let treatment = treatment(&handling, &examples);
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
@@ -301,6 +294,18 @@ fn location(model: &Column) -> Option<String> {
     match &model.place {
         Some(place) => place.item_column().is_none().then(|| String::from(place.clone())),
         None => model.notation.as_ref().filter(|it| !it.is_spelling()).cloned().map(String::from),
+    }
+}
+
+/// What the plan does to a column, as its examples show it.
+fn treatment(handling: &ColumnHandling, examples: &[Example]) -> Words {
+    let is_screened =
+        handling.change == Change::Kept && examples.iter().any(|example| example.output.is_empty());
+    if is_screened {
+        let (en, zh) = (&handling.description.en, &handling.description.zh);
+        words!("{en}, but some values are withheld", "{zh}，但部分取值不予发布")
+    } else {
+        handling.description.clone()
     }
 }
 

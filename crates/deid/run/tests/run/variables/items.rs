@@ -189,3 +189,21 @@ fn labels_in_items_are_compared_with_an_earlier_release() {
     assert_eq!((compared.releases[0].tied, compared.joined.below), (PATIENTS as u64, 0));
     assert_eq!(released(&export, "DEM:birth"), first);
 }
+
+#[test]
+fn the_supplemental_qualifiers_of_a_trial_are_items() {
+    let mut export = Export::new(HARBOR);
+    let rows = (0..PATIENTS).flat_map(|n| {
+        [format!("RANDDT,Randomised,{}", value("DEM:birth", n)), "SAFETY,Safety set,Y".to_owned()]
+            .map(|item| format!("S1,DM,{},,,{item},CRF,", patient(n)))
+    });
+    export.write(
+        "suppdm",
+        "STUDYID,RDOMAIN,USUBJID,IDVAR,IDVARVAL,QNAM,QLABEL,QVAL,QORIG,QEVAL",
+        rows,
+    );
+    export.confirm(&[]);
+    export.release();
+    let rows = export.rows("suppdm.csv");
+    assert_eq!([&rows[0]["QVAL"], &rows[1]["QVAL"]], ["1950", "Y"]);
+}
