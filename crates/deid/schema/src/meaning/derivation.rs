@@ -69,6 +69,8 @@ struct Predictor {
     variable: Variable,
     /// By patient.
     readings: Vec<Option<Reading>>,
+    /// A bit for each patient: whether there is a reading, and whether it is above the median.
+    halves: Vec<(u64, u64)>,
 }
 
 #[derive(Clone, Copy)]
@@ -96,7 +98,26 @@ impl Predictor {
         };
         let readings: Vec<_> = patients.iter().map(reading).collect();
         let is_enough = distinct.len() >= 8 && readings.iter().flatten().count() >= FEWEST_CASES;
-        is_enough.then_some(Predictor { variable, readings })
+        let median = percentile(values(), 50);
+        let mut halves = vec![(0, 0); readings.len().div_ceil(64)];
+        for (at, reading) in readings.iter().enumerate() {
+            halves[at / 64].0 |= u64::from(reading.is_some()) << (at % 64);
+            halves[at / 64].1 |=
+                u64::from(reading.is_some_and(|it| it.value > median)) << (at % 64);
+        }
+        is_enough.then_some(Predictor { variable, readings, halves })
+    }
+
+    /// How significantly the two are high or low together, by Blomqvist's quadrant test. Unlike a
+    /// fit, it is cheap enough for all pairs of a wide table.
+    fn association(&self, other: &Predictor) -> u32 {
+        let mut shared = 0;
+        let mut apart = 0;
+        for (own, others) in self.halves.iter().zip(&other.halves) {
+            shared += (own.0 & others.0).count_ones();
+            apart += (own.0 & others.0 & (own.1 ^ others.1)).count_ones();
+        }
+        shared.abs_diff(2 * apart).pow(2) / shared.max(1)
     }
 }
 
@@ -167,7 +188,10 @@ impl FormulaSearch {
     /// The predictor that follows this one most closely, if any does.
     fn partner(&self, at: usize) -> Option<usize> {
         let others = (0..self.predictors.len()).filter(|other| *other != at);
-        let shares = others.filter_map(|other| {
+        let rated =
+            others.map(|other| (self.predictors[at].association(&self.predictors[other]), other));
+        let likely: BTreeSet<_> = rated.filter(|(chi_squared, _)| *chi_squared >= 4).collect();
+        let shares = likely.into_iter().rev().take(BEAM).filter_map(|(_, other)| {
             let cases = self.cases(&[at, other], FEWEST_CASES)?;
             let fit = LinearFit::new(&self.term(at, &cases, |own| own.log), |_| true);
             Some((fit.gain(&self.term(other, &cases, |own| own.log)) / fit.squared_error(), other))
