@@ -24,6 +24,10 @@ pub(super) struct Neighbours<'a> {
 
 impl Neighbours<'_> {
     pub(super) fn revise(&mut self, classifier: Classifier) {
+        let named = self.headers.iter().zip(self.verdicts.iter());
+        let item_headers = Vec::from_iter(named.map(|(header, verdict)| {
+            header.is_description() || medveil_detect::names_values(&verdict.column.name)
+        }));
         (0..self.verdicts.len()).for_each(|at| self.diagnosis(at));
         let has = |kinds: &[Kind]| {
             self.verdicts.iter().filter_map(|v| v.column.kind).any(|kind| kinds.contains(&kind))
@@ -67,7 +71,7 @@ impl Neighbours<'_> {
         self.derived_columns();
         self.occasions_of_ages();
         for at in (0..self.verdicts.len()).filter(|at| self.headers[*at].is_result()) {
-            self.result(at);
+            self.result(at, &item_headers);
         }
     }
 
@@ -245,7 +249,7 @@ impl Neighbours<'_> {
     }
 
     /// Finds the column that says what each result is.
-    fn result(&mut self, at: usize) {
+    fn result(&mut self, at: usize, item_headers: &[bool]) {
         if self.verdicts[at].column.value_type != ValueType::Mixed {
             return;
         }
@@ -257,8 +261,7 @@ impl Neighbours<'_> {
                     ValueType::Category | ValueType::Text | ValueType::Mixed
                 )
                 && column.kind != Some(Kind::PersonName)
-                && (self.headers[*other].is_description()
-                    || medveil_detect::names_values(&column.name))
+                && item_headers[*other]
         };
         let items = (0..self.verdicts.len()).filter(names_items);
         let item = items.min_by_key(|other| (*other > at, other.abs_diff(at)));

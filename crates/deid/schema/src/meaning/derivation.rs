@@ -136,12 +136,15 @@ impl FormulaSearch {
         let pairs =
             BTreeSet::from_iter(all.clone().filter_map(|at| Some(with(&[at], self.partner(at)?))));
         let mut tried = Vec::from_iter(pairs.iter().cloned());
+        // The best of many unrelated columns explains about this share of a small cohort's ages.
+        let chance = 2.0 * (all.len().max(1) as f64).portable_ln() / self.sexes.len().max(1) as f64;
         for size in 1..=LARGEST_FORMULA {
             let mut rated = Vec::from_iter(sets.iter().map(|set| (self.explained(set), set)));
             rated.retain(|(explained, _)| *explained > 0.04 * size as f64);
             rated.sort_by(|a, b| b.0.total_cmp(&a.0));
             rated.truncate(BEAM);
-            let mut promising = rated.iter().take(3).filter(|(explained, _)| *explained > 0.35);
+            let least = (chance * size as f64).clamp(0.35, 0.7);
+            let mut promising = rated.iter().take(3).filter(|(explained, _)| *explained > least);
             if let Some((_, set)) = promising.find(|(_, set)| self.gives_age(set)) {
                 return self.result_among(set);
             }
