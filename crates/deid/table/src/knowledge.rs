@@ -76,7 +76,7 @@ pub(crate) fn marks(terms: &Terms<'_>, binding: &Binding) -> Vec<ColumnMarks> {
         is_expendable_score: derived_from(binding, at, column).is_some()
             && !column.is_date()
             && !column.is_overruled()
-            && !(column.place.is_none() && column.roles.contains(&SourceRole::Results))
+            && (column.place.is_some() || !column.roles.contains(&SourceRole::Results))
             && is_expendable(terms, column),
         is_expendable_group: binding.rules.describes_variables
             && column.groups_patients()

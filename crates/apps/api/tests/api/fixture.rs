@@ -254,7 +254,7 @@ impl Server {
             if answer.status != 429 {
                 return answer;
             }
-            std::thread::sleep(std::time::Duration::from_millis(250));
+            std::thread::sleep(Duration::from_millis(250));
         }
         self.ask(method, path, &headers, body)
     }
