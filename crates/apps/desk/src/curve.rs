@@ -96,7 +96,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         }
         div .charts {
             (chart(look.say("Re-identification risk", "重标识风险"), &points, Point::risk))
-            (chart(look.say("Information lost", "信息损失"), &points, Point::loss))
+            (chart(look.say("Largest loss in a column", "单列最大信息损失"), &points, Point::loss))
         }
         (table(look, &work, &run, &points))
         p .next {
@@ -161,7 +161,7 @@ fn table(look: &Look, work: &Work, run: &Run, points: &[Point]) -> Markup {
     let heads = [
         ("k", true),
         (look.say("Re-identification risk", "重标识风险"), true),
-        (look.say("Information lost", "信息损失"), true),
+        (look.say("Largest loss in a column", "单列最大信息损失"), true),
         (look.say("Columns mostly lost", "损失过半的列"), true),
         (look.say("Records released", "输出记录数"), true),
         (look.say("Choice", "选择"), false),

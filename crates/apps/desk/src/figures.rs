@@ -98,7 +98,8 @@ pub(crate) struct Totals {
     pub(crate) smallest_class: Option<u64>,
     pub(crate) records_in: u64,
     pub(crate) records_out: u64,
-    /// The mean of [`ColumnUtility::retained`].
+    /// The lowest [`ColumnUtility::retained`] of the columns that no rule removes. An average would
+    /// hide a lost sex among untouched columns.
     pub(crate) information: Option<f64>,
 }
 
@@ -128,7 +129,8 @@ impl Figures {
             self.files.iter().filter_map(|file| Some((file, self.utility.get(&file.path)?)));
         let shares: Vec<f64> = tables
             .flat_map(|(file, utility)| {
-                utility.columns.iter().filter_map(move |it| it.retained(file))
+                let released = utility.columns.iter().filter(|it| it.treatment != "removed");
+                released.filter_map(move |it| it.retained(file))
             })
             .collect();
         let identifies = !self.identifiers().is_empty();
@@ -144,8 +146,7 @@ impl Figures {
             smallest_class: if identifies { Some(1) } else { classes.min() },
             records_in: self.files.iter().map(|file| file.input.records).sum(),
             records_out: self.files.iter().map(|file| file.output.records).sum(),
-            information: (!shares.is_empty())
-                .then(|| shares.iter().sum::<f64>() / shares.len() as f64),
+            information: shares.into_iter().reduce(f64::min),
         }
     }
 

@@ -95,7 +95,7 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         }),
         figure(
             look.say("Information retained", "信息保留率"),
-            look.say("column average, without identifiers", "各列平均，不含直接标识符"),
+            look.say("in the column that loses most", "按损失最大的一列计"),
             &|it| it.information.map(percent),
         ),
     ])
@@ -133,6 +133,9 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
             list.push(line(file, &failure::without_folders(note.text(look))));
         }
     }
+    let variables = figures.conclusion.iter().flat_map(medveil_report::Conclusion::variable_lines);
+    let variables =
+        Vec::from_iter(variables.map(|line| line.in_language(look.language).to_owned()));
     let images = output.images.len() as u64 + output.omitted_images;
     html! {
         (named_people(look, &figures.identifiers()))
@@ -149,6 +152,7 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
             look.say("Columns that lose most of their information", "丢失大部分信息的列"),
             &lost.collect::<Vec<_>>(), 3
         ))
+        (parts::notices(medveil_report::VARIABLES_TITLE.in_language(look.language), &variables, 8))
         (parts::notices(look.say("Warnings", "警告"), &urgent, 3))
         (parts::notices(look.say("Processing notes", "处理说明"), &other, 0))
         @if images > 0 || !output.removals.is_empty() {

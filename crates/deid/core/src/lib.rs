@@ -11,17 +11,21 @@
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
+//! | `needs` | the variables that a study needs, and their precisions |
 //! | `rules` | which version of each behaviour a run follows |
 //! | `input` | reads lists and settings files, and finds columns |
 //! | `identity` | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
+//! | `account` | what finally became of the values of each variable |
 //! | `content` | counts of the results, concepts and texts that a release lacks |
 //! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
 
 #[macro_use]
 mod macros;
 
+#[doc(hidden)]
+pub mod account;
 pub mod action;
 #[doc(hidden)]
 pub mod as_json;
@@ -51,6 +55,8 @@ pub mod known_list;
 pub mod linked_codes;
 pub mod loss;
 pub mod merkle;
+#[doc(hidden)]
+pub mod needs;
 pub mod order;
 pub mod persons;
 pub mod pipeline;

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use dicom_dictionary_std::tags::ENCAPSULATED_DOCUMENT;
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::job::Counts;
@@ -42,7 +43,7 @@ pub struct Executor {
     plan_rules: usize,
     pub(crate) recoder: Option<Recoder>,
     labeller: Option<Labeller>,
-    removals: Option<Arc<[AtomicU64]>>,
+    amendments: Option<Arc<Amendments>>,
     sink: Option<Sink>,
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
@@ -138,13 +139,13 @@ impl Executor {
                 .judges_content,
             lost_documents: AtomicU64::new(0),
             pixel_counts: Mutex::default(),
-            rules: Rules::new(plan, study)?,
+            rules: Rules::new(plan, study, false)?,
             invalid: plan.head.invalid,
             list: study.known().cloned(),
             patients: study.patients().cloned(),
             plan_rules: plan.rules.len(),
             recoder: None,
-            removals: None,
+            amendments: None,
             labeller: None,
             sink: None,
             limit,
@@ -173,22 +174,38 @@ impl Executor {
         self.recoder = recoder;
     }
 
+    /// Binds the actions again. If `is_recoded`, a patient's attributes are left
+    /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
+    /// It gets the released date of the study as one more value, and puts the label of the
+    /// patient's first age in its place.
+    #[doc(hidden)]
+    pub fn rebind(
+        &mut self,
+        plan: &Plan,
+        study: &Study,
+        is_recoded: bool,
+    ) -> Result<(), PlanFault> {
+        self.rules = Rules::new(plan, study, is_recoded)?;
+        Ok(())
+    }
+
     /// Sets the receiver of the rows of all later images.
     #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
     }
 
-    /// Counts the values that recoding removes from now on, by the place of their rule in the plan.
+    /// Sets what compares the values of all later records before and after their labels.
     #[doc(hidden)]
-    pub fn count_removals(&mut self, removals: Arc<[AtomicU64]>) {
-        self.removals = Some(removals);
+    pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.amendments = Some(amendments);
     }
 
-    /// Notes that recoding has removed a value which this rule released.
-    pub(crate) fn count_removal(&self, rule: u16) {
-        if let Some(count) = self.removals.as_ref().and_then(|all| all.get(usize::from(rule))) {
-            count.fetch_add(1, Ordering::Relaxed);
+    /// Shows a value that this rule released, and what its label has left of it.
+    pub(crate) fn amend(&self, rule: u16, before: &str, after: &str) {
+        if let Some(amendments) = &self.amendments {
+            let rule = usize::from(rule);
+            amendments.compare([(rule, before)], (!after.is_empty()).then_some((rule, after)));
         }
     }
 
@@ -341,19 +358,22 @@ impl Executor {
         let Walk { mut out, facts, released: [instance, study, series], .. } = walk;
         let name = place_of(&study, &series, &instance);
         let head = frame.write(&set.text(CLASS), &instance)?;
+        let mut dated = self.rules.is_recoded.then(|| flat::study_date(&facts));
         if let Some(recoder) = &self.recoder {
-            for (tag, vr) in recode::patient(&set, &subject, &mut out, recoder)? {
-                self.count_removal(self.rules.decide(tag, vr, &[]).rule);
+            for (tag, vr, [before, after]) in
+                recode::patient(&set, &subject, &mut out, recoder, &mut dated)?
+            {
+                self.amend(self.rules.decide(tag, vr, &[]).rule, &before, &after);
             }
         }
         if let Some(sink) = &self.sink {
-            sink(&flat::rows(&set, keys, &out.bytes, &facts));
+            sink(&flat::rows(&set, keys, &out.bytes, &facts, self.rules.converts_ages));
         }
         self.kept.observe(&set, &out.bytes, frame.encoding);
         let person = Person {
             id: canonical.unwrap_or_else(|| set.text(crate::facts::PATIENT_ID)),
             raw,
-            released: people::in_bytes(&out.bytes, frame.encoding),
+            released: people::with_first_age(people::in_bytes(&out.bytes, frame.encoding), dated),
         };
         let deferred =
             detached.and_then(|pixels| pixels.defer(&set, cover, !self.rules.keeps_unknown()));

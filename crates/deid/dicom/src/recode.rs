@@ -22,28 +22,42 @@ pub fn recoded_attributes() -> Vec<(&'static str, Kind)> {
     ATTRIBUTES.map(|(name, kind, _)| (name, kind)).into()
 }
 
-/// Recodes `out`, the cleaned form of `set`. Returns the attributes that have lost their values.
+/// The name of the attribute with a tag.
+pub(crate) fn attribute_at(tag: Tag) -> Option<&'static str> {
+    ATTRIBUTES.iter().find(|(.., own)| *own == tag).map(|(name, ..)| *name)
+}
+
+/// Recodes `out`, the cleaned form of `set`. Returns each attribute that had a value, with that
+/// and its label.
+///
+/// `dated` is the released date of the study, which becomes the label of the patient's first age.
 pub(crate) fn patient(
     set: &DataSet<'_>,
     subject: &str,
     out: &mut Output,
     recoder: &Recoder,
-) -> Result<Vec<(Tag, VR)>, ImageError> {
+    dated: &mut Option<String>,
+) -> Result<Vec<(Tag, VR, [String; 2])>, ImageError> {
     let written: Vec<_> = patient_attributes(&out.bytes, set.encoding).collect();
     let read = |tag: Tag| {
         let text = set.letters.read(written.iter().find(|(found, _)| *found == tag)?.1)?;
-        Some(spell(representation(tag), text.trim_matches([' ', '\0']))?.into_owned())
+        Some(
+            spell(representation(tag), text.trim_matches([' ', '\0']), dated.is_some())?
+                .into_owned(),
+        )
     };
-    let mut labels = ATTRIBUTES.map(|(.., tag)| read(tag).unwrap_or_default());
-    let (filled, mut emptied) = (labels.each_ref().map(|it| !it.is_empty()), Vec::new());
+    let labels = ATTRIBUTES.map(|(.., tag)| read(tag).unwrap_or_default());
+    let (cleaned, mut labelled) = (labels.clone(), Vec::new());
+    let mut labels = Vec::from_iter(labels.into_iter().chain(dated.take()));
     recoder(subject, &mut labels);
-    for (((_, kind, tag), mut label), was_filled) in ATTRIBUTES.into_iter().zip(labels).zip(filled)
-    {
+    *dated = labels.get(ATTRIBUTES.len()).cloned();
+    for (((_, kind, tag), mut label), before) in ATTRIBUTES.into_iter().zip(labels).zip(cleaned) {
         let vr = representation(tag);
         let fits = fit(vr, &mut label, false) && (vr != VR::CS || label.is_ascii());
         let mut value = set.letters.write(&label).filter(|_| fits).unwrap_or_default().into_owned();
         value.resize(value.len().next_multiple_of(2), b' ');
-        emptied.extend((was_filled && value.is_empty()).then_some((tag, vr)));
+        let after = if value.is_empty() { String::new() } else { label };
+        labelled.extend((!before.is_empty()).then_some((tag, vr, [before, after])));
         let mut element = Vec::new();
         // Sex and birth date are of type 2: they must be present, even if empty.
         if !value.is_empty() || matches!(kind, Kind::Sex | Kind::BirthDate) {
@@ -52,7 +66,7 @@ pub(crate) fn patient(
         }
         replace(set, out, tag, element)?;
     }
-    Ok(emptied)
+    Ok(labelled)
 }
 
 /// Whether an element repeats an attribute, in another form or within a sequence.

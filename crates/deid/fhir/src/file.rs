@@ -17,6 +17,7 @@ use medveil_deid_core::{merkle, pipeline};
 use medveil_errors::Coded;
 use memchr::memmem;
 
+use crate::extremes::{Dated, Extremes};
 use crate::opening::Openings;
 use crate::relabel::Edit;
 use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
@@ -248,20 +249,35 @@ pub fn dry_run(
     job: &Job<'_>,
 ) -> Result<bool, FhirFileError> {
     let (spec, mut source) = (demographics::spec(), Lines::new(input, lines, job));
-    let mut has_events = false;
+    let (mut has_events, mut extremes, mut scratch) = (false, Extremes::default(), None);
+    let new_scratch = || (executor.scratch(), Openings::new(&keys.output_leaves));
     pipeline::run(
         job.width(),
         || job.check().map_err(|_| FhirFileError::Interrupted).and_then(|()| source.next_block()),
         |block: Block| {
-            if executor.sink.is_some() || recode::may_hold_patient(&block.bytes) {
-                let mut scratch = (executor.scratch(), Openings::new(&keys.output_leaves));
-                process(&block, executor, &mut scratch, keys, None, &spec, Vec::new())?;
+            let has_patients = recode::may_hold_patient(&block.bytes);
+            let is_sifted = executor.wants_only_extremes && lines && !has_patients;
+            if has_patients || executor.sink.is_some() && !is_sifted {
+                process(&block, executor, &mut new_scratch(), keys, None, &spec, Vec::new())?;
             }
             let has = |key: &&str| memmem::find(&block.bytes, key.as_bytes()).is_some();
-            Ok(["\"subject\"", "\"patient\""].iter().any(has))
+            Ok((["\"subject\"", "\"patient\""].iter().any(has), is_sifted.then_some(block)))
         },
-        |found: bool| {
+        |(found, sifted): (bool, Option<Block>)| {
             has_events |= found;
+            // In order, so that the choice does not depend on the threads.
+            for (first_line, record) in sifted.iter().flat_map(Block::records) {
+                let dated = Dated::read(record);
+                if dated.as_ref().is_some_and(|dated| extremes.cover(dated)) {
+                    continue;
+                }
+                let block = Block { bytes: record.to_vec(), first_line, lines };
+                let scratch = scratch.get_or_insert_with(new_scratch);
+                let done = process(&block, executor, scratch, keys, None, &spec, Vec::new())?;
+                if let Some(dated) = dated.filter(|_| !done.out.is_empty()) {
+                    extremes.add(dated);
+                }
+            }
             Ok(())
         },
     )?;
@@ -486,6 +502,24 @@ struct BlockResult {
     bytes_in: u64,
 }
 
+/// Writes the labels of visits into the record that the rules have made of `raw`, from `start` on.
+fn label_visits(
+    executor: &FhirExecutor,
+    raw: &[u8],
+    scratch: &mut Scratch,
+    out: &mut Vec<u8>,
+    start: usize,
+) {
+    executor.amend_withheld(raw, &out[start..], scratch);
+    let new = match scratch.relabel(&out[start..]) {
+        None | Some(Edit::Keep) => return,
+        Some(Edit::Replace(new)) => new.into_bytes(),
+        Some(Edit::Remove | Edit::Omit) => Vec::new(),
+    };
+    executor.amend(&out[start..], &new, scratch);
+    out.splice(start.., new);
+}
+
 fn process(
     block: &Block,
     executor: &FhirExecutor,
@@ -529,22 +563,14 @@ fn process(
             None => executor.record(json, &record, scratch, &mut done.out),
         };
         let outcome = outcome.map_err(|error| FhirFileError::Record { line, error })?;
-        let relabelled = match scratch.relabel(&done.out[start..]) {
-            None | Some(Edit::Keep) => None,
-            Some(Edit::Replace(new)) => Some(new.into_bytes()),
-            Some(Edit::Remove | Edit::Omit) => Some(Vec::new()),
-        };
-        if let Some(new) = relabelled {
-            executor.count_removed(&done.out[start..], &new, scratch);
-            done.out.splice(start.., new);
-        }
+        label_visits(executor, json, scratch, &mut done.out, start);
         let is_written = done.out.len() > start;
         let is_omitted = outcome == RecordOutcome::Written && !is_written;
         if let Some(recoder) = &executor.recoder
             && let Some(recoded) =
                 recode::record(json, &done.out[start..], recoder, executor.protects_answers)
         {
-            executor.count_removed(&done.out[start..], &recoded, scratch);
+            executor.amend(&done.out[start..], &recoded, scratch);
             done.out.truncate(start);
             done.out.extend(recoded);
         }

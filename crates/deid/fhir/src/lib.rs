@@ -49,9 +49,9 @@
 //! | `security`, `survey`, `kinds` | security labels; the scan; the kind at a path |
 //! | `conditional`, `kept`, `node` | references by identifier; kept identifiers; quick look-ups |
 
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::action::{Change, Effect, Method, ParameterError, Refusal, Site, Takes};
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::PatientIndex;
@@ -69,6 +69,7 @@ mod criteria;
 mod decided;
 pub mod demographics;
 mod extensions;
+mod extremes;
 mod file;
 mod flat;
 mod identity;
@@ -130,7 +131,7 @@ use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
 pub use survey::scan as scan_file;
 #[doc(hidden)]
 pub use survey::{by_path, scan_checked};
-use walk::{Tape, Walker, What};
+use walk::{Fate, Tape, Walker, What};
 
 /// A plan's rules for FHIR, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
@@ -152,10 +153,13 @@ pub struct FhirExecutor {
     /// Whether recoding also removes the demographics among results.
     protects_answers: bool,
     sink: Option<Sink>,
-    removals: Option<Arc<[AtomicU64]>>,
+    amendments: Option<Arc<Amendments>>,
     /// Recodes the patients of files after the rules.
     #[doc(hidden)]
     pub recoder: Option<recode::Recoder>,
+    /// Whether the sink of a dry run needs only each patient's first day and last year.
+    #[doc(hidden)]
+    pub wants_only_extremes: bool,
 }
 
 /// A rule of the plan that cannot be applied to FHIR.
@@ -307,6 +311,14 @@ impl Scratch {
         review.is_some_and(|review| review.is_withheld || outcome == RecordOutcome::UnknownType)
     }
 
+    /// Whether the last record has lost a resource as a whole.
+    fn has_cut_resource(&self) -> bool {
+        self.tape.resources.iter().any(|resource| {
+            let entry = self.tape.entries.get(resource.entry as usize);
+            entry.is_some_and(|entry| matches!(entry.fate, Fate::Cut | Fate::CutLeading))
+        })
+    }
+
     /// The approximate length of the opening of the last written record: bytes that other records
     /// of its kind share.
     fn opening(&self) -> usize {
@@ -317,10 +329,17 @@ impl Scratch {
 impl FhirExecutor {
     /// Compiles the plan's rules for FHIR and binds their actions to the study.
     pub fn new(plan: &Plan, study: &Study) -> Result<Self, FhirPlanError> {
+        Self::bind(plan, study, false)
+    }
+
+    fn bind(plan: &Plan, study: &Study, is_recoded: bool) -> Result<Self, FhirPlanError> {
         let (mut rules, mut paths, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (rule, found) in plan.rules.iter().enumerate() {
             let fail = |fault| FhirPlanError { rule, fault };
             let Match::Fhir(text) = &found.matcher else { continue };
+            if plan.skips(found, "", text, recode::kind_at(text)) {
+                continue;
+            }
             let path = Path::parse(text).map_err(|e| fail(FhirPlanFault::Path(e)))?;
             let Method { name: method, change, .. } = *found.action.method();
             let effect = match found.action.on_whole() {
@@ -333,7 +352,12 @@ impl FhirExecutor {
                 RuleEffect::Keep | RuleEffect::Remove => None,
                 RuleEffect::Apply(_) | RuleEffect::Replace => {
                     let bind = |kind| {
-                        let bound = found.action.prepare(&Site { study, kind, label: text });
+                        let recoded = recode::kind_at(text).filter(|_| is_recoded);
+                        let site = Site { study, kind: recoded.or(kind), label: text };
+                        let bound = match recoded {
+                            Some(_) => plan.prepare_unpooled(&*found.action, text, &site),
+                            None => found.action.prepare(&site),
+                        };
                         bound.map_err(|e| fail(FhirPlanFault::Action(e)))
                     };
                     let [birth, date, age, postcode] = Form::KINDS.map(Some);
@@ -379,8 +403,22 @@ impl FhirExecutor {
             protects_answers: Rules::of_plan(plan).hides_implied_values,
             sink: None,
             recoder: None,
-            removals: None,
+            wants_only_extremes: false,
+            amendments: None,
         })
+    }
+
+    /// Binds the actions again. If `is_recoded`, a patient's attributes are left
+    /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
+    #[doc(hidden)]
+    pub fn rebind(
+        &mut self,
+        plan: &Plan,
+        study: &Study,
+        is_recoded: bool,
+    ) -> Result<(), FhirPlanError> {
+        self.rules = Self::bind(plan, study, is_recoded)?.rules;
+        Ok(())
     }
 
     /// Sets the receiver of the rows of all later files.
@@ -400,22 +438,30 @@ impl FhirExecutor {
         }
     }
 
-    /// Counts the values that recoding removes from now on, by the place of their rule in the plan.
+    /// Sets what compares the values of all later records before and after their labels.
     #[doc(hidden)]
-    pub fn count_removals(&mut self, removals: Arc<[AtomicU64]>) {
-        self.removals = Some(removals);
+    pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.amendments = Some(amendments);
     }
 
-    /// Matches the rules against a record before and after recoding, and counts the difference.
-    fn count_removed(&self, before: &[u8], after: &[u8], scratch: &mut Scratch) {
-        let Some(removals) = &self.removals else { return };
+    /// Shows the elements that the rules govern in a record before and after a change.
+    fn amend(&self, before: &[u8], after: &[u8], scratch: &mut Scratch) {
+        let Some(amendments) = &self.amendments else { return };
         let automaton =
             scratch.recounter.get_or_insert_with(|| Automaton::new(Arc::clone(&self.program)));
-        let [before, after] = [before, after].map(|record| self.governed(record, automaton));
-        for ((rule, before), after) in self.numbers.iter().zip(before).zip(after) {
-            if before > after {
-                removals[*rule].fetch_add(before - after, Ordering::Relaxed);
-            }
+        let [before, after] = [before, after].map(|record| {
+            let counts = self.numbers.iter().zip(self.governed(record, automaton));
+            counts.flat_map(|(rule, count)| (0..count).map(move |_| (*rule, ())))
+        });
+        amendments.compare(before, after);
+    }
+
+    /// The walk has also counted the elements of resources that were then withheld.
+    fn amend_withheld(&self, raw: &[u8], cleaned: &[u8], scratch: &mut Scratch) {
+        if self.amendments.as_ref().is_some_and(|all| all.is_complete())
+            && (cleaned.is_empty() || scratch.has_cut_resource())
+        {
+            self.amend(raw, cleaned, scratch);
         }
     }
 

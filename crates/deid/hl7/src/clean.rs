@@ -6,9 +6,10 @@
 //! numbers there were.
 
 use std::cell::OnceCell;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::PatientIndex;
@@ -34,9 +35,9 @@ use crate::separators::Separators;
 use crate::tally::Tally;
 use crate::{identity, kept, relabel};
 
+mod amendments;
 mod cache;
 mod fields;
-mod removals;
 mod repeats;
 mod reports;
 mod results;
@@ -50,7 +51,7 @@ pub struct Executor {
     plan_rules: usize,
     recoder: Option<Recoder>,
     labeller: Option<Labeller>,
-    removals: Option<Arc<[AtomicU64]>>,
+    amendments: Option<Arc<Amendments>>,
     pub(crate) sink: Option<Sink>,
     /// Whether recoding also removes the demographics among results.
     protects_answers: bool,
@@ -114,7 +115,7 @@ impl Executor {
         study: &Study,
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
-        let rules = Rules::new(plan, study)?;
+        let rules = Rules::new(plan, study, false)?;
         let drops = |rule: &medveil_deid_core::plan::Rule| {
             rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
         };
@@ -125,7 +126,7 @@ impl Executor {
             invalid: plan.head.invalid,
             plan_rules: plan.rules.len(),
             recoder: None,
-            removals: None,
+            amendments: None,
             labeller: None,
             sink: None,
             protects_answers: medveil_deid_core::rules::Rules::of_run(plan, study)
@@ -175,6 +176,19 @@ impl Executor {
     /// the values that repeat these attributes are removed.
     pub fn set_recoder(&mut self, recoder: Option<Recoder>) {
         self.recoder = recoder;
+    }
+
+    /// Binds the actions again. If `is_recoded`, a patient's attributes are left
+    /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
+    #[doc(hidden)]
+    pub fn rebind(
+        &mut self,
+        plan: &Plan,
+        study: &Study,
+        is_recoded: bool,
+    ) -> Result<(), PlanFault> {
+        self.rules = Rules::new(plan, study, is_recoded)?;
+        Ok(())
     }
 
     /// Sets the receiver of the rows of all later files.
@@ -348,7 +362,7 @@ impl Executor {
                 }
             }
             if let Some(segment) = recoded {
-                self.count_removed(message, &out[range.clone()], &segment);
+                self.amend(message, &out[range.clone()], &segment);
                 out.splice(range, segment);
             }
         }
@@ -369,7 +383,7 @@ impl Executor {
                 &scratch.flat.visits,
                 labeller,
             );
-            self.count_removed(message, &out[start..], &new);
+            self.amend(message, &out[start..], &new);
             out.splice(start.., new);
         }
         scratch.tally.written += 1;

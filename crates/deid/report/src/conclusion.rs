@@ -3,6 +3,7 @@
 
 use std::ops::Not;
 
+use medveil_deid_core::account::Variable;
 use medveil_deid_core::assess::{
     Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
 };
@@ -32,6 +33,9 @@ pub struct Conclusion {
     pub grades: Vec<Grade>,
     /// What the release does to analyses across tables.
     pub usefulness: Vec<LinkedFigure>,
+    /// What became of each needed, demographic or recoded variable. It stays with the steward.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variables: Vec<Variable>,
     /// The number of columns that lost most of their information.
     pub lost_columns: usize,
     /// The files in which no visit was searched for.
@@ -112,7 +116,8 @@ impl Conclusion {
             limit: measurement.limit,
             grades,
             usefulness: measurement.usefulness.clone(),
-            lost_columns: report.files.iter().map(|file| file.lost_columns().len()).sum::<usize>()
+            variables: measurement.variables.clone(),
+            lost_columns: report.lost(&measurement.variables).values().map(Vec::len).sum::<usize>()
                 + report.warnings(Warning::FACT_LOST).count(),
             not_measured: files.filter(|file| !measured.contains(file)).collect(),
             open_questions: report.warnings(Warning::QUESTION).count(),
@@ -175,6 +180,7 @@ impl Conclusion {
             let lower_guess = grade.lower_guess.map(up);
             *grade = Grade { guess, lower_guess, interval, certain, highest, exposed, ..*grade };
         }
+        self.variables.clear();
         self.usefulness.iter_mut().for_each(|figure| (figure.before, figure.after) = (None, None));
         self
     }

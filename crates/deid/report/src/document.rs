@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use medveil_deid_core::account::Variable;
 use medveil_deid_core::assess::{Measurement, Recipient, level};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::study::Study;
 use medveil_deid_core::workload::TableWorkload;
 use serde::Serialize;
 
-use crate::{Conclusion, FileReport, Grading, Manifest, Report, html};
+use crate::{Conclusion, Grading, Manifest, Report, html};
 
 /// The content of `report.json` and `report.html`.
 #[derive(Clone, Debug, Serialize)]
@@ -26,7 +27,8 @@ pub struct Document {
     pub manifest: Manifest,
     /// The level under GB/T 42460-2023.
     pub grading: Grading,
-    /// The [lost columns](FileReport::lost_columns) of each file that has some.
+    /// The [lost columns](crate::FileReport::lost_columns) of each file that has some, and the
+    /// lost attributes of patients in each other format.
     pub lost_columns: BTreeMap<String, Vec<String>>,
     /// The results of the study's workload, by file.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -76,16 +78,13 @@ impl Document {
             let has_estimate = assessment.found.is_some() && report.exact;
             measurement.into_iter().filter(|_| has_estimate).for_each(|all| file.adopt(all));
         }
-        let lost = |file: &FileReport| {
-            let columns: Vec<_> = file.lost_columns().into_iter().map(str::to_owned).collect();
-            (!columns.is_empty()).then(|| (file.path.clone(), columns))
-        };
+        let variables = measurement.map_or(&[][..], |all| &all.variables);
         Document {
             draft: measurement.is_some_and(Measurement::is_draft),
             conclusion,
             manifest: Manifest::new(&report, measurement),
             grading,
-            lost_columns: report.files.iter().filter_map(lost).collect(),
+            lost_columns: report.lost(variables),
             workload: BTreeMap::new(),
             report,
         }
@@ -97,6 +96,11 @@ impl Document {
     pub fn leaving(self) -> Self {
         let conclusion = self.conclusion.map(Conclusion::leaving);
         Document { report: self.report.leaving(), conclusion, workload: BTreeMap::new(), ..self }
+    }
+
+    /// Empty in the document of a release.
+    pub(crate) fn variables(&self) -> &[Variable] {
+        self.conclusion.as_ref().map_or(&[], |all| &all.variables)
     }
 
     /// The text of `report.json`.

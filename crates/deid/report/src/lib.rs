@@ -11,7 +11,8 @@
 //! search without a plan. `generalised` explains why a generalisation was chosen. `warning` has the
 //! warnings, `leaving` makes the report for the release, and `html` writes the pages. `grading`
 //! finds the level under GB/T 42460, `lost` the lost columns and `treated` the changed ones.
-//! `manifest` lists everything that leaves. `recoding` describes local recoding.
+//! `manifest` lists everything that leaves. `recoding` describes local recoding, and `variables`
+//! what is left of each variable.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
@@ -46,6 +47,7 @@ mod rule_names;
 mod search;
 mod sharing;
 mod treated;
+mod variables;
 mod warning;
 
 #[doc(hidden)]
@@ -64,7 +66,9 @@ pub use search::SearchReport;
 #[doc(hidden)]
 pub use sharing::Sharing;
 #[doc(hidden)]
-pub use treated::Treatment;
+pub use treated::{Treatment, treated_in};
+#[doc(hidden)]
+pub use variables::{VARIABLES_TITLE, describe_outcomes, mean_error};
 pub use warning::{IDENTIFIERS_REMOVED, Warning};
 
 /// The format's name, in the field `format`.

@@ -1,19 +1,62 @@
 //! Finds the columns that lost most of their information.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::assess::ColumnUtility;
+use medveil_deid_core::account::{Holder, Variable};
+use medveil_deid_core::assess::{ColumnUtility, Treatment};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Privacy;
 use medveil_deid_core::search::SearchedColumn;
 use medveil_words::Words;
 
-use crate::{FileReport, Item, Warning, warning};
+use crate::{FileReport, Item, Report, Warning, warning};
+
+impl Report {
+    /// The lost columns by file, and the lost attributes of patients by format.
+    pub(crate) fn lost(&self, variables: &[Variable]) -> BTreeMap<String, Vec<String>> {
+        let mut lost: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut degraded = BTreeSet::new();
+        for file in &self.files {
+            for column in file.lost_columns() {
+                lost.entry(file.path.clone()).or_default().push(column.to_owned());
+            }
+            let attributes = file.measured_columns().iter().filter(|_| file.items.is_empty());
+            degraded.extend(attributes.filter(|it| is_degraded(it)).map(|it| &it.column));
+        }
+        for variable in variables.iter().filter(|it| it.holder == Holder::Patients && it.is_wanted)
+        {
+            let is_too_coarse = variable.precision().is_none() && degraded.contains(&variable.name);
+            if is_too_coarse || variable.entry.all.is_mostly_missing() {
+                lost.entry(variable.source.clone()).or_default().push(variable.name.clone());
+            }
+        }
+        lost
+    }
+
+    /// The share of information that is left in the column which loses most. Identifiers and
+    /// columns that a rule removes do not count.
+    #[doc(hidden)]
+    pub fn least_retained(&self) -> Option<f64> {
+        let shares = self.files.iter().flat_map(|file| {
+            let columns = file.measured_columns().iter().filter(|column| {
+                column.treatment != Treatment::Removed
+                    && column.kind.map(Kind::class) != Some(Class::DirectIdentifier)
+            });
+            columns.filter_map(|column| file.retained(column))
+        });
+        shares.reduce(f64::min)
+    }
+}
 
 impl FileReport {
+    fn measured_columns(&self) -> &[ColumnUtility] {
+        self.assessment.as_ref().map_or(&[], |all| &all.utility.columns)
+    }
+
     /// The columns of a table that lost more than half of their information, whether by a rule or
-    /// by recoding. Direct identifiers, empty columns and those outside a grant do not count.
+    /// by recoding. Direct identifiers, empty columns and those that nobody wants do not count,
+    /// and neither does a coarsening that the study has asked for.
     ///
     /// This is a heuristic. It needs the steward's report, because the figures in a release are
     /// rounded.
@@ -32,8 +75,11 @@ impl FileReport {
         self.items
             .iter()
             .filter(|item| item.kind.map(Kind::class) != Some(Class::DirectIdentifier))
-            .filter(|item| item.is_granted())
-            .filter(|item| lost.contains(&item.place) || is_mostly_removed(item))
+            .filter(|item| item.is_wanted())
+            .filter(|item| {
+                lost.contains(&item.place) && item.parameters[PRECISION].is_null()
+                    || is_mostly_removed(item)
+            })
             .map(|item| item.place.as_str())
             .collect()
     }
@@ -46,6 +92,26 @@ impl FileReport {
                 item.parameters = serde_json::json!({ "granted": false });
             }
         }
+        self.renew_warnings();
+    }
+
+    /// Marks the columns that were left out on purpose, and those that leave with the precision
+    /// that the study has asked for.
+    #[doc(hidden)]
+    pub fn mark_wishes(&mut self, unwanted: &BTreeSet<String>, precisions: &[(String, String)]) {
+        for item in self.items.iter_mut().filter(|item| item.is_granted()) {
+            if unwanted.contains(&item.place) {
+                item.parameters = serde_json::json!({ "wanted": false });
+            } else if let Some((_, precision)) = precisions.iter().find(|it| it.0 == item.place) {
+                let mut parameters = item.parameters.as_object().cloned().unwrap_or_default();
+                parameters.insert(PRECISION.to_owned(), precision.as_str().into());
+                item.parameters = parameters.into();
+            }
+        }
+        self.renew_warnings();
+    }
+
+    fn renew_warnings(&mut self) {
         self.warnings.retain(|it| ![Warning::COLUMNS_LOST, Warning::RECODED].contains(&it.code));
         let on_utility = warning::on_utility(self);
         self.warnings.extend(on_utility);
@@ -87,6 +153,10 @@ impl Item {
     pub(crate) fn is_granted(&self) -> bool {
         self.parameters["granted"] != false
     }
+
+    pub(crate) fn is_wanted(&self) -> bool {
+        self.is_granted() && self.parameters["wanted"] != false
+    }
 }
 
 /// A refusal for each needed column that is lost in every written table, for whatever reason.
@@ -98,7 +168,7 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
                 same_header(&item.place, name) || item.kind.map(Kind::name) == Some(*name)
             });
             items.map(move |item| {
-                !item.is_granted() || file.lost_columns().contains(&item.place.as_str())
+                !item.is_wanted() || file.lost_columns().contains(&item.place.as_str())
             })
         });
         places.next() == Some(true) && places.all(|is_lost| is_lost)
@@ -136,3 +206,6 @@ fn is_degraded(column: &ColumnUtility) -> bool {
 }
 
 const HALF: f64 = 0.5;
+
+/// The parameter of an item with the precision that the study needs.
+const PRECISION: &str = "needed";

@@ -31,6 +31,12 @@ impl<'a> LocalRecoding<'a> {
              第 4 版之前的方案中，它仍可能晚于患者早年的就诊。",
     };
 
+    /// The same for the rules of a release, which write either bands or means.
+    #[doc(hidden)]
+    pub fn caveat(has_bands: bool) -> Text {
+        if has_bands { CAVEAT_OF_BANDS } else { Self::CAVEAT }
+    }
+
     /// `None` if the search generalised whole columns.
     pub fn new(search: &'a Searched) -> Option<Self> {
         (search.metric == "local").then_some(LocalRecoding(search))
@@ -72,9 +78,35 @@ impl<'a> LocalRecoding<'a> {
     }
 }
 
+const CAVEAT_OF_BANDS: Text = Text {
+    en: "Local recoding puts similar patients into classes and generalises each class separately, \
+         so a column can mix exact and coarser values. A coarser value is a wider category, or \
+         the middle of a band that contains the true value. Bands can overlap. A frozen label \
+         does not follow later corrections of the source. Rare values are generalised first, so \
+         their counts are too low. A suppressed cell is an asterisk or empty, so an empty cell \
+         need not have been missing in the source. Where visits are recoded, further diagnoses \
+         and procedures may be omitted, so comorbidities are undercounted.",
+    zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
+         较粗的值是更宽的类别，或真实值所在区间的中点；区间可能重叠。\
+         已冻结的取值不随原始数据此后的更正而改变。罕见值最先被泛化，其计数会偏低。\
+         被抑制的单元格写作星号或留空，因此空单元格不一定表示原始数据缺失。\
+         就诊经过重编码时，其他诊断和手术可能被省略，合并症计数会偏低。",
+};
+
 fn method(column: &SearchedColumn) -> Text {
     match column.hierarchy.as_str() {
         "mean" => Text::new("class mean", "取类内均值"),
+        "band" => {
+            Text::new("the middle of a band that contains the true value", "取真实值所在区间的中点")
+        }
+        "first-age-band" => Text::new(
+            "age at the patient's first record in every row, as the middle of a band",
+            "各行均为患者首条记录时的年龄，取所在区间的中点",
+        ),
+        "age-band-then-years" => Text::new(
+            "the middle of a band at the patient's first record, plus the whole years since",
+            "首条记录取所在区间的中点，其后加上经过的整年数",
+        ),
         "range" => Text::new(
             "bands merged where needed, so they can overlap",
             "按需合并区间，区间可能重叠",
@@ -89,8 +121,8 @@ fn method(column: &SearchedColumn) -> Text {
             "各行均为患者首条记录时的年龄，按需合并区间，区间可能重叠",
         ),
         "stay" => Text::new(
-            "admission plus the class's mean length of stay",
-            "入院日期加类内平均住院天数",
+            "admission plus the class's common length of stay",
+            "入院日期加类内统一的住院天数",
         ),
         "dates-removed" => Text::new(
             "removed: too few patients to hide these dates",

@@ -2,56 +2,96 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::account::{Difference, Holder, Variable};
 use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::Kind;
 use medveil_words::{Text, Words, words};
 use serde::{Deserialize, Serialize};
 
 use crate::rule_names::{Name, rule_names};
-use crate::{FileReport, Item, Report};
+use crate::{Document, FileReport, Item, Report};
 
 impl Report {
     /// The names of the columns or paths, each group with its title. It needs the steward's
     /// report, because the counts in a release are rounded.
     #[doc(hidden)]
     pub fn treated_columns(&self) -> Vec<(Text, Vec<Words>)> {
-        let (mut treated, mut places) = (Vec::new(), BTreeSet::new());
-        // For each name: its groups, and whether a rule of the group matches all of it.
-        let mut groups_of: BTreeMap<Name, BTreeMap<Treatment, bool>> = BTreeMap::new();
-        for file in &self.files {
-            let table = table_name(file);
-            for item in &file.items {
-                let Some(group) = Treatment::new(file, item) else { continue };
-                let names = match table {
-                    Some(_) => vec![(Name::new(&item.place, &item.place), true)],
-                    None if places.insert((&item.place, group)) => rule_names(&item.place),
-                    None => continue,
-                };
-                for (name, is_whole) in names {
-                    *groups_of.entry(name.clone()).or_default().entry(group).or_default() |=
-                        is_whole;
-                    treated.push((table, group, name));
-                }
-            }
-        }
-        let mut groups: BTreeMap<Treatment, Vec<Words>> = BTreeMap::new();
-        let mut seen = BTreeSet::new();
-        for (table, group, name) in treated {
-            let (is_mixed, is_whole) = (groups_of[&name].len() > 1, groups_of[&name][&group]);
-            let Name { en, zh } = name;
-            let name = match table {
-                // Without its table, a column would seem to be both removed and pseudonymised.
-                Some(table) if is_mixed => words!("{table}.{en}", "{table}.{zh}"),
-                // The rules that keep elements of other formats are too many for a summary.
-                None if group == Treatment::Unchanged => continue,
-                None if is_mixed || !is_whole => words!("{en} (in part)", "{zh}（部分）"),
-                _ => Words { en, zh },
-            };
-            if seen.insert((group, name.en.clone())) {
-                groups.entry(group).or_default().push(name);
-            }
-        }
-        groups.into_iter().map(|(group, names)| (group.title(), names)).collect()
+        treated_in(self.files.iter(), &[])
     }
+}
+
+impl Document {
+    /// Like [`Report::treated_columns`], with what the labels have done outside tables.
+    #[doc(hidden)]
+    pub fn treated_columns(&self) -> Vec<(Text, Vec<Words>)> {
+        treated_in(self.report.files.iter(), self.variables())
+    }
+}
+
+/// The groups of some files. The `variables` add what no rule's counts show.
+pub fn treated_in<'a>(
+    files: impl Iterator<Item = &'a FileReport>,
+    variables: &[Variable],
+) -> Vec<(Text, Vec<Words>)> {
+    let (mut treated, mut places) = (Vec::new(), BTreeSet::new());
+    // For each name: its groups, and whether a rule of the group matches all of it.
+    let mut groups_of: BTreeMap<Name, BTreeMap<Treatment, bool>> = BTreeMap::new();
+    for file in files {
+        let table = table_name(file);
+        for item in &file.items {
+            let Some(group) = Treatment::new(file, item) else { continue };
+            let names = match table {
+                Some(_) => vec![(Name::new(&item.place, &item.place), true)],
+                None if places.insert((&item.place, group)) => rule_names(&item.place),
+                None => continue,
+            };
+            for (name, is_whole) in names {
+                *groups_of.entry(name.clone()).or_default().entry(group).or_default() |= is_whole;
+                treated.push((table, group, name));
+            }
+        }
+    }
+    for (group, name) in variables.iter().filter_map(outside_tables) {
+        groups_of.entry(name.clone()).or_default().insert(group, true);
+        treated.push((None, group, name));
+    }
+    let mut groups: BTreeMap<Treatment, Vec<Words>> = BTreeMap::new();
+    let mut seen = BTreeSet::new();
+    for (table, group, name) in treated {
+        let (is_mixed, is_whole) = (groups_of[&name].len() > 1, groups_of[&name][&group]);
+        let Name { en, zh } = name;
+        let name = match table {
+            // Without its table, a column would seem to be both removed and pseudonymised.
+            Some(table) if is_mixed => words!("{table}.{en}", "{table}.{zh}"),
+            // The rules that keep elements of other formats are too many for a summary.
+            None if group == Treatment::Unchanged => continue,
+            None if is_mixed || !is_whole => words!("{en} (in part)", "{zh}（部分）"),
+            _ => Words { en, zh },
+        };
+        if seen.insert((group, name.en.clone())) {
+            groups.entry(group).or_default().push(name);
+        }
+    }
+    groups.into_iter().map(|(group, names)| (group.title(), names)).collect()
+}
+
+/// The group of a variable of another format, unless only its rule can tell.
+fn outside_tables(variable: &Variable) -> Option<(Treatment, Name)> {
+    let all = variable.entry.all;
+    let group = match variable.difference {
+        _ if variable.holder == Holder::Table || variable.kind == Some(Kind::EventDate) => {
+            return None;
+        }
+        _ if all.is_gone() => Treatment::Removed,
+        _ if all.exact == all.values() => Treatment::Unchanged,
+        Difference::Coarser => Treatment::Generalised,
+        Difference::Shifted | Difference::Other => return None,
+    };
+    let name = match variable.kind.map(Kind::title) {
+        Some(title) => Name::new(title.en, title.zh),
+        None => Name::new(&variable.name, variable.name_zh.as_ref()?),
+    };
+    Some((group, name))
 }
 
 /// A table's path without its extension; `None` for other formats.

@@ -4,6 +4,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 
+use crate::account::AccountTerms;
 use crate::event::ColumnId;
 use crate::layout::{Column, Layout};
 use crate::patient_set::PatientSet;
@@ -16,9 +17,15 @@ pub struct Guide {
     pub(crate) separates_columns: bool,
     /// Whether all of a text is searched for age and sex, and not only its opening.
     pub(crate) reads_whole_texts: bool,
+    /// An age or a year of birth counts as shown if it is off by at most so many years.
+    pub(crate) year_tolerance: u32,
+    /// Whether a word such as `wife`, in any column, counts as telling a hidden sex.
+    pub(crate) reads_gendered_words: bool,
     /// Whether any table has derived columns, and whether any groups patients.
     pub(crate) has_derived: bool,
     pub(crate) has_groups: bool,
+    /// `None` in a rehearsal.
+    pub(crate) account: Option<AccountTerms>,
     pub(crate) first_column: ColumnId,
     /// The lowest rank that the sample leaves out.
     pub(crate) limit: Option<u64>,

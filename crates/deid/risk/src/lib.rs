@@ -20,13 +20,16 @@
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
 //! | `derived`, `kinship` | what derived columns give back; what related patients tell |
 //! | `views`, `search` | what each grade sees of a patient; the search for them |
-//! | `usefulness`, `age_error` | linked analyses before and after; the error of ages |
+//! | `coverage`, `cumulative` | what a delivery lacks of earlier ones; the risk of them all |
+//! | `usefulness`, `account` | linked analyses before and after; the outcome of each value |
 //!
 //! Recoding depends on these figures, and a release must be repeatable. So they use only arithmetic
 //! that is the same on all machines, and depend neither on threads nor on partitions.
 
-mod age_error;
+mod account;
 mod calendar;
+mod coverage;
+mod cumulative;
 mod derived;
 mod echo;
 mod event;
@@ -48,9 +51,13 @@ mod tests;
 mod usefulness;
 mod views;
 
+#[doc(hidden)]
+pub use coverage::Coverage;
+#[doc(hidden)]
+pub use cumulative::{Attendance, ClassShares, CumulativeRisk};
 pub use guide::Guide;
 #[doc(hidden)]
-pub use history::Arrival;
+pub use history::{Arrival, Membership};
 #[doc(hidden)]
 pub use layout::ColumnMarks;
 pub use layout::{Column, Grain, Layout, Role, Topic};

@@ -1,6 +1,6 @@
 //! Joins the samples of all tables of a run, and measures them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,14 +8,17 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
+use medveil_deid_core::account::Entry;
 use medveil_deid_core::assess::{Grade, Knowledge, Measurement, convention};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
+use medveil_schema::Schema;
 
-use crate::age_error::AgeErrors;
+use crate::account::{AccountTerms, TableAccount};
 use crate::calendar::PossibleShifts;
+use crate::coverage::Coverage;
 use crate::echo::ClueSet;
 use crate::event::{ColumnId, FactVisibility};
 use crate::guide::{Guide, KnownPatient};
@@ -40,7 +43,7 @@ pub struct TableSample {
     linked: EventSample,
     /// The records that the release links to nothing, each as a patient of its own.
     alone: EventSample,
-    age_errors: AgeErrors,
+    account: TableAccount,
     ranked: PatientSlots,
     relatives: PatientSlots,
     released: Headcount,
@@ -58,13 +61,16 @@ pub struct Linker {
     compares_survival: bool,
     /// Whether patients without visits are looked for by their other records.
     has_stand_ins: bool,
-    age_errors: BTreeMap<Place, f64>,
+    accounts: BTreeMap<String, Vec<Entry>>,
     guide: Guide,
     table: Mutex<TableSample>,
     columns: Vec<ColumnInfo>,
     places: Vec<Place>,
     /// By sampled patient; empty unless the study has earlier deliveries.
     arrivals: HashMap<u64, Arrival>,
+    intake_is_of_visit: bool,
+    had_disclosures: bool,
+    changing_states: BTreeSet<Place>,
     linked: EventSample,
     /// The patients whom the released records of others name.
     relatives: PatientSet,
@@ -108,7 +114,7 @@ impl TableSample {
         }
         self.linked.merge(part.linked);
         self.alone.merge(part.alone);
-        self.age_errors.merge(part.age_errors);
+        self.account.merge(part.account);
         self.ranked.merge(part.ranked);
         self.relatives.merge(part.relatives);
         self.released.merge(part.released);
@@ -152,11 +158,14 @@ impl Linker {
             relies_on_shift: plan.relies_on_shift(),
             compares_survival: rules.shifts_every_date,
             has_stand_ins: rules.follows_dictionary,
-            age_errors: BTreeMap::new(),
+            accounts: BTreeMap::new(),
             guide: Guide {
                 seed,
                 separates_columns: rules.follows_dictionary,
                 reads_whole_texts: rules.follows_dictionary,
+                // A narrow band hides just one year, which other columns may give back.
+                year_tolerance: u32::from(!rules.keeps_values_true),
+                reads_gendered_words: rules.describes_variables,
                 has_derived: columns.any(|column| column.is_derived()),
                 has_groups: schema.is_some_and(|all| all.has_groups()),
                 ..Guide::default()
@@ -165,6 +174,9 @@ impl Linker {
             columns: Vec::new(),
             places: Vec::new(),
             arrivals: HashMap::default(),
+            intake_is_of_visit: rules.allows_increments,
+            had_disclosures: false,
+            changing_states: schema.map(changing_states).unwrap_or_default(),
             linked: EventSample::default(),
             relatives: PatientSet::default(),
             released: Headcount::default(),
@@ -196,7 +208,7 @@ impl Linker {
         let mut pass = |is_alone: bool, limit: Option<u64>| {
             let mut reader = Reader::new(layout, &self.guide, is_alone, limit);
             read(&mut reader);
-            self.table().age_errors.merge(std::mem::take(&mut reader.age_errors));
+            self.table().account.merge(std::mem::take(&mut reader.account));
             reader
         };
         let (linked_limit, alone_limit) = {
@@ -244,21 +256,13 @@ impl Linker {
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample {
-            columns,
-            linked,
-            alone,
-            age_errors,
-            ranked,
-            relatives,
-            released,
-            kinship,
-        } = self.take_table();
+        let TableSample { columns, linked, alone, account, ranked, relatives, released, kinship } =
+            self.take_table();
+        self.accounts.insert(file.to_owned(), account.0);
         if columns.is_empty() {
             return;
         }
         self.places.extend((0..columns.len()).map(|at| (file.to_owned(), at)));
-        self.age_errors.extend(age_errors.means().map(|(at, mean)| ((file.to_owned(), at), mean)));
         self.columns.extend(columns);
         let mut events = linked.events().iter().chain(alone.events());
         self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
@@ -287,15 +291,42 @@ impl Linker {
         self.guide.first_column = self.columns.len() as ColumnId;
     }
 
+    /// Also counts what becomes of every value, and apart for these patients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_account(mut self, plan: &Plan, newcomers: Vec<u64>) -> Linker {
+        self.guide.account =
+            Rules::of_plan(plan).follows_dictionary.then(|| AccountTerms::new(plan, newcomers));
+        self
+    }
+
+    /// The outcomes of each column in a table that has ended.
+    #[doc(hidden)]
+    pub fn account(&self, file: &str) -> &[Entry] {
+        self.accounts.get(file).map_or(&[], Vec::as_slice)
+    }
+
     /// The mean error in years of a column of ages or births, in a table that has ended.
     pub fn age_error(&self, file: &str, column: usize) -> Option<f64> {
-        self.age_errors.get(&(file.to_owned(), column)).copied()
+        self.account(file).get(column)?.all.leaving().mean_error()
     }
 
     /// Makes the searches those of a recipient who has all deliveries. It follows the last table.
     pub fn add_deliveries(&mut self, arrival: impl Fn(u64) -> Option<Arrival>) {
         let patients = self.guide.patients.keys();
         self.arrivals = patients.filter_map(|id| Some((*id, arrival(*id)?))).collect();
+    }
+
+    /// Says whether the absent members of classes have had derived columns or groups too.
+    #[doc(hidden)]
+    pub fn set_earlier_disclosures(&mut self, had_any: bool) {
+        self.had_disclosures = had_any;
+    }
+
+    /// What the searches see, for the comparison with a study's other deliveries.
+    #[doc(hidden)]
+    pub fn coverage(&self) -> Coverage {
+        Coverage::new(&self.population(&|_| true))
     }
 
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
@@ -437,6 +468,10 @@ impl Linker {
         for history in &mut population.histories {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
         }
+        population.intake_is_of_visit = self.intake_is_of_visit;
+        let places = (0..=ColumnId::MAX).zip(&self.places);
+        population.changing_states =
+            places.filter(|(_, it)| self.changing_states.contains(it)).map(|(at, _)| at).collect();
         if self.has_stand_ins {
             population.add_stand_ins();
         }
@@ -447,10 +482,20 @@ impl Linker {
             let of_relatives = self.kinship.disclosures(&population, counted);
             population.disclosures.extend(of_relatives);
         }
+        population.add_cover(self.had_disclosures);
         population
     }
 
     fn table(&self) -> MutexGuard<'_, TableSample> {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn changing_states(schema: &Schema) -> BTreeSet<Place> {
+    let mut places = BTreeSet::new();
+    for table in schema.tables() {
+        let states = table.columns.iter().enumerate().filter(|(_, it)| it.is_changing_state());
+        places.extend(states.map(|(at, _)| (table.file.clone(), at)));
+    }
+    places
 }

@@ -10,7 +10,7 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::Kind;
 use medveil_schema::ValueType;
 
-use crate::age_error::AgeErrors;
+use crate::account::TableAccount;
 use crate::derived::DerivedCell;
 use crate::event::{
     ClinicalEntry, ColumnId, EntryTopic, Event, EventDay, Fact, FactVisibility, PERSON, Term,
@@ -56,7 +56,7 @@ pub struct Reader<'a> {
     facts: Vec<Option<Fact>>,
     salts: Vec<u32>,
     was_released: bool,
-    pub(crate) age_errors: AgeErrors,
+    pub(crate) account: TableAccount,
     person: Event,
     event: Event,
     events: Vec<Event>,
@@ -115,7 +115,7 @@ impl<'a> Reader<'a> {
             facts: vec![None; layout.columns.len()],
             salts: salts(layout, guide),
             was_released: false,
-            age_errors: AgeErrors::default(),
+            account: TableAccount::default(),
             person: Event::default(),
             event: Event::default(),
             events: Vec::new(),
@@ -146,8 +146,8 @@ impl<'a> Reader<'a> {
         if self.is_alone && !record.is_released {
             return;
         }
-        if !self.is_alone {
-            self.age_errors.add(self.layout, &record);
+        if let Some(terms) = self.guide.account.as_ref().filter(|_| !self.is_alone) {
+            self.account.add(terms, self.layout, &record);
         }
         let own = both(self.guide.table_key(), record.number);
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);
@@ -192,6 +192,9 @@ impl<'a> Reader<'a> {
         if record.is_released {
             self.add_chart(is_new_event, links);
             self.add_answers(record.answers);
+            if self.guide.reads_gendered_words {
+                self.add_gendered_words(is_new_patient);
+            }
         }
     }
 
@@ -309,7 +312,8 @@ impl<'a> Reader<'a> {
         if column.is_shifted || released.is_empty() && is_missing(raw) {
             return None;
         }
-        let (value, is_shown) = value_of(column.kind, [raw, released], self.dates[at]);
+        let (value, is_shown) =
+            value_of(column.kind, [raw, released], self.dates[at], self.guide.year_tolerance);
         let state = match (is_shown, is_released) {
             (true, _) => FactVisibility::Shown,
             (false, true) => FactVisibility::Hidden,
@@ -349,10 +353,32 @@ impl<'a> Reader<'a> {
     fn add_answers(&mut self, answers: &[(usize, Kind)]) {
         for &(at, kind) in answers {
             let (cell, column) = (self.cells[at].0, self.id(at));
-            let (value, is_shown) = value_of(Some(kind), cell, [None; 2]);
+            let (value, is_shown) =
+                value_of(Some(kind), cell, [None; 2], self.guide.year_tolerance);
             let state = if is_shown { FactVisibility::Shown } else { FactVisibility::Hidden };
             let fact = Fact { kind: kind as u8, value, state, column, label: label(cell[1]) };
             self.person.facts.extend((fact.label != 0).then_some(fact));
+        }
+    }
+
+    /// `wife` beside a hidden sex tells it, also where too few patients have the word for a hint.
+    fn add_gendered_words(&mut self, is_new_patient: bool) {
+        let kind = Kind::Sex as u8;
+        let mut own = self.positions.facts.iter().filter_map(|at| self.facts[*at]);
+        let own = own.find(|fact| fact.kind == kind && fact.state == FactVisibility::Hidden);
+        let earlier = self.guide.patient(self.person.patient).filter(|_| !self.is_alone);
+        let earlier = earlier.and_then(|known| known.hidden.iter().find(|fact| fact.0 == kind));
+        let Some(value) = own.map(|fact| fact.value).or(earlier.map(|fact| fact.1)) else { return };
+
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let ([_, released], repeats) = self.cells[at];
+            if matches!(column.role, Role::Content | Role::Visit | Role::FreeText)
+                && (is_new_patient || !repeats || own.is_some())
+                && medveil_schema::has_gendered_word(released)
+            {
+                let (state, column) = (FactVisibility::Mentioned, self.id(at));
+                self.person.facts.push(Fact { kind, value, state, column, label: 0 });
+            }
         }
     }
 
@@ -541,7 +567,12 @@ fn label(released: &str) -> u32 {
 
 /// The value of a fact, and whether the release shows it. Ages stay numbers, so that the first can
 /// be found. Of a birth date only the year can be read from other columns.
-fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]) -> (u32, bool) {
+fn value_of(
+    kind: Option<Kind>,
+    cell: [&str; 2],
+    dates: [Option<(i32, &str)>; 2],
+    tolerance: u32,
+) -> (u32, bool) {
     let number = match kind {
         Some(Kind::Age) => cell.map(|text| text.trim().parse::<f32>().ok().map(|age| age as u32)),
         Some(Kind::BirthDate) => [0, 1].map(|side| {
@@ -551,8 +582,9 @@ fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: [Option<(i32, &str)>; 2]
         _ => [None; 2],
     };
     match number {
-        // The date shift blurs any other source by a year.
-        [Some(raw), released] => (raw, released.is_some_and(|shown| shown.abs_diff(raw) <= 1)),
+        [Some(raw), released] => {
+            (raw, released.is_some_and(|shown| shown.abs_diff(raw) <= tolerance))
+        }
         _ => (mentions::fingerprint(cell[0]), cell[0] == cell[1]),
     }
 }

@@ -1,10 +1,12 @@
 //! How much of a column a release has changed, and what that means for an analysis.
 
+use medveil_deid_core::account::{FEWEST_VALUES, Outcomes, Variable};
 use medveil_deid_core::assess::{ColumnUtility, Treatment};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::FileReport;
+use medveil_report::{FileReport, describe_outcomes, mean_error};
 use medveil_risk::Linker;
 use medveil_schema::{Column, Table, ValueType};
 use medveil_words::{Words, words};
@@ -16,42 +18,55 @@ pub(crate) struct ChangeNote {
     pub(crate) effects: Vec<Words>,
 }
 
-/// One entry for each column of a table.
+/// One entry for each column of a table. Without its `variables`, the figures are estimates.
 pub(crate) fn of_table(
     plan: &Plan,
     table: &Table,
     file: &FileReceipt,
     report: &FileReport,
+    variables: &[Variable],
     linker: Option<&Linker>,
 ) -> Vec<ChangeNote> {
     let sampled = report.assessment.as_ref().map_or(&[][..], |all| &all.utility.columns);
     let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
     let freezes_traits = medveil_table::LocalRecoding::passes_states(plan);
-    let mut all = Vec::new();
+    let (mut all, calendar) = (Vec::new(), plan.needs().calendar());
     for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
         let (counts, lost) = (done.counts, done.counts.removed + done.counts.invalid);
         let share = |cells: u64| cells as f64 / (counts.kept + counts.changed + lost).max(1) as f64;
         // The counts take a value that was written again for changed. The sample misses rare ones.
-        let (changed, emptied) = match sampled.get(at).filter(|own| own.distinct_before > 0) {
-            Some(ColumnUtility { changed, removed, .. }) => (*changed, removed.max(share(lost))),
-            None => (share(counts.changed), share(lost)),
-        };
+        let variable = variables.get(at);
+        let released = variable.map(|own| Outcomes { withheld: 0, ..own.entry.all });
+        let (changed, emptied) =
+            match (released, sampled.get(at).filter(|own| own.distinct_before > 0)) {
+                (Some(all), _) => (all.share(all.changed + all.suppressed), all.share(all.emptied)),
+                (_, Some(ColumnUtility { changed, removed, .. })) => {
+                    (*changed, removed.max(share(lost)))
+                }
+                _ => (share(counts.changed), share(lost)),
+            };
         let changes = ColumnChanges {
             column,
             treatment: Treatment::of(&done.action),
             recoding: recoded().find(|own| own.column == column.name).map(|own| &*own.hierarchy),
-            error: linker.and_then(|linker| linker.age_error(&file.path, at)),
+            error: linker
+                .and_then(|linker| linker.age_error(&file.path, at))
+                .filter(|_| matches!(column.kind, Some(Kind::Age | Kind::BirthDate))),
+            variable,
+            calendar,
             is_truncated: plan.truncation().is_some(),
             changed,
             emptied,
         };
         let mut effects = changes.effects();
-        let may_change = !matches!(column.kind, Some(Kind::Sex | Kind::BirthDate));
+        let may_change = !matches!(column.kind, Some(Kind::Sex | Kind::BirthDate))
+            && changes.recoding != Some("age-band-then-years");
         if freezes_traits
             && may_change
             && column.is_demographic()
             && !column.is_changing_state()
             && emptied < 1.0
+            && !changes.is_gone()
         {
             effects
                 .push(words!("not updated after a patient's first delivery", "首次交付后不再更新"));
@@ -83,6 +98,8 @@ struct ColumnChanges<'a> {
     recoding: Option<&'a str>,
     /// The mean error of an age or a year of birth.
     error: Option<f64>,
+    variable: Option<&'a Variable>,
+    calendar: Calendar,
     /// Whether the plan truncates shifted dates.
     is_truncated: bool,
     changed: f64,
@@ -91,11 +108,31 @@ struct ColumnChanges<'a> {
 
 impl ColumnChanges<'_> {
     fn effects(&self) -> Vec<Words> {
-        if self.treatment == Treatment::Removed || self.emptied >= 1.0 {
+        if self.treatment == Treatment::Removed || self.emptied >= 1.0 || self.is_gone() {
             return vec![words!("not available", "不可用")];
         }
         let changed = (self.changed > 0.0).then(|| self.of_changed_cells());
-        changed.into_iter().chain((self.emptied > 0.0).then(|| self.of_emptied_cells())).collect()
+        let emptied = (self.emptied > 0.0).then(|| self.of_emptied_cells());
+        [changed, emptied, self.of_newcomers()].into_iter().flatten().collect()
+    }
+
+    fn is_gone(&self) -> bool {
+        self.variable.is_some_and(|own| own.entry.all.is_gone())
+    }
+
+    fn of_newcomers(&self) -> Option<Words> {
+        let variable = self.variable.filter(|own| {
+            self.recoding.is_some() && own.entry.newcomers.values() >= FEWEST_VALUES
+        })?;
+        let Words { en, zh } = describe_outcomes(variable, variable.entry.newcomers.leaving());
+        Some(words!("newcomers: {en}", "新加入的患者：{zh}"))
+    }
+
+    fn of_bands(&self) -> Words {
+        match self.variable.and_then(|own| mean_error(own, own.entry.all.leaving())) {
+            Some(Words { en, zh }) => words!("off by {en} on average", "平均偏差 {zh}"),
+            None => words!("differences within a band are lost", "同一区间内的差异已丢失"),
+        }
     }
 
     fn of_changed_cells(&self) -> Words {
@@ -103,6 +140,7 @@ impl ColumnChanges<'_> {
         let is_coarse = column.precision.is_some_and(|it| it != medveil_schema::DatePrecision::Day)
             || matches!(column.value_type, ValueType::Month | ValueType::Year);
         match (self.recoding, self.treatment) {
+            (Some("band" | "first-age-band" | "age-band-then-years"), _) => self.of_bands(),
             (Some("mean" | "first-age-mean"), _) => match self.error {
                 Some(years) if column.unit.is_none() => words!(
                     "the mean of a group, off by {years:.1} years on average",
@@ -125,13 +163,13 @@ impl ColumnChanges<'_> {
                 "rare values are hidden first, so their counts are too low",
                 "罕见值最先被隐藏，其计数偏低"
             ),
-            (_, Treatment::Shifted) if is_coarse => words!(
+            _ if column.kind == Some(Kind::EventDate) && self.calendar != Calendar::Interval => {
+                of_calendar(self.calendar)
+            }
+            (_, Treatment::Shifted) if !is_coarse => of_calendar(self.calendar),
+            (_, Treatment::Shifted) => words!(
                 "the source has no true days; calendar dates and seasons have moved",
                 "原始数据未精确到日；日历日期和季节已改变"
-            ),
-            (_, Treatment::Shifted) => words!(
-                "intervals within a patient are exact; calendar dates and seasons have moved",
-                "同一患者内的间隔不变；日历日期和季节已改变"
             ),
             (_, Treatment::Noised) => words!(
                 "single values are not true, and associations are weakened",
@@ -159,6 +197,25 @@ impl ColumnChanges<'_> {
         } else {
             words!("{share} emptied, not at random", "{share} 被清空，属非随机缺失")
         }
+    }
+}
+
+/// What is true about the released dates.
+pub(crate) fn of_calendar(calendar: Calendar) -> Words {
+    match calendar {
+        Calendar::Interval => words!(
+            "intervals within a patient are exact; calendar dates and seasons have moved",
+            "同一患者内的间隔不变；日历日期和季节已改变"
+        ),
+        Calendar::Season => words!(
+            "the middle of the true season, so intervals are not exact",
+            "取真实季节的中点，间隔因此并不精确"
+        ),
+        Calendar::Month => words!(
+            "the middle of the true month, so intervals are not exact",
+            "取真实月份的月中，间隔因此并不精确"
+        ),
+        Calendar::Day => words!("the true day", "保留真实日期"),
     }
 }
 

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use foldhash::HashSet;
 use foldhash::quality::FixedState;
+use medveil_deid_core::account::Entry;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
@@ -29,9 +30,17 @@ use crate::spool::SpoolError;
 pub(crate) struct FlatRecords(Vec<FormatRows>);
 
 pub(crate) struct FormatRows {
+    pub(crate) name: &'static str,
     /// The columns of its table of patients.
-    attributes: Vec<(&'static str, Kind)>,
+    pub(crate) attributes: Vec<(&'static str, Kind)>,
     tables: [RowSpool; Table::ALL.len()],
+}
+
+/// What became of the columns of the rows.
+#[derive(Default)]
+pub(crate) struct FlatAccount<'a> {
+    pub(crate) patients: Vec<(&'a FormatRows, Vec<Entry>)>,
+    pub(crate) events: [Vec<Entry>; Table::ALL.len()],
 }
 
 /// Gives rows the labels that their records get.
@@ -45,9 +54,13 @@ pub(crate) trait LabelledRows {
 
 impl FlatRecords {
     /// Adds a format whose patients have these attributes, and returns the sink for its rows.
-    pub(crate) fn add_format(&mut self, attributes: Vec<(&'static str, Kind)>) -> Sink {
+    pub(crate) fn add_format(
+        &mut self,
+        name: &'static str,
+        attributes: Vec<(&'static str, Kind)>,
+    ) -> Sink {
         let tables = Table::ALL.map(|_| RowSpool::default());
-        self.0.push(FormatRows { attributes, tables: tables.clone() });
+        self.0.push(FormatRows { name, attributes, tables: tables.clone() });
         Arc::new(move |rows: &Rows| {
             tables
                 .iter()
@@ -90,7 +103,7 @@ impl FlatRecords {
                 rows.push(Table::Patients, [row.patient, row.visit], &Vec::from_iter(cells));
                 tables[Table::Patients as usize].write(rows.encoded(Table::Patients));
             })?;
-            Ok(FormatRows { attributes: format.attributes.clone(), tables })
+            Ok(FormatRows { name: format.name, attributes: format.attributes.clone(), tables })
         };
         self.0.iter().zip(recoders).map(recode).collect::<Result<_, _>>().map(FlatRecords)
     }
@@ -102,7 +115,8 @@ impl FlatRecords {
         plan: &Plan,
         labels: Option<&impl LabelledRows>,
         linker: &mut Linker,
-    ) -> Result<(), SpoolError> {
+    ) -> Result<FlatAccount<'_>, SpoolError> {
+        let mut account = FlatAccount::default();
         let patients = self
             .0
             .chunks(1)
@@ -121,8 +135,13 @@ impl FlatRecords {
                 })?;
             }
             linker.end_table(&title(table));
+            let entries = linker.account(&title(table)).to_vec();
+            match table {
+                Table::Patients => account.patients.push((&formats[0], entries)),
+                _ => account.events[table as usize] = entries,
+            }
         }
-        Ok(())
+        Ok(account)
     }
 }
 

@@ -9,7 +9,7 @@
 //! - `pipeline` has the stages of a run, one in each file.
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.
-//! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary.rs` describe the results.
+//! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary` describe the results.
 //! - `check` compares the release with the input, and asks the steward about doubtful columns.
 //! - `sheet` lets a person confirm the source dictionary; `source_dictionary` fits it to an export.
 //! - `kinds.rs` recognises columns from samples, and `limits.rs` bounds their number.
@@ -26,6 +26,7 @@
 //! - `linked.rs` and `earlier.rs` follow patients over several tables and earlier releases.
 //!   `cluster.rs` finds the tables whose passes run on Spark.
 
+mod account;
 mod anonymize;
 mod assess;
 mod check;
@@ -55,6 +56,7 @@ mod linked;
 mod listing;
 mod meaning;
 mod measurement;
+mod needs;
 mod note_files;
 mod notes;
 mod omitted;
@@ -69,7 +71,6 @@ mod record_store;
 mod records;
 mod registered;
 mod released_variables;
-mod removals;
 mod request;
 mod residual;
 mod review;
@@ -152,7 +153,7 @@ pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
 #[doc(hidden)]
-pub use study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
+pub use study_record::{Delivery, StudyHistory, deliver_trial, read_withdrawals, trial_delivery};
 pub use terms::file_keys;
 #[doc(hidden)]
 pub use verify::verify_and_measure;

@@ -109,8 +109,13 @@ fn files(folder: &Path) -> io::Result<BTreeSet<String>> {
 }
 
 /// The files of a release that its receipt does not list.
-const BESIDE_DATA: [&str; 4] =
-    ["receipt.json", "report.json", "report.html", crate::dictionary::FILE];
+const BESIDE_DATA: [&str; 5] = [
+    "receipt.json",
+    "report.json",
+    "report.html",
+    crate::dictionary::FILE,
+    crate::dictionary::BANDS,
+];
 
 /// The complete results of fetched jobs, local jobs, genomic studies and outbreak searches.
 const RESULTS: [&[&str]; 4] = [

@@ -2,6 +2,12 @@
 //!
 //! A first pass applies the rules, writes nothing, and collects the attributes of each patient.
 //! They are recoded as one more table, whose labels the release looks up by patient and attributes.
+//!
+//! From rules 6 on, a format that has ages passes the released date of its record as one more
+//! value. It gets back the label of the patient's first age there, from which later ones follow.
+
+mod facts;
+mod spans;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,6 +23,8 @@ use medveil_report::Warning;
 use medveil_table::{Generalisation, Observations};
 use medveil_words::Words;
 
+use self::facts::Preparation;
+pub(crate) use self::spans::Spans;
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Source;
@@ -34,6 +42,13 @@ pub(super) trait RecodableFormat {
 
     /// Sets the receiver of its flattened records.
     fn set_sink(&mut self, sink: Option<Sink>);
+
+    /// Lets dry runs skip the rows that have neither a patient's first day nor the last year.
+    fn want_only_extremes(&mut self, _only: bool) {}
+
+    /// Binds the rules for the attributes again. If `is_recoded`, they release what only the
+    /// recoder makes safe, such as the births of the oldest.
+    fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError>;
 
     /// Sets the function that gets every released patient after the rules.
     fn set_recoder(&mut self, recoder: Option<Recoder>);
@@ -55,12 +70,16 @@ type PatientRow = (String, Vec<String>);
 /// The patients of all sources of one format.
 pub(super) struct PatientTable {
     attributes: Vec<(&'static str, Kind)>,
+    preparations: Vec<Preparation>,
+    /// `None` under rules that ignore the dates of events.
+    spans: Option<Spans>,
     /// The attributes that are recoded. The others are removed.
     columns: Vec<usize>,
     /// Sorted, so that the result does not depend on the threads.
     rows: BTreeSet<PatientRow>,
     /// Whether the demographics among results are removed too.
     protects_answers: bool,
+    /// Later rules take the losses from the [account](crate::account).
     counts_losses: bool,
     /// Whether the format has clinical events too.
     pub(super) has_events: bool,
@@ -75,22 +94,30 @@ pub(super) struct RecodedPatients {
 }
 
 impl PatientTable {
+    /// `spans` are filled by the sinks of all formats, and `sees_all_dates` if no other source has
+    /// any dates.
     pub(super) fn collect<'a>(
         format: &mut dyn RecodableFormat,
         request: &Request<'_>,
         sources: impl Iterator<Item = &'a Source>,
+        spans: Option<Spans>,
+        sees_all_dates: bool,
         job: &Job<'_>,
     ) -> Result<PatientTable, DatasetError> {
         let rows = Arc::new(Mutex::new(BTreeSet::<PatientRow>::new()));
         let shared = Arc::clone(&rows);
-        format.set_recoder(Some(Arc::new(move |patient: &str, values: &mut [String]| {
+        let collector: Recoder = Arc::new(move |patient: &str, values: &mut [String]| {
             let row = (patient.to_owned(), values.to_vec());
             shared.lock().unwrap_or_else(PoisonError::into_inner).insert(row);
-        })));
+        });
+        install(Some(collector), format, request)?;
         let has_events = dry_run(format, request, sources, job)?;
-        format.set_recoder(None);
+        install(None, format, request)?;
         let rows = std::mem::take(&mut *rows.lock().unwrap_or_else(PoisonError::into_inner));
         let attributes = format.attributes();
+        let preparations = Vec::from_iter(
+            attributes.iter().map(|own| Preparation::new(request, *own, sees_all_dates)),
+        );
         let is_used = |at: &usize| {
             let filled = rows.iter().filter(|(_, values)| !values[*at].is_empty()).count();
             // An age takes precedence over the birth date, so most patients must have one.
@@ -98,8 +125,18 @@ impl PatientTable {
         };
         let columns = (0..attributes.len()).filter(is_used).collect();
         let protects_answers = Rules::of_plan(request.plan).hides_implied_values;
-        let counts_losses = request.rules().follows_dictionary;
-        Ok(PatientTable { attributes, columns, rows, protects_answers, counts_losses, has_events })
+        let counts_losses =
+            request.rules().follows_dictionary && !request.rules().keeps_values_true;
+        Ok(PatientTable {
+            attributes,
+            preparations,
+            spans,
+            columns,
+            rows,
+            protects_answers,
+            counts_losses,
+            has_events,
+        })
     }
 
     /// The table to recode; `None` if no patient has an attribute.
@@ -107,11 +144,33 @@ impl PatientTable {
         let columns: Vec<_> = self.columns.iter().map(|at| self.attributes[*at]).collect();
         let mut table =
             (!columns.is_empty()).then(|| Observations::for_patients(name, &columns))?;
-        for (patient, values) in &self.rows {
-            let cells: Vec<&str> = self.columns.iter().map(|at| values[*at].as_str()).collect();
-            table.push(patient, &cells);
+        for row in &self.rows {
+            let facts = self.facts(row);
+            table.push(&row.0, &Vec::from_iter(facts.iter().map(String::as_str)));
+            if self.spans.is_some() {
+                table.push_day(self.day(row));
+            }
         }
         Some(table)
+    }
+
+    /// The values of the recoded attributes.
+    fn facts(&self, (patient, values): &PatientRow) -> Vec<String> {
+        let span = self.spans.as_ref().map(|all| all.get(patient)).unwrap_or_default();
+        self.columns.iter().map(|at| self.preparations[*at].fact(&values[*at], span)).collect()
+    }
+
+    /// The released day of a row's age, or else of the patient's first event.
+    fn day(&self, (patient, values): &PatientRow) -> Option<i32> {
+        match self.age().and(values.get(self.attributes.len())) {
+            Some(date) => spans::day(date),
+            None => self.spans.as_ref()?.get(patient).first_day,
+        }
+    }
+
+    /// The place of the age among the attributes, if it is recoded.
+    fn age(&self) -> Option<usize> {
+        self.columns.iter().copied().find(|at| self.attributes[*at].1 == Kind::Age)
     }
 
     /// Makes the format write the labels. Without any, it removes all attributes.
@@ -121,7 +180,8 @@ impl PatientTable {
         name: &'static str,
         format: &mut dyn RecodableFormat,
         extract: &Arc<Extract>,
-    ) -> RecodedPatients {
+        request: &Request<'_>,
+    ) -> Result<RecodedPatients, DatasetError> {
         let labels = self.labels(found);
         let is_changed = |at: &usize| labels.iter().any(|((_, old), new)| old[*at] != new[*at]);
         let changed: Vec<usize> = (0..self.attributes.len()).filter(is_changed).collect();
@@ -131,7 +191,8 @@ impl PatientTable {
             let own = changed.iter().filter(|at| kept(**at) == is_kept);
             own.map(|at| self.attributes[*at].0).collect()
         };
-        let mut warnings = vec![warning(&names(true), &names(false), self.protects_answers)];
+        let mut warnings =
+            vec![warning(&names(true), &names(false), self.protects_answers, self.spans.is_some())];
         let is_lost = |at: &&usize| {
             let had = labels.iter().filter(|((_, old), _)| !old[**at].is_empty());
             let removed = had.clone().filter(|(_, new)| new[**at].is_empty());
@@ -139,35 +200,54 @@ impl PatientTable {
         };
         let lost = self.columns.iter().filter(is_lost);
         warnings.extend(lost.map(|at| attribute_lost(name, self.attributes[*at].0)));
-        format.set_recoder(Some(recoder(labels, name, extract)));
-        RecodedPatients { is_blank, warnings }
+        install_labels(labels, name, format, extract, request)?;
+        Ok(RecodedPatients { is_blank, warnings })
     }
 
     /// Gives flattened rows the labels of a trial recoding. A format may have respelled their
     /// values or added some, so the patient's first labels serve for an unknown row.
     pub(super) fn trial_recoder(&self, found: Option<&Generalisation>) -> Recoder {
         let (labels, count) = (self.labels(found), self.attributes.len());
+        let age = self.age();
         Arc::new(move |patient: &str, values: &mut [String]| {
             let first = labels.range((patient.to_owned(), Vec::new())..).next();
             let first = first.filter(|((id, _), _)| id == patient).map(|(_, labels)| labels);
             if let Some(new) = labels.get(&(patient.to_owned(), values[..count].to_vec())).or(first)
             {
-                values[..count].clone_from_slice(new);
+                values[..count].clone_from_slice(&new[..count]);
+                if let Some((age, first)) = age.zip(new.get(count)) {
+                    values[age].clone_from(first);
+                }
             }
         })
     }
 
     fn labels(&self, found: Option<&Generalisation>) -> BTreeMap<PatientRow, Vec<String>> {
-        let labelled = |(record, row): (usize, &PatientRow)| {
-            let mut new = vec![String::new(); self.attributes.len()];
-            for (column, at) in self.columns.iter().copied().enumerate() {
-                let label = found.map(|found| found.label(record, column).unwrap_or(&row.1[at]));
-                new[at].push_str(label.filter(|label| *label != "*").unwrap_or_default());
+        let mut all = Vec::with_capacity(self.rows.len());
+        for (record, row) in self.rows.iter().enumerate() {
+            let mut new = vec![String::new(); row.1.len()];
+            for (column, (at, fact)) in self.columns.iter().zip(self.facts(row)).enumerate() {
+                let label = found.map(|found| found.label(record, column).unwrap_or(&fact));
+                new[*at] = self.preparations[*at].written(label.unwrap_or_default());
             }
-            (row.clone(), new)
-        };
-        self.rows.iter().enumerate().map(labelled).collect()
+            all.push((row.clone(), new));
+        }
+        if let Some(age) = self.age() {
+            for own in all.chunk_by_mut(|(a, _), (b, _)| a.0 == b.0) {
+                let ages = own.iter().map(|(_, new)| &new[age]);
+                let first = ages.min_by_key(|age| order_of_age(age)).cloned().unwrap_or_default();
+                for (_, new) in own {
+                    new[self.attributes.len()..].fill(first.clone());
+                }
+            }
+        }
+        all.into_iter().collect()
     }
+}
+
+/// Sorts the labels of ages from the youngest to the missing.
+fn order_of_age(label: &str) -> (bool, usize, &str) {
+    (label.is_empty(), label.len(), label)
 }
 
 /// The name under which the patients of a format are recoded.
@@ -198,29 +278,60 @@ fn relabel(labels: &BTreeMap<PatientRow, Vec<String>>, patient: &str, values: &m
 }
 
 /// Makes a format write the labels of the run that an auditor repeats, if that run had any.
-pub(super) fn replay(name: &'static str, format: &mut dyn RecodableFormat, extract: &Arc<Extract>) {
+pub(super) fn replay(
+    name: &'static str,
+    format: &mut dyn RecodableFormat,
+    extract: &Arc<Extract>,
+    request: &Request<'_>,
+) -> Result<(), DatasetError> {
     let journal = extract.index().identifiers().journal();
     if journal.is_some_and(|journal| journal.replays_recoding(name)) {
-        format.set_recoder(Some(recoder(BTreeMap::new(), name, extract)));
+        install_labels(BTreeMap::new(), name, format, extract, request)?;
     }
+    Ok(())
 }
 
-fn recoder(
+// INVARIANT: a format is bound for recoding only while it has a recoder.
+fn install(
+    recoder: Option<Recoder>,
+    format: &mut dyn RecodableFormat,
+    request: &Request<'_>,
+) -> Result<(), DatasetError> {
+    if request.rules().keeps_values_true {
+        format.rebind(request, recoder.is_some())?;
+    }
+    format.set_recoder(recoder);
+    Ok(())
+}
+
+fn install_labels(
     labels: BTreeMap<PatientRow, Vec<String>>,
-    format: &'static str,
+    name: &'static str,
+    format: &mut dyn RecodableFormat,
     extract: &Arc<Extract>,
-) -> Recoder {
+    request: &Request<'_>,
+) -> Result<(), DatasetError> {
     let extract = Arc::clone(extract);
     if let Some(journal) = extract.index().identifiers().journal() {
-        journal.begin_recoding(format);
+        journal.begin_recoding(name);
     }
-    Arc::new(move |patient: &str, values: &mut [String]| {
-        let recode = |values: &mut [String]| relabel(&labels, patient, values);
-        match extract.index().identifiers().journal() {
-            Some(journal) => journal.recode(format, patient, values, recode),
-            None => recode(values),
+    // An auditor's plan lacks `privacy.need`, so the journal's keys leave out what depends on it.
+    let is_as_needed = Vec::from_iter(format.attributes().iter().map(|(_, kind)| {
+        request.rules().keeps_values_true
+            && matches!(kind, Kind::Postcode | Kind::Occupation | Kind::Geography)
+    }));
+    let recoder: Recoder = Arc::new(move |patient: &str, values: &mut [String]| {
+        let Some(journal) = extract.index().identifiers().journal() else {
+            return relabel(&labels, patient, values);
+        };
+        let mut new = values.to_vec();
+        relabel(&labels, patient, &mut new);
+        for (value, _) in values.iter_mut().zip(&is_as_needed).filter(|(_, is)| **is) {
+            value.clear();
         }
-    })
+        journal.recode(name, patient, values, |values| values.clone_from_slice(&new));
+    });
+    install(Some(recoder), format, request)
 }
 
 fn attribute_lost(format: &str, attribute: &str) -> Warning {
@@ -229,7 +340,7 @@ fn attribute_lost(format: &str, attribute: &str) -> Warning {
     Warning { code: Warning::FACT_LOST, words: Words { en, zh } }
 }
 
-fn warning(recoded: &[&str], removed: &[&str], protects_answers: bool) -> Warning {
+fn warning(recoded: &[&str], removed: &[&str], protects_answers: bool, has_bands: bool) -> Warning {
     let mut en = "local recoding removes what repeats a patient's attributes, such as further \
                   addresses and ages at events"
         .to_owned();
@@ -239,8 +350,9 @@ fn warning(recoded: &[&str], removed: &[&str], protects_answers: bool) -> Warnin
         zh += "，以及记有民族、文化程度等人口学信息的结果";
     }
     if !recoded.is_empty() {
-        en += &format!("; averaged, generalised or suppressed by class: {}", recoded.join(", "));
-        zh += &format!("；按等价类取均值、泛化或抑制：{}", recoded.join("、"));
+        let (mean_en, mean_zh) = if has_bands { ("", "") } else { ("averaged, ", "取均值、") };
+        en += &format!("; {mean_en}generalised or suppressed by class: {}", recoded.join(", "));
+        zh += &format!("；按等价类{mean_zh}泛化或抑制：{}", recoded.join("、"));
     }
     if !removed.is_empty() {
         en += &format!("; removed for all patients: {}", removed.join(", "));

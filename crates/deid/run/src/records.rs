@@ -5,8 +5,9 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::File;
-use std::sync::atomic::AtomicU64;
+use std::sync::Arc;
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Counts, Job, Side};
@@ -23,7 +24,6 @@ use crate::flattened::FlatRecords;
 use crate::formats::Format;
 use crate::place::Place;
 use crate::recoding::RecodableFormat;
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, open};
 
@@ -42,8 +42,8 @@ pub(super) trait RecordFormat {
     /// Sets the labels of visits for all later sources.
     fn set_labeller(&mut self, labeller: Labeller);
 
-    /// Counts what recoding removes from all later sources.
-    fn count_removals(&mut self, removals: Removals);
+    /// Sets what compares the values of all later sources before and after their labels.
+    fn set_amendments(&mut self, amendments: Arc<Amendments>);
 
     /// Applies the plan to one source, and adds its patients to those of the run.
     fn release(
@@ -226,18 +226,20 @@ impl RecordFormats {
         }
     }
 
-    /// Counts what recoding removes from now on.
-    pub(super) fn count_removals(&mut self, plan: &Plan) -> Removals {
-        let removals: Removals = plan.rules.iter().map(|_| AtomicU64::new(0)).collect();
-        self.0.values_mut().for_each(|format| format.count_removals(removals.clone()));
-        removals
+    /// Counts what the labels change from now on.
+    pub(super) fn count_amendments(&mut self, plan: &Plan) -> Arc<Amendments> {
+        let amendments = Arc::new(Amendments::new(plan));
+        self.0.values_mut().for_each(|format| format.set_amendments(Arc::clone(&amendments)));
+        amendments
     }
 
     /// Collects the rows of all that is released from now on.
     pub(super) fn flatten(&mut self) -> FlatRecords {
         let mut rows = FlatRecords::default();
-        for (_, format) in self.recodable() {
-            format.set_sink(Some(rows.add_format(format.measured_attributes())));
+        for (name, format) in self.recodable() {
+            // Of all texts, only these documents have rows.
+            let name = if name == Format::Text.facts().name { "CDA" } else { name };
+            format.set_sink(Some(rows.add_format(name, format.measured_attributes())));
         }
         rows
     }

@@ -211,7 +211,7 @@ fn check_outputs(
     let known = |name: &str| {
         let folders = name.match_indices('/').map(|(end, _)| &name[..end]);
         folders.chain([name]).filter_map(|path| files.get(path)).any(|file| holds(file, name))
-            || matches!(name, "receipt.json" | "report.json")
+            || matches!(name, "receipt.json" | "report.json" | crate::dictionary::BANDS)
     };
     let extra = there.iter().filter(|name| !known(name));
     let extra = extra

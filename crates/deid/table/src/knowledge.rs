@@ -3,6 +3,7 @@
 //! The measure of risk and local recoding must agree on this. Otherwise no class size would bring
 //! the risk down.
 
+use medveil_deid_core::account::is_unwanted;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
@@ -32,6 +33,7 @@ pub(crate) fn layout(
     };
     let table = TableKnowledge { plan: terms.plan, binding, grain };
     let mut columns: Vec<Column> = (0..binding.columns.len()).map(|at| table.column(at)).collect();
+    table.pass_over_unwanted(&mut columns);
     let is_start = |at: &usize| binding.roles[*at].has(SourceRole::StayStart);
     let dates = || (0..columns.len()).filter(|at| columns[*at].role == Role::OtherDate);
     let start = dates().find(is_start).or_else(|| dates().next());
@@ -166,6 +168,33 @@ impl TableKnowledge<'_> {
             (_, Some(Class::FreeText)) => Role::FreeText,
             _ if value_type == Some(ValueType::Narrative) => Role::FreeText,
             _ => Role::Content,
+        }
+    }
+
+    /// Keeps the dates that were left out on purpose from the analyses of the input. Those
+    /// of stays and deaths still count, like the only date of an event: follow-up depends on them.
+    fn pass_over_unwanted(&self, columns: &mut [Column]) {
+        let model = self.binding.model.as_ref().filter(|_| self.binding.rules.keeps_values_true);
+        let Some(model) = model else { return };
+        let needs = self.plan.needs();
+        let is_left_out = Vec::from_iter(
+            self.binding.columns.iter().zip(&model.table.columns).map(|(bound, column)| {
+                bound.change() == Change::Removed && is_unwanted(&needs, &model.table.file, column)
+            }),
+        );
+        let is_dated = self.grain == Grain::Patient
+            || columns
+                .iter()
+                .zip(&is_left_out)
+                .any(|(it, gone)| it.role == Role::OtherDate && !gone);
+        for (at, column) in columns.iter_mut().enumerate().filter(|(at, _)| is_left_out[*at]) {
+            let roles = self.roles(at);
+            let is_clinical = roles.has(SourceRole::StayStart)
+                || roles.has(SourceRole::Death)
+                || roles.ends_stay(true);
+            if column.role == Role::OtherDate && is_dated && !is_clinical {
+                column.role = Role::Unused;
+            }
         }
     }
 

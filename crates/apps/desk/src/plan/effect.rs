@@ -83,7 +83,7 @@ impl Effect<'_> {
                 ),
                 (
                     look.say("Information retained", "信息保留率"), share,
-                    html! { (look.say("column average", "各列平均")) }
+                    html! { (look.say("in the column that loses most", "按损失最大的一列计")) }
                 ),
             ]))
             (part(look, trial))
@@ -217,16 +217,13 @@ fn share(column: &Value) -> f64 {
     column["entropy_kept"].as_f64().unwrap_or_default().clamp(0.0, 1.0)
 }
 
-/// The share of information that all columns keep on average.
+/// The share of information that is left in the released column which loses most.
 pub fn information_kept(utility: &Value) -> String {
-    let columns = parts::items(&utility["columns"]);
-    match columns.len() {
-        0 => "–".to_owned(),
-        count => {
-            let sum: f64 = columns.iter().map(share).sum();
-            format!("{:.0} %", sum / count as f64 * 100.0)
-        }
-    }
+    let columns = parts::items(&utility["columns"]).iter();
+    let released =
+        columns.filter(|it| it["treatment"] != "removed" && it["entropy_kept"].is_number());
+    let least = released.map(share).reduce(f64::min);
+    least.map_or_else(|| "–".to_owned(), |share| format!("{:.0} %", share * 100.0))
 }
 
 /// The figures of the first file. They are listed by name.

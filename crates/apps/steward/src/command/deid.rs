@@ -7,6 +7,7 @@ use std::time::Instant;
 use clap::Args;
 use medveil_deid_core::assess::Joined;
 use medveil_deid_core::decisions::Decisions;
+use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::{Strength, detect_value, hidden_identifier};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::linked_codes::LinkedPatients;
@@ -21,7 +22,7 @@ use medveil_run::{
 use serde_json::json;
 
 use super::explanation::Explanation;
-use super::plan_file::{load_plan, load_schema, plan_folder, version_of_study};
+use super::plan_file::{load_needs, load_plan, load_schema, plan_folder, version_of_study};
 use super::{extract_summary, image_review};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
@@ -167,7 +168,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         }));
     }
     extract_summary::draft(&document, console);
-    summary(&released, plan, console);
+    summary(&released, &document, plan, console);
     extract_summary::losses(&document, console);
     console.note("");
     if warnings(&released, plan, console) {
@@ -262,6 +263,7 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
     options.patients.clone_from(&args.patients);
     options.crosswalk.clone_from(&args.crosswalk);
     options.study.clone_from(&args.study);
+    options.needs = args.needs.as_deref().map(load_needs).transpose()?;
     options.subject.clone_from(&args.subject);
     options.need.clone_from(&args.need);
     options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
@@ -271,6 +273,10 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
     options.recipient = args.recipient.unwrap_or_default();
     options.recipient_name.clone_from(&args.recipient_name);
     options.purpose.clone_from(&args.purpose);
+    options.exports = args.exports.as_deref().and_then(Exports::from_name);
+    if let Some(path) = &args.withdrawn {
+        options.withdrawn = medveil_run::read_withdrawals(path)?;
+    }
     options.workload.clone_from(&args.workload);
     options.decisions = args.explain.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
     options.review_images = true;
@@ -284,7 +290,7 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
 fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, Failure> {
     let plan = PathBuf::from(&args.plan);
     let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
-    let read = read.chain(&args.patients).chain(&args.crosswalk);
+    let read = read.chain(&args.patients).chain(&args.crosswalk).chain(&args.needs);
     let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     args.explain.as_deref().map(begin).transpose()
@@ -371,7 +377,7 @@ fn refused(
 }
 
 /// Prints what the run did to files and columns. The report has the details.
-fn summary(released: &Released, plan: &Plan, console: &Console) {
+fn summary(released: &Released, document: &Document, plan: &Plan, console: &Console) {
     extract_summary::records(released, console);
     for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
         console.wrapped(note.words.in_language(console.language()));
@@ -404,7 +410,7 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     idle_rules(&released.unused, plan, console);
     super::left_out::print_unreleased(released, console);
     console.note("");
-    for (title, names) in released.report.treated_columns() {
+    for (title, names) in document.treated_columns() {
         let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
         let names = Vec::from_iter(names.iter().map(|name| name.in_language(console.language())));
         console.wrapped(format_args!("{title}{colon}{}", console.list(&names, 40)));

@@ -163,13 +163,22 @@ pub(super) fn more(count: usize, console: &Console) -> Option<String> {
     (count > 0).then(|| format!("+{count} {place}"))
 }
 
-/// Prints the lost columns, and the effect on the study's own analyses.
+/// Prints the lost columns, what is left of others, and the effect on the study's own analyses.
 pub(super) fn losses(document: &Document, console: &Console) {
     let lost = lost_columns(&document.lost_columns);
     if !lost.is_empty() {
         let title = console.text("Lost most of their information", "丢失大部分信息的列");
         let names = console.list(&Vec::from_iter(&lost), 40);
         console.wrapped(format_args!("{title} ({}): {names}", lost.len()));
+    }
+    let lines = document.conclusion.iter().flat_map(Conclusion::variable_lines);
+    let lines = Vec::from_iter(lines.map(|line| line.in_language(console.language()).to_owned()));
+    if !lines.is_empty() {
+        let title = medveil_report::VARIABLES_TITLE.in_language(console.language());
+        console.note(format_args!("{title}{}", console.text(":", "：")));
+    }
+    for line in shortened(lines, 8, console) {
+        console.note(wrap(&format!("  {line}"), 4));
     }
     for (file, result) in &document.workload {
         for line in result.lines() {

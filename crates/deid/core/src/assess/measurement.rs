@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::Found;
+use crate::account::Variable;
 use crate::plan::{Knows, Plan, ReleaseModel};
 use crate::rules::Rules;
 
@@ -171,6 +172,8 @@ pub struct Measurement {
     pub patients: Option<PatientCount>,
     /// One entry for each analysis that the input allows.
     pub usefulness: Vec<LinkedFigure>,
+    /// What became of the needed, demographic and recoded variables. Empty before rules 6.
+    pub variables: Vec<Variable>,
     /// Whether dates of events are released.
     pub has_dates: bool,
     /// The files whose records were searched.
@@ -188,6 +191,7 @@ impl Measurement {
             unconfirmed: Unconfirmed::default(),
             patients: None,
             usefulness: Vec::new(),
+            variables: Vec::new(),
             has_dates: false,
             files: Vec::new(),
         }

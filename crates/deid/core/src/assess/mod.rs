@@ -46,6 +46,7 @@ use crate::cell::{identity, is_same, text};
 use crate::code::calendar::Order;
 use crate::hierarchy::days_in;
 use crate::kind::Kind;
+use crate::rules::Rules;
 
 mod assessment;
 mod check;
@@ -505,6 +506,8 @@ pub struct Assessor {
     sample: Sample,
     /// The classes of another table. They are counted even if others are no longer followed.
     wanted: Option<Wanted>,
+    /// Whether the utility figures compare each released value with its own raw one.
+    compares_pairs: bool,
     followed: Followed,
 }
 
@@ -619,8 +622,16 @@ impl Assessor {
             search,
             sample,
             wanted: None,
+            compares_pairs: false,
             followed,
         }
+    }
+
+    /// Measures utility as a run under these rules does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn under(self, rules: Rules) -> Assessor {
+        Assessor { compares_pairs: rules.keeps_values_true, ..self }
     }
 
     /// An assessor for the population of `table`, which must be
@@ -710,7 +721,7 @@ impl Assessor {
             before,
             after,
             found: search.and_then(Search::finish),
-            utility: utility::measure(&spec, &sample.rows, records),
+            utility: utility::measure(&spec, &sample.rows, records, self.compares_pairs),
         };
         (assessment, classes)
     }

@@ -5,7 +5,9 @@
 //! table, that is the whole table. Sums of `f64` run in source order.
 //!
 //! - *Entropy kept*: Shannon entropy of the released values over that of the raw values. Pseudonyms
-//!   keep all of it, and noise may add some.
+//!   keep all of it, and noise may add some. From rules 6 on, it is the mutual information of
+//!   raw and released values over that entropy, so a hidden value counts as lost. Shifted, noisy
+//!   and replaced values keep the first measure, less the share that is removed.
 //! - *Kolmogorov-Smirnov*: the largest difference between the two distribution functions.
 //! - *1-Wasserstein*: the mean distance by which values moved in distribution, in raw standard
 //!   deviations.
@@ -18,7 +20,7 @@ use serde::Serialize;
 
 use super::numbers::{Numbers, correlation};
 use super::sample::{Cells, Row, SampledValue};
-use super::{ColumnSpec, Spec};
+use super::{ColumnSpec, Spec, Whose, both};
 use crate::action::Change;
 use crate::as_json;
 use crate::kind::{Kind, Text};
@@ -78,7 +80,7 @@ pub struct ColumnUtility {
     pub distinct_before: u64,
     /// The number of distinct values in the sample, after.
     pub distinct_after: u64,
-    /// Entropy after over entropy before; `None` if the entropy before is zero.
+    /// The share of the entropy that is kept; `None` if the entropy before is zero.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entropy_kept: Option<f64>,
     /// The distances between numeric values before and after.
@@ -124,13 +126,24 @@ pub struct Correlation {
 pub(super) const MOST: f64 = 0.95;
 
 /// Computes the utility figures. Each column is gathered from the rows once.
-pub(crate) fn measure(spec: &Spec, rows: &[Row], records: u64) -> Utility {
+pub(crate) fn measure(spec: &Spec, rows: &[Row], records: u64, compares_pairs: bool) -> Utility {
     let (mut columns, mut numbers) = (Vec::new(), Vec::new());
     let mut cells = Cells::default();
+    let is_table = !matches!(spec.whose, Whose::Given(_));
     for (c, spec) in spec.columns.iter().enumerate() {
         cells.gather(rows, c);
-        let column = column(spec, &cells);
-        numbers.push(Numbers::of(spec, column.treatment, &cells));
+        let mut column = column(spec, &cells);
+        if compares_pairs {
+            column.entropy_kept = information_kept(&column, &cells);
+            if !is_table {
+                column.treatment = observed_treatment(&column);
+            }
+        }
+        // The digits of a date such as 19700211 are no quantity to compare with its year.
+        let is_date = compares_pairs
+            && spec.kind == Some(Kind::BirthDate)
+            && cells.raw.iter().any(|value| value.number > 9999.0);
+        numbers.push(Numbers::of(spec, column.treatment, &cells).filter(|_| !is_date));
         columns.push(column);
     }
     let sampled = rows.len() as u64;
@@ -218,6 +231,37 @@ fn column(column: &ColumnSpec, cells: &Cells) -> ColumnUtility {
     }
 }
 
+/// The share of a column's entropy that its released values still tell.
+fn information_kept(column: &ColumnUtility, cells: &Cells) -> Option<f64> {
+    let ratio = column.entropy_kept?;
+    let is_untouched = column.changed + column.removed == 0.0;
+    if is_untouched || !matches!(column.treatment, Treatment::Kept | Treatment::Generalised) {
+        return Some(ratio * (1.0 - column.removed));
+    }
+    // An emptied cell is a value like any other here.
+    let sides: [fn(u64, u64) -> u64; 3] =
+        [|raw, _| raw, |_, new| new, |raw, new| both(raw.rotate_left(1), new)];
+    let [raw, released, joint] = sides.map(|side| {
+        let pairs = cells.pairs.iter().filter(|(raw, _)| !raw.is_empty());
+        let values = pairs.map(|(raw, new)| side(raw.fingerprint, new.fingerprint));
+        Frequencies::of_fingerprints(values.collect()).entropy()
+    });
+    let shared = if raw > 0.0 && released > 0.0 { (raw + released - joint) / raw } else { 0.0 };
+    Some(shared.clamp(0.0, 1.0))
+}
+
+/// Outside tables, several rules may govern an attribute. So its values decide.
+fn observed_treatment(column: &ColumnUtility) -> Treatment {
+    let is_suppressed = column.treatment == Treatment::Generalised && column.removed > 0.0;
+    if column.removed >= 1.0 {
+        Treatment::Removed
+    } else if column.changed > 0.0 || is_suppressed {
+        column.treatment
+    } else {
+        Treatment::Kept
+    }
+}
+
 /// The frequency of each value.
 #[derive(Debug)]
 struct Frequencies {
@@ -229,8 +273,11 @@ struct Frequencies {
 impl Frequencies {
     /// The frequencies of all values that are not missing.
     fn of(values: impl Iterator<Item = SampledValue>) -> Frequencies {
-        let mut values: Vec<u64> =
-            values.filter(|value| !value.is_empty()).map(|value| value.fingerprint).collect();
+        let present = values.filter(|value| !value.is_empty());
+        Frequencies::of_fingerprints(present.map(|value| value.fingerprint).collect())
+    }
+
+    fn of_fingerprints(mut values: Vec<u64>) -> Frequencies {
         values.sort_unstable();
         let counts =
             values.chunk_by(|a, b| a == b).map(|equal| (equal[0], equal.len() as u64)).collect();

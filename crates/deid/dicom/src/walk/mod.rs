@@ -231,7 +231,7 @@ impl Walk<'_, '_> {
         {
             let kept = self.out.copied.get(copied).map(|(_, range)| range.len());
             if kept.unwrap_or(self.out.bytes.len() - start) > element.value - element.start {
-                self.executor.count_removal(decision.rule);
+                self.executor.amend(decision.rule, "", "");
             }
             self.out.bytes.truncate(start);
             self.out.copied.truncate(copied);

@@ -43,9 +43,7 @@ impl Walk<'_, '_> {
         }
         let new = given.iter().zip(parts()).map(|(label, part)| label.text(part));
         let new = Vec::from_iter(new.filter(|part| !part.is_empty())).join("\\");
-        if new.is_empty() {
-            self.executor.count_removal(rule);
-        }
+        self.executor.amend(rule, text, &new);
         self.out.bytes.truncate(start);
         self.out.copied.truncate(copied);
         match (letters.write(&new).filter(|new| !new.is_empty()), form) {

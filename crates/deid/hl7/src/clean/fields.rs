@@ -78,7 +78,7 @@ impl Walk<'_, '_> {
                     self.copy(end);
                     let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));
                     let (rule, cleaned) = (typed.unwrap_or(rule), &self.out[first..]);
-                    self.executor.count_removed_field(self.message, rule, cleaned);
+                    self.executor.amend_removed_field(self.message, rule, cleaned);
                     self.out.truncate(first);
                 }
                 if let Some(row) = &mut row {

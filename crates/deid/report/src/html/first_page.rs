@@ -16,7 +16,7 @@ pub(super) fn page(document: &Document) -> Markup {
         (losses::section(document))
         h2 { (say("What leaves", "发布的内容")) }
         (statement::manifest(&document.manifest, &say))
-        @if report.exact { (removed(report)) }
+        @if report.exact { (removed(document)) }
         (checklist.section())
         @if document.draft { (unsigned()) } @else { (signatures(document)) }
     } }
@@ -144,8 +144,8 @@ fn requirements(document: &Document) -> Markup {
     }
 }
 
-fn removed(report: &Report) -> Markup {
-    let (groups, title) = (report.treated_columns(), Treatment::Removed.title());
+fn removed(document: &Document) -> Markup {
+    let (groups, title) = (document.treated_columns(), Treatment::Removed.title());
     html! { @if let Some((_, columns)) = groups.iter().find(|group| group.0 == title) {
         @let en: Vec<&str> = columns.iter().map(|column| column.en.as_str()).collect();
         @let zh: Vec<&str> = columns.iter().map(|column| column.zh.as_str()).collect();

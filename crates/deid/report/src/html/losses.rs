@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
+use medveil_deid_core::account::Holder;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::rounding::RoundingSteps;
+use medveil_words::Words;
 
 use super::figure::stepped;
-use super::{chart, name, names, say};
-use crate::Document;
+use super::{chart, name, names, say, words};
+use crate::{Conclusion, Document, mean_error};
 
 /// More bars would push the signatures off the first page.
 const BARS: usize = 12;
@@ -18,6 +20,8 @@ struct Loss<'a> {
     column: &'a str,
     /// `None` if the report has no figure.
     retained: Option<f64>,
+    /// The mean error in its own unit, where that says all.
+    error: Option<Words>,
     /// The step to which that share is rounded.
     step: Option<f64>,
     is_mostly_lost: bool,
@@ -59,6 +63,14 @@ pub(super) fn section(document: &Document) -> Markup {
     } }
 }
 
+/// What is left of each variable, for the appendix.
+pub(super) fn variables(document: &Document) -> Markup {
+    let lines = Vec::from_iter(document.conclusion.iter().flat_map(Conclusion::variable_lines));
+    html! { @if !lines.is_empty() {
+        section { ul { @for line in &lines { li { (words(line)) } } } }
+    } }
+}
+
 fn bar(loss: &Loss<'_>) -> Markup {
     let tables = loss.tables;
     html! { li .lost[loss.is_mostly_lost] {
@@ -69,7 +81,9 @@ fn bar(loss: &Loss<'_>) -> Markup {
             }
         }
         @match loss.retained { Some(share) => (chart::bar(share)), None => span {} }
-        span {
+        @if let Some(Words { en, zh }) = &loss.error {
+            span { (say(&format!("off by {en}"), &format!("偏差 {zh}"))) }
+        } @else { span {
             @if loss.retained.is_some() { (say("", "保留 ")) }
             @match (loss.retained, loss.step) {
                 (Some(share), None) => { ((share * 100.0).round()) " %" }
@@ -78,7 +92,7 @@ fn bar(loss: &Loss<'_>) -> Markup {
                 (None, _) => "–",
             }
             @if loss.retained.is_some() { (say(" left", "")) }
-        }
+        } }
     } }
 }
 
@@ -94,15 +108,27 @@ fn losses(document: &Document) -> Vec<Loss<'_>> {
     for file in &report.files {
         let Some(assessment) = &file.assessment else { continue };
         let lost = document.lost_columns.get(&file.path).map_or(&[][..], Vec::as_slice);
-        let withheld = file.items.iter().filter(|item| !item.is_granted());
-        let withheld: BTreeSet<&String> = withheld.map(|item| &item.place).collect();
+        let withheld = file.items.iter().filter(|item| !item.is_wanted());
+        let mut withheld: BTreeSet<&String> = withheld.map(|item| &item.place).collect();
+        // An entry without items stands for the patients of another format.
+        let is_table = !file.items.is_empty();
+        let variables = Vec::from_iter(document.variables().iter().filter(|it| match it.holder {
+            Holder::Table => it.source == file.path,
+            holder => !is_table && holder == Holder::Patients,
+        }));
+        withheld.extend(variables.iter().filter(|it| !it.is_wanted).map(|it| &it.name));
         for column in assessment.utility.columns.iter().filter(|it| !withheld.contains(&it.column))
         {
+            let variable = variables.iter().find(|it| it.name == column.column);
             let loss = Loss {
+                error: variable
+                    .filter(|it| it.entry.all.missing() == 0)
+                    .and_then(|it| mean_error(it, it.entry.all)),
                 column: &column.column,
                 retained: file.retained(column),
                 step: (!report.exact).then(|| RoundingSteps::of(assessment.records).step()),
-                is_mostly_lost: lost.contains(&column.column),
+                is_mostly_lost: lost.contains(&column.column)
+                    || !is_table && tables.contains_key(&*column.column),
                 tables: tables.get(column.column.as_str()).copied().unwrap_or(0),
             };
             let is_identifier = column.kind.map(Kind::class) == Some(Class::DirectIdentifier);

@@ -36,7 +36,7 @@ use medveil_words::Words;
 pub(crate) use self::figure::percent;
 #[doc(hidden)]
 pub use self::statement::{manifest_table, verdict_panel};
-use crate::{Document, SearchReport};
+use crate::{Document, SearchReport, VARIABLES_TITLE};
 
 /// The style of a run's page, in addition to that of all documents.
 pub(crate) const STYLE: &str = include_str!("report.css");
@@ -69,6 +69,7 @@ fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str
     let mut sections = vec![
         ("figures", "Key figures", "主要指标", section::overview(content)),
         ("measured", "Patients found, and analyses kept", "实测风险与跨表分析", measured),
+        ("variables", VARIABLES_TITLE.en, VARIABLES_TITLE.zh, losses::variables(content)),
         ("warnings", "Warnings and notes by file", "各文件的警告与说明", warnings::by_file(report)),
         ("case", "Strength for this case", "按情形确定的保护强度", case::section(report)),
         ("linkage", "Pseudonyms of the consortium", "联盟假名", linkage::section(report)),

@@ -69,6 +69,7 @@ pub(super) fn section(report: &Report) -> Markup {
 
 fn utility_row(file: &FileReport, column: &ColumnUtility, exact: bool) -> Markup {
     let treatment = match column.treatment {
+        _ if file.is_emptied(&column.column) => Treatment::Removed,
         Treatment::Kept if recoding(file, &column.column).is_some() => Treatment::Generalised,
         other => other,
     };

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::detect::{self, ColumnFinding, TableScanner};
@@ -20,11 +21,11 @@ use medveil_fhir::recode::Recoder;
 
 use super::cda_rules::{CdaOutcome, CdaRules};
 use super::{cda_labels, documents, text_names, texts};
+use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
 use crate::identity::documents::DocumentPatients;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, SourceChanges, SourceTask};
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::Source;
 
@@ -36,7 +37,7 @@ pub(super) struct CdaDocuments {
     rules: CdaRules,
     recoder: Option<Recoder>,
     pub(super) labeller: Option<Labeller>,
-    pub(super) removals: Option<Removals>,
+    pub(super) amendments: Option<Arc<Amendments>>,
     sink: Option<Sink>,
     links: DocumentPatients,
     patients: Assessor,
@@ -61,12 +62,12 @@ impl CdaDocuments {
             let found = source.patient.as_ref().map(|found| found.number.as_str());
             Some((people(source, reading, job)?.numbers, found))
         }));
-        let (rules, patients) = (CdaRules::new(request)?, Assessor::new(spec()));
+        let (rules, patients) = (CdaRules::new(request)?, assessor_of_patients(spec(), request));
         Ok(Some(Self {
             rules,
             recoder: None,
             labeller: None,
-            removals: None,
+            amendments: None,
             sink: None,
             links,
             patients,
@@ -83,15 +84,16 @@ impl CdaDocuments {
     ) -> Result<SourceChanges, DatasetError> {
         let (bytes, outcome) = self.apply(task.request, task.source, task.keys, job)?;
         let mut part = Part::new(&spec());
-        let released = (!outcome.xml.is_empty()).then_some(|at: usize| outcome.after[at].as_str());
+        let released = (!outcome.xml.is_empty()).then_some(|at: usize| {
+            let first_age = outcome.first_age.as_ref().filter(|_| ATTRIBUTES[at].1 == Kind::Age);
+            first_age.unwrap_or(&outcome.after[at]).as_str()
+        });
         part.row_of(&outcome.patient, self.count, |at| outcome.before[at].as_str(), released);
         self.patients.absorb(part);
         self.count += 1;
         self.content.add(&outcome.content);
-        if let Some(removals) = &self.removals {
-            for rule in outcome.removed.iter().filter_map(|kind| self.rules.index(*kind)) {
-                removals[rule].fetch_add(1, Ordering::Relaxed);
-            }
+        if let Some(amendments) = &self.amendments {
+            self.amend(amendments, &outcome);
         }
         self.identified.extend(outcome.identified);
         self.identified.sort();
@@ -109,6 +111,24 @@ impl CdaDocuments {
     pub(super) fn finish(self, met: Vec<bool>) -> FormatPatients {
         let assessment = Assessment { identified: self.identified, ..self.patients.finish() };
         FormatPatients { name: "cda patients", path: PATIENT, format: FORMAT, assessment, met }
+    }
+
+    /// Shows the values of a document before and after their labels.
+    fn amend(&self, amendments: &Amendments, outcome: &CdaOutcome) {
+        if outcome.xml.is_empty() && amendments.is_complete() {
+            for (rule, counts) in &outcome.counts {
+                let values = (0..counts.kept + counts.changed).filter_map(|_| rule.zip(Some(())));
+                amendments.compare(values, []);
+            }
+            return;
+        }
+        for sides in &outcome.labelled {
+            let [before, after] = sides.each_ref().map(|values| {
+                let filled = values.iter().filter(|(_, text)| !text.is_empty());
+                filled.filter_map(|(kind, text)| Some((self.rules.index(*kind)?, text)))
+            });
+            amendments.compare(before, after);
+        }
     }
 
     fn apply(
@@ -142,10 +162,10 @@ impl CdaDocuments {
         }
         if let Some(labeller) = self.labeller.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let labels = VisitLabels { labeller, keys: [patient, outcome.flat.visit()] };
-            let (xml, lost) = cda_labels::relabel(&outcome.xml, labels)
+            let (xml, values) = cda_labels::relabel(&outcome.xml, labels)
                 .map_err(|error| unreadable(error.into()))?;
             outcome.xml = xml;
-            outcome.removed.extend(lost);
+            outcome.labelled.push(values);
         }
         if let Some(sink) = self.sink.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let cells = Vec::from_iter(outcome.before.iter().zip(&outcome.after).map(Into::into));
@@ -158,6 +178,10 @@ impl CdaDocuments {
 impl RecodableFormat for CdaDocuments {
     fn attributes(&self) -> Vec<(&'static str, Kind)> {
         ATTRIBUTES.into()
+    }
+
+    fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError> {
+        self.rules.rebind(request, is_recoded)
     }
 
     fn set_recoder(&mut self, recoder: Option<Recoder>) {

@@ -1,27 +1,23 @@
 //! Writes the labels of a visit into a CDA document that the rules have cleaned.
 
-use std::collections::BTreeMap;
-use std::iter::repeat_n;
-
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::{Fact, Label, VisitLabels};
 use medveil_documents::DocumentError;
 use medveil_documents::cda::{Cda, Field};
 
-/// Returns the new document, and the kind of each value that it has lost.
+/// Values with their kinds, before and after their labels.
+pub(super) type Labelled = [Vec<(Kind, String)>; 2];
+
+/// Returns the new document, and the values of both.
 pub(super) fn relabel(
     xml: &str,
     labels: VisitLabels<'_>,
-) -> Result<(String, Vec<Kind>), DocumentError> {
+) -> Result<(String, Labelled), DocumentError> {
     let is_omitted = |kind: Kind, code: &str| {
         Fact::from_kind(kind).is_some_and(|fact| labels.get(fact, code) == Label::Omitted)
     };
-    let (document, mut lost) = (Cda::parse(xml)?, BTreeMap::<Kind, usize>::new());
-    document.visit(&mut |field| {
-        if let Some(kind) = field.kind.filter(|_| !field.value.is_empty()) {
-            *lost.entry(kind).or_default() += 1;
-        }
-    });
+    let (document, [mut before, mut after]) = (Cda::parse(xml)?, Labelled::default());
+    document.visit(&mut |field| before.extend(field.kind.map(|kind| (kind, field.value.into()))));
     let pruned = document.pruned(&is_omitted, !labels.hides(Fact::Text));
     let (mut is_changed, mut is_bare) = (false, false);
     let written = Cda::parse(&pruned)?.rewrite(&mut |field| {
@@ -33,13 +29,10 @@ pub(super) fn relabel(
         is_bare = matches!(&label, Label::New(text) if text == field.value);
         is_changed |= label != Label::Same;
         let text = label.text(field.value);
-        if let Some(kind) = field.kind.filter(|_| !text.is_empty()) {
-            lost.entry(kind).and_modify(|count| *count = count.saturating_sub(1));
-        }
+        after.extend(field.kind.map(|kind| (kind, text.into())));
         Some(text.to_owned())
     });
-    let lost = lost.into_iter().flat_map(|(kind, count)| repeat_n(kind, count)).collect();
-    Ok((if is_changed { written.text } else { pruned }, lost))
+    Ok((if is_changed { written.text } else { pruned }, [before, after]))
 }
 
 /// Whether a field is the `displayName` of the code before it, if there is one.

@@ -20,6 +20,7 @@ use medveil_identifiers::find_spans;
 use medveil_notes::Known;
 
 use super::cda_flat::FlatDocument;
+use super::cda_labels::Labelled;
 use super::texts::BoundRule;
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -27,6 +28,8 @@ use crate::request::Request;
 /// The first rule for each kind.
 pub(super) struct CdaRules {
     by_kind: BTreeMap<Kind, BoundRule>,
+    /// Whether ages are recoded with their dates.
+    is_recoded: bool,
     unmatched: Unmatched,
     invalid: Invalid,
     /// Whether recoding also removes the demographics among results.
@@ -43,8 +46,7 @@ pub(super) struct CdaOutcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
-    /// The kind of each value that recoding has removed.
-    pub(super) removed: Vec<Kind>,
+    pub(super) labelled: Vec<Labelled>,
     pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
@@ -52,6 +54,8 @@ pub(super) struct CdaOutcome {
     /// The patient's attributes in the input and in the release.
     pub(super) before: [String; ATTRIBUTES.len()],
     pub(super) after: [String; ATTRIBUTES.len()],
+    /// The label of the patient's first age, if the age in `after` follows from it.
+    pub(super) first_age: Option<String>,
     /// The places where a direct identifier of the patient is released unchanged.
     pub(super) identified: Vec<String>,
 }
@@ -76,6 +80,7 @@ impl CdaRules {
         }
         Ok(CdaRules {
             by_kind,
+            is_recoded: false,
             unmatched: request.plan.head.unmatched,
             invalid: request.plan.head.invalid,
             protects_answers: medveil_deid_core::rules::Rules::of_plan(request.plan)
@@ -85,6 +90,26 @@ impl CdaRules {
             list: request.study.known().cloned(),
             extract: request.study.extract().cloned(),
         })
+    }
+
+    /// Recoding removes all values of the attributes' kinds but the patient's own, so these kinds
+    /// can be bound as a whole.
+    pub(super) fn rebind(
+        &mut self,
+        request: &Request<'_>,
+        is_recoded: bool,
+    ) -> Result<(), DatasetError> {
+        for (name, kind) in ATTRIBUTES {
+            let rule = if is_recoded {
+                BoundRule::unpooled(request, kind, name)?
+            } else {
+                BoundRule::new(request, kind, kind.name())?
+            };
+            self.by_kind.remove(&kind);
+            self.by_kind.extend(rule.map(|rule| (kind, rule)));
+        }
+        self.is_recoded = is_recoded;
+        Ok(())
     }
 
     pub(super) fn apply(
@@ -110,10 +135,16 @@ impl CdaRules {
             *value = pass.transform(kind, value).unwrap_or_default();
         }
         if let Some(recoder) = recoder.filter(|_| !pass.is_dropped) {
-            let filled = Vec::from_iter((0..after.len()).filter(|at| !after[*at].is_empty()));
-            recoder(patient, &mut after);
-            let emptied = filled.into_iter().filter(|at| after[*at].is_empty());
-            pass.outcome.removed.extend(emptied.map(|at| ATTRIBUTES[at].1));
+            let cleaned = after.clone();
+            let mut labels = after.to_vec();
+            labels.extend(self.is_recoded.then(|| pass.date(document).unwrap_or_default()));
+            recoder(patient, &mut labels);
+            after.clone_from_slice(&labels[..ATTRIBUTES.len()]);
+            pass.outcome.first_age = labels.get(ATTRIBUTES.len()).cloned();
+            for (at, (_, kind)) in ATTRIBUTES.into_iter().enumerate() {
+                let sides = [&cleaned, &after].map(|side| vec![(kind, side[at].clone())]);
+                pass.outcome.labelled.push(sides);
+            }
         }
         let repeats = |kind| recoder.is_some() && ATTRIBUTES.iter().any(|(_, own)| *own == kind);
         let written = document.rewrite(&mut |field| match (field.attribute, field.kind) {
@@ -161,6 +192,24 @@ impl CdaRules {
 }
 
 impl DocumentPass<'_> {
+    /// The released start of the document's encounter, or else its first date.
+    fn date(&mut self, document: &Cda<'_>) -> Option<String> {
+        let mut dates = [None, None];
+        document.visit(&mut |field| {
+            if field.kind == Some(Kind::EventDate) && !field.is_export_stamp {
+                dates[usize::from(!field.is_of_encounter)]
+                    .get_or_insert_with(|| field.value.to_owned());
+            }
+        });
+        let (date, mut new) = (dates.into_iter().flatten().next()?, String::new());
+        let rule = self.rules.by_kind.get(&Kind::EventDate)?;
+        match self.run(rule, Kind::EventDate, &date, &mut new).ok()? {
+            Effect::Kept => Some(date),
+            Effect::Replaced => Some(new),
+            Effect::Removed | Effect::DropRecord => None,
+        }
+    }
+
     fn decide(&mut self, field: &Field<'_>) -> Option<String> {
         if field.is_export_stamp && self.rules.removes_export_stamps {
             return self.remove();

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
@@ -27,10 +28,10 @@ use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, Placed, RecordAccess, RecordIndex};
 use super::recognise::UnknownFile;
 use super::{Format, FormatError, pixel_report};
+use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, discover_plain, is_named_as_image};
 
@@ -198,7 +199,7 @@ impl ImageRun {
     fn new(request: &Request<'_>, job: &Job<'_>) -> Result<ImageRun, DatasetError> {
         Ok(ImageRun {
             executor: Executor::new(request.plan, request.study, job.memory)?,
-            patients: Assessor::new(medveil_dicom::spec()),
+            patients: assessor_of_patients(medveil_dicom::spec(), request),
             met: Vec::new(),
         })
     }
@@ -207,6 +208,10 @@ impl ImageRun {
 impl RecodableFormat for ImageRun {
     fn attributes(&self) -> Vec<(&'static str, Kind)> {
         medveil_dicom::recoded_attributes()
+    }
+
+    fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError> {
+        Ok(self.executor.rebind(request.plan, request.study, is_recoded)?)
     }
 
     fn set_recoder(&mut self, recoder: Option<Recoder>) {
@@ -232,8 +237,8 @@ impl RecodableFormat for ImageRun {
 }
 
 impl RecordFormat for ImageRun {
-    fn count_removals(&mut self, removals: Removals) {
-        self.executor.count_removals(removals);
+    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.executor.set_amendments(amendments);
     }
 
     fn set_labeller(&mut self, labeller: Labeller) {

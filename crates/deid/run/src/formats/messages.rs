@@ -7,8 +7,10 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::content::ContentTally;
@@ -31,10 +33,10 @@ use super::contract::{Facts, FileFormat, Structure};
 use super::layout::{InMemory, Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report};
+use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, open};
 
@@ -155,7 +157,7 @@ impl MessageRun {
         let in_parts = request.settled.values().any(|settled| !settled.positions.is_empty());
         Ok(MessageRun {
             executor: if in_parts { executor.for_parts() } else { executor },
-            patients: Assessor::new(medveil_hl7::spec()),
+            patients: assessor_of_patients(medveil_hl7::spec(), request),
             tally: Tally::default(),
             content: request.rules().checks_release.then(ContentTally::default),
         })
@@ -165,6 +167,10 @@ impl MessageRun {
 impl RecodableFormat for MessageRun {
     fn attributes(&self) -> Vec<(&'static str, Kind)> {
         medveil_hl7::recoded_attributes()
+    }
+
+    fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError> {
+        Ok(self.executor.rebind(request.plan, request.study, is_recoded)?)
     }
 
     fn set_recoder(&mut self, recoder: Option<Recoder>) {
@@ -193,8 +199,8 @@ impl RecodableFormat for MessageRun {
 }
 
 impl RecordFormat for MessageRun {
-    fn count_removals(&mut self, removals: Removals) {
-        self.executor.count_removals(removals);
+    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.executor.set_amendments(amendments);
     }
 
     fn set_labeller(&mut self, labeller: Labeller) {

@@ -6,6 +6,7 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
@@ -29,10 +30,10 @@ use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report};
+use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError, open};
 
@@ -257,7 +258,7 @@ impl ResourceRun {
         Ok(ResourceRun {
             executor: FhirExecutor::new(request.plan, request.study)?,
             index: request.study.patients().cloned(),
-            patients: Assessor::new(demographics::spec()),
+            patients: assessor_of_patients(demographics::spec(), request),
             tally: Tally::default(),
             warnings: Vec::new(),
         })
@@ -271,6 +272,14 @@ impl RecodableFormat for ResourceRun {
 
     fn measured_attributes(&self) -> Vec<(&'static str, Kind)> {
         [self.attributes(), vec![("Patient.extension", Kind::Ethnicity)]].concat()
+    }
+
+    fn want_only_extremes(&mut self, only: bool) {
+        self.executor.wants_only_extremes = only;
+    }
+
+    fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError> {
+        Ok(self.executor.rebind(request.plan, request.study, is_recoded)?)
     }
 
     fn set_recoder(&mut self, recoder: Option<Recoder>) {
@@ -300,8 +309,8 @@ impl RecodableFormat for ResourceRun {
 }
 
 impl RecordFormat for ResourceRun {
-    fn count_removals(&mut self, removals: Removals) {
-        self.executor.count_removals(removals);
+    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.executor.set_amendments(amendments);
     }
 
     fn set_labeller(&mut self, labeller: Labeller) {

@@ -6,8 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Read as _;
+use std::sync::Arc;
 
-use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
+use medveil_deid_core::account::Amendments;
+use medveil_deid_core::action::{
+    Action, Cell, Change, Effect, ParameterError, Secret, Site, Transform,
+};
 use medveil_deid_core::assess::{Assessor, Spec};
 use medveil_deid_core::csv::encoding::{note_text, text_of};
 use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
@@ -34,7 +38,6 @@ use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
-use crate::removals::Removals;
 use crate::request::Request;
 use crate::source::{Source, SourceError};
 
@@ -136,8 +139,30 @@ impl BoundRule {
         kind: Kind,
         label: &str,
     ) -> Result<Option<Self>, DatasetError> {
+        Self::bind(request, kind, label, text_names::prepare)
+    }
+
+    /// The rule for an attribute of the patient that local recoding covers.
+    pub(super) fn unpooled(
+        request: &Request<'_>,
+        kind: Kind,
+        name: &str,
+    ) -> Result<Option<Self>, DatasetError> {
+        Self::bind(request, kind, name, |action, site| {
+            request.plan.prepare_unpooled(action, name, site)
+        })
+    }
+
+    fn bind(
+        request: &Request<'_>,
+        kind: Kind,
+        label: &str,
+        prepare: impl Fn(&dyn Action, &Site<'_>) -> Result<Box<dyn Transform>, ParameterError>,
+    ) -> Result<Option<Self>, DatasetError> {
         let rules = &request.plan.rules;
-        let Some(index) = rules.iter().position(|rule| rule.matcher == Match::Kind(kind)) else {
+        let Some(index) = rules.iter().position(|rule| {
+            rule.matcher == Match::Kind(kind) && !request.plan.skips(rule, "", label, Some(kind))
+        }) else {
             return Ok(None);
         };
         let (action, site) =
@@ -148,7 +173,7 @@ impl BoundRule {
         };
         Ok(Some(BoundRule {
             index,
-            action: text_names::prepare(&**action, &site).map_err(refused)?,
+            action: prepare(&**action, &site).map_err(refused)?,
             change: action.method().change,
             loss: Loss::of_parameters(&action.parameters()),
         }))
@@ -249,9 +274,9 @@ impl RecordFormat for TextRun {
         Ok(())
     }
 
-    fn count_removals(&mut self, removals: Removals) {
+    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
         if let Some(documents) = &mut self.cda {
-            documents.removals = Some(removals);
+            documents.amendments = Some(amendments);
         }
     }
 

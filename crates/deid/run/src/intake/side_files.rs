@@ -34,7 +34,9 @@ pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
         ".DS_Store" | "Thumbs.db" | "desktop.ini" | "_SUCCESS" => true,
         "receipt.json" | "schema.toml" | "delivery.toml" => true,
         "common-model.toml" | "coverage.toml" => true,
-        "report.html" | "report.json" => path.with_file_name("receipt.json").exists(),
+        "report.html" | "report.json" | crate::dictionary::BANDS => {
+            path.with_file_name("receipt.json").exists()
+        }
         _ => by_name(name),
     }
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::path::Path;
+use std::sync::Arc;
 
+use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::{Assessment, Measurement};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
@@ -17,18 +19,19 @@ use medveil_words::Words;
 use super::bound_plan::BoundPlan;
 use super::recoding::{Recoding, recodes_formats};
 use super::schema::Schema;
+use crate::account::Account;
 use crate::check::JoinOutputs;
 use crate::check::objections::DisputedColumn;
-use crate::dictionary::{self, DataDictionary};
+use crate::dictionary::DataDictionary;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::flattened::FlatRecords;
 use crate::formats::{Format, idle_rules};
 use crate::listing::FileListing;
+use crate::needs::notices;
 use crate::note_files::RevealingNotes;
 use crate::place::Place;
 use crate::records::{SourceChanges, SourceTask};
-use crate::removals::{self, Removals};
 use crate::request::Request;
 use crate::review::FileReviewer;
 use crate::source::Source;
@@ -85,19 +88,23 @@ impl<'a> Release<'a> {
         let mut listing = FileListing::new(schema.sources.files.len());
         let mut writer = ReleaseWriter::new(recoding, folder);
         for at in writer.recoding.bound.tables.order() {
-            let (mut report, receipt) = writer.write(at)?;
+            let (mut report, mut receipt) = writer.write(at)?;
             report.warnings.extend(intake::misread_table(&schema.sources.files[at]));
             review.add_warnings(&receipt, &mut report);
-            dictionary.add(&receipt, &report, writer.recoding.bound.tables.shared.linker());
+            if let Some(table) = model.table(&receipt.path) {
+                let linker = writer.recoding.bound.tables.shared.linker();
+                let entries = linker.map_or(&[][..], |linker| linker.account(&receipt.path));
+                let account = writer.account.as_mut();
+                let variables =
+                    account.map(|all| all.add_table(table, entries, &mut report, &mut receipt));
+                dictionary.add(table, &receipt, &report, &variables.unwrap_or_default(), linker);
+            }
             listing.push(at, report, receipt);
         }
         crate::record_store::check(schema.extract.index().identifiers())?;
         let release = writer.finish(listing)?;
-        if !model.tables().is_empty() {
-            let text = dictionary.markdown(&release.measurement);
-            std::fs::write(folder.join(dictionary::FILE), text)
-                .map_err(|error| DatasetError::File { file: dictionary::FILE.to_owned(), error })?;
-        }
+        let traits = release.recoding.as_ref().map_or(&[][..], LocalRecoding::traits);
+        dictionary.write(folder, &release.reports, &release.measurement, traits)?;
         if let Some((crosswalk, index)) = request.study.crosswalk().zip(request.study.patients()) {
             crosswalk.complete(index);
         }
@@ -153,7 +160,9 @@ struct ReleaseWriter<'a> {
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
-    removals: Option<Removals>,
+    /// `None` before rules 6.
+    account: Option<Account<'a>>,
+    amendments: Option<Arc<Amendments>>,
     revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
@@ -167,12 +176,11 @@ impl<'a> ReleaseWriter<'a> {
     fn new(mut recoding: Recoding<'a>, folder: &'a Path) -> Self {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
-        recoding
-            .bound
-            .tables
-            .shared
-            .replace_linker(Some(Linker::new(plan, study).on_threads(schema.job.threads)));
+        let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
+        let linker = Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default());
+        recoding.bound.tables.shared.replace_linker(Some(linker.on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
+        let has_account = schema.request().rules().keeps_values_true;
         let flattens = schema.request().rules().follows_dictionary;
         let revealing_notes = recoding.local.as_ref().and_then(|local| {
             let (tables, labels) = (schema.extract.schema().tables(), recoding.labels.as_deref());
@@ -181,7 +189,8 @@ impl<'a> ReleaseWriter<'a> {
         ReleaseWriter {
             revealing_notes,
             flattened: if flattens { recoding.bound.formats.flatten() } else { Default::default() },
-            removals: flattens.then(|| recoding.bound.formats.count_removals(plan)),
+            amendments: flattens.then(|| recoding.bound.formats.count_amendments(plan)),
+            account: has_account.then(|| Account::new(plan, schema.sources.files.len())),
             recoding,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
@@ -242,10 +251,13 @@ impl<'a> ReleaseWriter<'a> {
             self.used_rules.extend(column.rule);
         }
         let hidden = notes::of_hidden(&source.hidden);
-        let notes = notes::of_table(&source.name, &outcome, &self.recoding.bound.tables.shared);
+        let bound = &self.recoding.bound;
+        let listed = bound.schema.extract.selection();
+        let notes = notes::of_table(&source.name, &outcome, &bound.tables.shared, listed);
         let all = [hidden.clone(), notes.clone()].concat();
         self.details.notes.insert(at, (source.name.clone(), all));
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
+        notices::excuse_unlisted(listed, &mut report);
         let withheld = request.study.extract().and_then(|it| it.withheld().get(&source.name));
         if let Some(columns) = withheld.filter(|_| request.rules().follows_dictionary) {
             report.mark_not_granted(columns);
@@ -272,9 +284,9 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
-        if let Some(removals) = &self.removals {
+        if let Some(amendments) = &self.amendments {
             let removes_dates = self.recoding.labels.as_ref().is_some_and(|it| it.removes_dates());
-            removals::settle(removals, request.plan, removes_dates, &mut changes.rules);
+            amendments.settle(request.plan, removes_dates, &mut changes.rules);
         }
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }
@@ -296,19 +308,22 @@ impl<'a> ReleaseWriter<'a> {
             .filter(|_| flattened.has_formats() && !recodes_formats(request));
         let tables_meet_limit =
             limit.is_some_and(|limit| linker.breakdown_while(limit, &|_| false).is_none());
-        flattened.measure(request.plan, labels.as_deref(), &mut linker)?;
+        let counted = flattened.measure(request.plan, labels.as_deref(), &mut linker)?;
         cleaned_texts::measure(&mut linker, request, &schema.sources.files, folder)?;
         succession.inform(&mut linker);
+        succession.note_coverage(&linker);
         // A consortium's limit is not the steward's to overrule.
         let is_overruled = !request.is_partial() && linker.meets_limit_as_overruled();
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
+        measurement.variables = self.account.map(|all| all.finish(&counted)).unwrap_or_default();
         if flattened.has_formats() {
             measurement::add_flattened(&mut measurement, &schema.sources.files, &mut reports);
         }
+        let needs = notices::warnings(request.plan, &schema.extract, schema.sources, &reports);
         let shifts = crate::shifts::warning(request.plan, &schema.extract, &reports);
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(self.revealing_notes.map(RevealingNotes::warning));
-            first.warnings.extend(shifts);
+            first.warnings.extend(needs.into_iter().chain(shifts));
             first.warnings.extend(labels.iter().flat_map(|labels| labels.warnings()));
             if schema.sources.files.iter().any(|source| source.format == Format::Hl7) {
                 first.warnings.extend(labels.as_ref().and_then(|all| all.placeholder_warning()));

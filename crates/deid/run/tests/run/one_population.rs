@@ -1,5 +1,7 @@
 //! One population gets the same pseudonyms, labels, shifts and risks in every format.
 
+mod account;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::ops::Range;
@@ -154,7 +156,7 @@ fn add_documents_and_images(hospital: &Hospital, release: &str, patients: &[Pati
 }
 
 /// The files below a folder that have this extension and are not empty.
-fn contents(folder: &Path, extension: &str) -> Vec<String> {
+pub(crate) fn contents(folder: &Path, extension: &str) -> Vec<String> {
     let read = |path: PathBuf| match path.extension() {
         _ if path.is_dir() => contents(&path, extension),
         Some(own) if own == extension => {
@@ -268,7 +270,8 @@ fn a_second_delivery_keeps_its_labels_and_is_compared_with_or_without_the_record
         if forgets {
             hospital.forget();
         }
-        let earlier = deliver("b", 1..60, hospital.after("a")).receipt.earlier.unwrap();
+        let earlier =
+            deliver("b", 1..60, Hospital::complete(hospital.after("a"))).receipt.earlier.unwrap();
         assert_eq!((earlier.releases[0].patients, earlier.releases[0].tied), (40, 39));
         assert!(earlier.joined.min_class >= 5);
         let (mut gone, second) = (shown(&hospital, "a"), shown(&hospital, "b"));
@@ -280,10 +283,13 @@ fn a_second_delivery_keeps_its_labels_and_is_compared_with_or_without_the_record
 }
 
 #[test]
-fn too_few_newcomers_wait_in_every_format() {
+fn newcomers_whom_no_class_covers_wait_in_every_format() {
     let hospital = Hospital::new();
     for (release, count, released) in [("a", 12, 12), ("b", 15, 12), ("c", 17, 17)] {
-        let patients = population(0..count);
+        let mut patients = population(0..count);
+        for child in &mut patients[12..] {
+            (child.year, child.sex) = (2015, 0);
+        }
         add_documents_and_images(&hospital, release, &patients);
         let note = ("P730011.txt", "患者因乏力1周入院。\n".to_owned());
         let notes = [note.clone(), ("P730012.txt", note.1)];

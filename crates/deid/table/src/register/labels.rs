@@ -23,6 +23,9 @@ pub struct FrozenLabels {
     pub(crate) classes: Vec<LabelClass>,
     /// Sorted by patient.
     pub(crate) members: Vec<ClassMember>,
+    /// By patient and column: the age that the label stands for, and its released day.
+    #[borsh(skip)]
+    pub(crate) age_origins: BTreeMap<(u64, u32), [i32; 2]>,
 }
 
 /// Frozen labels that are cheap to clone.
@@ -77,6 +80,12 @@ impl FrozenLabels {
         &self.classes[member.class as usize]
     }
 
+    /// The keys of the patients who came after the study's first delivery.
+    pub fn newcomers(&self) -> Vec<u64> {
+        let later = self.members.iter().filter(|member| self.class(member).intake > 0);
+        later.map(|member| member.patient).collect()
+    }
+
     /// The intake of the next newcomers.
     pub(crate) fn next_intake(&self) -> u32 {
         self.classes.iter().map(|class| class.intake + 1).max().unwrap_or(0)
@@ -104,7 +113,7 @@ impl FrozenLabels {
         move |patient| {
             let class = self.class(self.member(patient).filter(|member| member.is_present)?);
             let (present, all) = groups[&class.group];
-            Some(Arrival { intake: class.intake, cover: all as f64 / present as f64 })
+            Some(Arrival { intake: class.intake, cover: all as f64 / present as f64, class: None })
         }
     }
 

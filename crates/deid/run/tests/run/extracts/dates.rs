@@ -176,7 +176,7 @@ fn the_data_dictionary_gives_the_share_of_changed_ages_and_their_error() {
     let share = (100 * errors.iter().filter(|error| **error != 0).count()).div_ceil(errors.len());
     let mean = errors.iter().map(|error| error.abs()).sum::<i64>() as f64 / errors.len() as f64;
     let told = format!(
-        "| {share} % | the mean of a group, off by {mean:.1} years on average; \
+        "| {share} % | off by {mean:.1} years on average; \
          not updated after a patient's first delivery |"
     );
     assert!(trial.entry("age").ends_with(&told), "{}", trial.entry("age"));

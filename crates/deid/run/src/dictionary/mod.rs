@@ -1,25 +1,39 @@
-//! The data dictionary of a release: each column, what was done to it, and its label.
+//! The data dictionary of a release: each variable, what was done to it, and what is left of it.
+
+mod bands;
+mod records;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::fs::File;
+use std::io::Write as _;
+use std::path::Path;
 
+use medveil_deid_core::account::Variable;
 use medveil_deid_core::action::{self, REDACT, labels};
 use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
+use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::rules::Rules;
-use medveil_report::{FileReport, LocalRecoding};
+use medveil_report::{FileReport, LocalRecoding, changed_analyses};
 use medveil_risk::Linker;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType};
+use medveil_table::TraitOutcome;
 use medveil_words::{Words, words};
 
+use self::bands::Bands;
 use crate::consequences::{self, ChangeNote};
+use crate::error::DatasetError;
 
 /// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
 pub(super) const FILE: &str = "data-dictionary.md";
+
+/// The bounds of its bands, for programs.
+pub(super) const BANDS: &str = "data-dictionary.json";
 
 /// The dictionary of the files so far, in both languages: the recipient's is unknown.
 pub(super) struct DataDictionary<'a>([LanguageEdition<'a>; 2]);
@@ -30,21 +44,53 @@ impl<'a> DataDictionary<'a> {
         Self([first, second].map(|language| LanguageEdition::new(plan, schema, language)))
     }
 
-    pub(super) fn add(&mut self, file: &FileReceipt, report: &FileReport, linker: Option<&Linker>) {
-        let LanguageEdition { plan, schema, .. } = self.0[0];
-        let table = schema.table(&file.path).filter(|_| Rules::of_plan(plan).follows_dictionary);
-        let changes = table.map(|table| consequences::of_table(plan, table, file, report, linker));
-        self.0.iter_mut().for_each(|edition| edition.add(file, changes.as_deref()));
+    pub(super) fn add(
+        &mut self,
+        table: &Table,
+        file: &FileReceipt,
+        report: &FileReport,
+        variables: &[Variable],
+        linker: Option<&Linker>,
+    ) {
+        let plan = self.0[0].plan;
+        let changes = Rules::of_plan(plan)
+            .follows_dictionary
+            .then(|| consequences::of_table(plan, table, file, report, variables, linker));
+        self.0.iter_mut().for_each(|edition| edition.add(table, file, changes.as_deref()));
     }
 
-    pub(super) fn markdown(self, measurement: &Measurement) -> String {
-        let warning = medveil_report::changed_analyses(&measurement.usefulness);
-        let is_draft = measurement.is_draft();
-        let notice = self.0[1].language.say("English follows below.", "中文版见下文。");
-        format!(
-            "{notice}\n\n{}",
-            self.0.map(|edition| edition.markdown(warning.as_ref(), is_draft)).join("\n")
-        )
+    /// Writes it into a release. Before rules 6, only tables have one.
+    pub(super) fn write(
+        self,
+        folder: &Path,
+        reports: &[FileReport],
+        measurement: &Measurement,
+        traits: &[TraitOutcome],
+    ) -> Result<(), DatasetError> {
+        let LanguageEdition { plan, schema, language, .. } = self.0[1];
+        let covers_records = Rules::of_plan(plan).keeps_values_true;
+        if schema.tables().is_empty() && !covers_records {
+            return Ok(());
+        }
+        let records = Vec::from_iter(
+            reports.iter().filter(|file| covers_records && file.assessment.is_none()),
+        );
+        let (warning, bands) = (changed_analyses(&measurement.usefulness), Bands::new(traits));
+        let editions = self.0.map(|edition| {
+            let language = edition.language;
+            edition.markdown(warning.as_ref(), measurement.is_draft())
+                + &records::section(&records, &measurement.variables, language)
+                + &bands.as_ref().map(|all| all.section(language)).unwrap_or_default()
+        });
+        let notice = language.say("English follows below.", "中文版见下文。");
+        let text = format!("{notice}\n\n{}", editions.join("\n"));
+        for (file, text) in [(FILE, text)].into_iter().chain(bands.map(|all| (BANDS, all.json()))) {
+            // An input of the same name must not be overwritten.
+            File::create_new(folder.join(file))
+                .and_then(|mut out| out.write_all(text.as_bytes()))
+                .map_err(|error| DatasetError::File { file: file.to_owned(), error })?;
+        }
+        Ok(())
     }
 }
 
@@ -71,9 +117,8 @@ impl<'a> LanguageEdition<'a> {
     }
 
     /// Older rules state no `changes`.
-    fn add(&mut self, file: &FileReceipt, changes: Option<&[ChangeNote]>) {
-        let Self { plan, schema, language, .. } = *self;
-        let Some(table) = schema.table(&file.path) else { return };
+    fn add(&mut self, table: &Table, file: &FileReceipt, changes: Option<&[ChangeNote]>) {
+        let Self { plan, language, .. } = *self;
         let more = changes.map_or("", |_| CHANGES.in_language(language));
         let head = [HEAD.in_language(language), more].concat();
         let rule = "|---".repeat(head.matches('|').count() - 1);
@@ -115,6 +160,15 @@ impl<'a> LanguageEdition<'a> {
             self.sections.into_iter().map(|(text, files)| (files, text)).collect();
         sections.sort();
         let mut out = TITLE.in_language(self.language).to_owned();
+        let calendar = self.plan.needs().calendar();
+        if calendar != Calendar::Interval {
+            let dates = consequences::of_calendar(calendar);
+            let line = words(
+                format!("Dates of events are not shifted here: {}.", dates.en),
+                format!("本发布包的事件日期未平移：{}。", dates.zh),
+            );
+            let _ = writeln!(out, "{}", line.in_language(self.language));
+        }
         if self.plan.averages_oldest() {
             out.push_str(OLDEST.in_language(self.language));
         }
@@ -129,7 +183,8 @@ impl<'a> LanguageEdition<'a> {
         }
         if self.is_recoded {
             let title = self.language.say("Recoding", "重编码说明");
-            let caveat = LocalRecoding::CAVEAT.in_language(self.language);
+            let caveat = LocalRecoding::caveat(Rules::of_plan(self.plan).keeps_values_true)
+                .in_language(self.language);
             let _ = writeln!(out, "\n## {title}\n\n{caveat}");
         }
         out

@@ -1,9 +1,9 @@
-//! Counts what recoding removes, by matching the rules against the text before and after it.
+//! Visits the values that the rules release, before and after recoding.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+
+use medveil_deid_core::account::Amendments;
 
 use super::Executor;
 use crate::message::{Message, find_lines, is_header};
@@ -11,38 +11,34 @@ use crate::people::pieces;
 use crate::relabel::{MASKED, NO_DATE, NULL};
 use crate::rules::{Decision, Fate, NO_RULE};
 
-/// The number of values that each rule releases.
-type ValueCounts = BTreeMap<u16, u64>;
+/// Each value with its rule.
+type Values<'a> = Vec<(usize, &'a [u8])>;
 
 impl Executor {
-    /// Counts the values that recoding removes from now on, by the place of their rule in the plan.
+    /// Sets what compares the values of all later records before and after their labels.
     #[doc(hidden)]
-    pub fn count_removals(&mut self, removals: Arc<[AtomicU64]>) {
-        self.removals = Some(removals);
+    pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
+        self.amendments = Some(amendments);
     }
 
     /// Compares cleaned segments of `message` with their recoded form.
-    pub(super) fn count_removed(&self, message: &Message<'_>, before: &[u8], after: &[u8]) {
-        let Some(removals) = self.removals.as_ref().filter(|_| before != after) else { return };
-        let left = self.count_segments(&message.with_bytes(after));
-        for (rule, count) in self.count_segments(&message.with_bytes(before)) {
-            let removed = count.saturating_sub(left.get(&rule).copied().unwrap_or(0));
-            removals[usize::from(rule)].fetch_add(removed, Ordering::Relaxed);
+    pub(super) fn amend(&self, message: &Message<'_>, before: &[u8], after: &[u8]) {
+        if let Some(amendments) = self.amendments.as_ref().filter(|_| before != after) {
+            let [before, after] = [before, after].map(|bytes| message.with_bytes(bytes));
+            amendments.compare(self.values(&before), self.values(&after));
         }
     }
 
-    /// Counts a cleaned field of `message` that goes as a whole.
-    pub(super) fn count_removed_field(&self, message: &Message<'_>, field: u16, bytes: &[u8]) {
-        let Some(removals) = &self.removals else { return };
-        let mut counts = ValueCounts::new();
-        self.count_field(&message.with_bytes(bytes), field, 0..bytes.len(), &mut counts);
-        for (rule, count) in counts {
-            removals[usize::from(rule)].fetch_add(count, Ordering::Relaxed);
-        }
+    /// Shows a cleaned field of `message` that goes as a whole.
+    pub(super) fn amend_removed_field(&self, message: &Message<'_>, field: u16, bytes: &[u8]) {
+        let Some(amendments) = &self.amendments else { return };
+        let (text, mut found) = (message.with_bytes(bytes), Vec::new());
+        self.visit_field(&text, field, 0..bytes.len(), &mut found);
+        amendments.compare(found, []);
     }
 
-    fn count_segments(&self, text: &Message<'_>) -> ValueCounts {
-        let (mut lines, mut counts) = (Vec::new(), ValueCounts::new());
+    fn values<'a>(&self, text: &Message<'a>) -> Values<'a> {
+        let (mut lines, mut found) = (Vec::new(), Vec::new());
         find_lines(text.bytes, &mut lines);
         for line in &lines {
             let Some(name) = text.name(line) else { continue };
@@ -58,19 +54,19 @@ impl Executor {
                 }
                 let usual = segment.fields.get(number - 1).copied().unwrap_or(segment.beyond);
                 let field = if number == 5 { typed.unwrap_or(usual) } else { usual };
-                self.count_field(text, field, range, &mut counts);
+                self.visit_field(text, field, range, &mut found);
             }
         }
-        counts
+        found
     }
 
     /// `field` is the index of the field's rule.
-    fn count_field(
+    fn visit_field<'a>(
         &self,
-        text: &Message<'_>,
+        text: &Message<'a>,
         field: u16,
         range: Range<usize>,
-        counts: &mut ValueCounts,
+        found: &mut Values<'a>,
     ) {
         let (field, separators) = (&self.rules.fields[usize::from(field)], text.separators);
         let is_blank = |range: Range<usize>| {
@@ -80,21 +76,21 @@ impl Executor {
         if is_blank(range.clone()) || components.eq(MASKED) {
             return;
         }
-        let mut count = |Decision { fate, rule }: Decision| {
+        let mut visit = |Decision { fate, rule }: Decision, range: Range<usize>| {
             if rule != NO_RULE && fate != Fate::Remove {
-                *counts.entry(rule).or_default() += 1;
+                found.push((rule.into(), &text.bytes[range]));
             }
         };
         if let Some(whole) = field.whole.filter(|_| !field.watched) {
-            count(whole);
+            visit(whole, range);
             return;
         }
         for repetition in pieces(text, range, separators.repetition) {
             let mut is_alone = true;
             for (range, parts) in pieces(text, repetition, separators.component).zip(&field.parts) {
                 let values = pieces(text, range.clone(), separators.subcomponent).zip(parts);
-                for (_, part) in values.filter(|(value, _)| !is_blank(value.clone())) {
-                    count(if is_alone { part.alone } else { part.decision });
+                for (value, part) in values.filter(|(value, _)| !is_blank(value.clone())) {
+                    visit(if is_alone { part.alone } else { part.decision }, value);
                 }
                 is_alone = range.is_empty();
             }
