@@ -9,6 +9,7 @@ use std::{
     sync::Arc,
 };
 
+use medveil_deid_core::delivery::Exports;
 use medveil_run::NOTE_FILES;
 use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
@@ -32,6 +33,8 @@ pub(crate) struct Draft {
     pub(crate) actions: BTreeMap<String, Value>,
     pub(crate) k: Option<u32>,
     pub(crate) needed: BTreeMap<String, bool>,
+    /// The study's list of variables, as in the file of `--needs`; empty if it has none.
+    pub(crate) needs: String,
     /// Whether to keep a phrase that text cleaning would remove.
     pub(crate) phrases: BTreeMap<String, bool>,
     /// Further lines of the `--known` list.
@@ -42,6 +45,9 @@ pub(crate) struct Draft {
     pub(crate) recipient: String,
     /// The study's aim, in the steward's words.
     pub(crate) purpose: String,
+    pub(crate) exports: Option<Exports>,
+    /// The lines of `--withdrawn`. Only the study's record stores them.
+    pub(crate) withdrawn: String,
     /// The saved settings of the study that this draft continues.
     pub(crate) inherited: Option<Arc<Draft>>,
     /// Whether `actions` and `needed` still name columns as an earlier export did.
@@ -106,7 +112,7 @@ impl Draft {
     pub(crate) fn plan(&self) -> Result<Option<Plan>, Failed> {
         let adjust = |base: &Plan| {
             let plan = base.clone().with_k(self.k)?.with_needed(&self.needed)?;
-            Ok(plan.with_actions(&self.actions))
+            Ok(plan.with_needs(&self.needs)?.with_actions(&self.actions))
         };
         self.base.as_deref().map(adjust).transpose()
     }
@@ -149,12 +155,15 @@ impl Draft {
             merge_map(&mut self.actions, &old.actions, &new.actions),
             merge_value(&mut self.k, &old.k, &new.k),
             merge_map(&mut self.needed, &old.needed, &new.needed),
+            merge_value(&mut self.needs, &old.needs, &new.needs),
             merge_map(&mut self.phrases, &old.phrases, &new.phrases),
             merge_value(&mut self.known, &old.known, &new.known),
             merge_map(&mut self.images, &old.images, &new.images),
             merge_value(&mut self.study, &old.study, &new.study),
             merge_value(&mut self.recipient, &old.recipient, &new.recipient),
             merge_value(&mut self.purpose, &old.purpose, &new.purpose),
+            merge_value(&mut self.exports, &old.exports, &new.exports),
+            merge_value(&mut self.withdrawn, &old.withdrawn, &new.withdrawn),
             merge_value(&mut self.inherited, &old.inherited, &new.inherited),
             merge_value(
                 &mut self.has_unfitted_edits,

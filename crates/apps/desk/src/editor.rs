@@ -32,6 +32,7 @@ use crate::{
 pub(super) fn routes() -> Router<Desk> {
     Router::new()
         .route("/data/{id}/plan", get(show).post(change))
+        .route("/data/{id}/needs", get(crate::needs::show).post(crate::needs::change))
         .route("/data/{id}/plan.toml", get(download))
 }
 
@@ -84,6 +85,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             p .next { button name="next" value="release" { (look.say("Continue", "下一步")) } }
             p .told role="status" {}
         }
+        p { a href=(work.url("/needs")) { (crate::needs::title(look)) } }
         (plan_file(look, &work, &run))
     }))
 }

@@ -43,6 +43,7 @@ mod guard;
 mod images;
 mod inventory;
 mod job;
+mod needs;
 mod outcome;
 mod parts;
 mod phrases;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_deid_core::assess::Recipient;
 use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::metric::Metric;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::utility::Task;
@@ -184,6 +185,10 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// Needed columns or kinds, generalised last; `note-files` keeps note files
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
+    /// The study's list of variables, each with its precision; only those leave
+    #[doc(hidden)]
+    #[arg(long, value_name = "FILE")]
+    pub needs: Option<PathBuf>,
     /// 64 hexadecimal digits that vary the noise [default: from key and study]
     #[arg(long, value_name = "HEX", value_parser = parse_seed)]
     pub seed: Option<Seed>,
@@ -219,6 +224,13 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// What the release is for, for the report [default: from the study's record]
     #[arg(long, value_name = "TEXT")]
     pub purpose: Option<String>,
+    /// What the study's exports hold. Only `complete` lists missing patients for deletion
+    /// [default: from the study's record]
+    #[arg(long, value_name = "KIND", value_parser = Exports::ALL.map(Exports::name))]
+    pub exports: Option<String>,
+    /// Patients whom the recipient must delete: one number or pseudonym per line
+    #[arg(long, value_name = "FILE", requires = "key")]
+    pub withdrawn: Option<PathBuf>,
     /// Measure what an analysis loses, for the steward's report: target=COLUMN, associations,
     /// regression=OUTCOME~A+B or survival=TIME:EVENT=VALUE:GROUP; several may be given
     #[arg(long, value_name = "TASK")]
@@ -264,6 +276,10 @@ pub struct ReviewArgs {
     /// The source dictionary that keeps the answers; it is created or rewritten
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
+    /// The study's list of variables, each with its precision; only those must be confirmed
+    #[doc(hidden)]
+    #[arg(long, value_name = "FILE")]
+    pub needs: Option<PathBuf>,
     /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,

@@ -8,6 +8,8 @@ use medveil_schema::{Index, Schema};
 use serde::{Deserialize, Serialize};
 
 use crate::kind::Kind;
+use crate::needs::Selection;
+use crate::plan::Plan;
 use crate::record_set::RecordSet;
 use crate::text_issues::TextIssues;
 
@@ -20,6 +22,7 @@ pub struct Extract {
     workbooks: BTreeSet<String>,
     input_names: BTreeMap<String, String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
+    selection: Selection,
     withholds_comments: bool,
     omitted: Vec<(String, Message)>,
     selected: BTreeMap<String, Arc<RecordSet>>,
@@ -112,6 +115,22 @@ impl Extract {
     #[must_use]
     pub fn with_withheld(self, withheld: BTreeMap<String, BTreeSet<String>>) -> Extract {
         Extract { withheld, ..self }
+    }
+
+    /// Also withholds what the study's list leaves out of the schema.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn limited_by(mut self, plan: &Plan) -> Extract {
+        self.selection = Selection::new(plan, &self.schema);
+        for (file, columns) in self.selection.unlisted_columns() {
+            self.withheld.entry(file.clone()).or_default().extend(columns.iter().cloned());
+        }
+        self
+    }
+
+    #[doc(hidden)]
+    pub fn selection(&self) -> &Selection {
+        &self.selection
     }
 
     /// The [withheld](Extract::with_withheld) columns, by file.

@@ -329,14 +329,25 @@ impl Receipt {
     /// The schema of the run, if it had one. Each table's model is in `utility`, under its file. A
     /// model that is equal to an earlier file's is given by that file's name.
     pub fn schema(&self) -> Option<Schema> {
-        let table = |file: &FileReceipt| {
-            let model = &self.utility[&file.path]["schema"];
+        self.schema_of(self.files.iter().map(|file| &file.path))
+    }
+
+    /// The same with the tables that the run has read, although the study lists nothing of them.
+    fn input_schema(&self) -> Option<Schema> {
+        let entries = self.utility.as_object().into_iter().flatten();
+        let unlisted = entries.filter(|(_, entry)| entry[UNLISTED] == true).map(|(file, _)| file);
+        self.schema_of(self.files.iter().map(|file| &file.path).chain(unlisted))
+    }
+
+    fn schema_of<'a>(&self, files: impl Iterator<Item = &'a String>) -> Option<Schema> {
+        let table = |file: &String| {
+            let model = &self.utility[file]["schema"];
             let model = model.as_str().map_or(model, |other| &self.utility[other]["schema"]);
             let mut table = Table::deserialize(model).ok()?;
-            table.file.clone_from(&file.path);
+            table.file.clone_from(file);
             Some(table)
         };
-        let tables: Vec<Table> = self.files.iter().filter_map(table).collect();
+        let tables: Vec<Table> = files.filter_map(table).collect();
         (!tables.is_empty()).then(|| Schema::new(tables))
     }
 
@@ -359,7 +370,7 @@ impl Receipt {
             .repeating(Recorded::read(&self.engine, self.run_entries()))
             .with_common_days(self.common_days())
             .with_committed_list(self.known_commitment.as_deref());
-        let study = match self.schema() {
+        let study = match self.input_schema() {
             Some(schema) => study
                 .with_extract(Extract::fixed(schema).with_open_questions(self.open_questions())),
             None => study,
@@ -424,6 +435,9 @@ impl Receipt {
     }
 }
 
+/// The key that marks the model of a table that stayed in the hospital.
+const UNLISTED: &str = "unlisted";
+
 /// Adds the models of the tables, as [`Receipt::schema`] reads them.
 fn with_schema(mut utility: Value, study: &Study) -> Value {
     let mut firsts = std::collections::BTreeMap::new();
@@ -441,6 +455,9 @@ fn with_schema(mut utility: Value, study: &Study) -> Value {
         let model = serde_json::json!(bare);
         let first = *firsts.entry(model.to_string()).or_insert(table.file.as_str());
         utility[&table.file]["schema"] = if first == table.file { model } else { first.into() };
+        if study.extract().is_some_and(|extract| !extract.selection().has_table(&table.file)) {
+            utility[&table.file][UNLISTED] = true.into();
+        }
     }
     utility
 }

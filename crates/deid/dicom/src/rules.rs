@@ -20,6 +20,7 @@ use crate::inspection::Inspector;
 use crate::pixels::PIXELS;
 use crate::place::Place;
 use crate::profile::{Attribute, attribute_of, attributes, safe_private};
+use crate::recode;
 use crate::stamp::CLEAN_PIXELS;
 use crate::vendor::{self, Header, Treatment};
 
@@ -105,6 +106,10 @@ struct Placed {
 
 /// All decisions.
 pub(crate) struct Rules {
+    /// Whether the run's local recoding follows.
+    pub is_recoded: bool,
+    /// Whether `036M` is 3 years. Earlier rules read 0.
+    pub converts_ages: bool,
     attributes: HashMap<Tag, Placed>,
     /// The treatment of attributes that are not in the profile, by value representation.
     others: [(VR, Decision); 4],
@@ -129,8 +134,8 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    pub fn new(plan: &Plan, study: &Study) -> Result<Rules, PlanFault> {
-        Builder::new(plan, study)?.build()
+    pub fn new(plan: &Plan, study: &Study, is_recoded: bool) -> Result<Rules, PlanFault> {
+        Builder { is_recoded, ..Builder::new(plan, study)? }.build()
     }
 
     /// The treatment of a standard attribute inside these sequences.
@@ -187,12 +192,14 @@ impl Rules {
 struct Builder<'a> {
     plan: &'a Plan,
     study: &'a Study,
+    /// Whether the run's local recoding follows.
+    is_recoded: bool,
     options: Images,
     /// The place of each rule, if it has one.
     places: Vec<Option<Place>>,
     actions: Vec<Prepared>,
-    /// Actions by rule and kind.
-    bound: HashMap<(u16, Option<Kind>), u16>,
+    /// Actions by rule, kind and recoded attribute.
+    bound: HashMap<(u16, Option<Kind>, Option<&'static str>), u16>,
     inspector: Inspector,
 }
 
@@ -209,7 +216,7 @@ impl<'a> Builder<'a> {
         let options = plan.dicom.clone().unwrap_or_default();
         let inspector = Inspector::new(plan, study);
         let (actions, bound) = (Vec::new(), HashMap::new());
-        Ok(Builder { plan, study, options, places, actions, bound, inspector })
+        Ok(Builder { plan, study, is_recoded: false, options, places, actions, bound, inspector })
     }
 
     fn build(mut self) -> Result<Rules, PlanFault> {
@@ -246,6 +253,8 @@ impl<'a> Builder<'a> {
         let keeps_content = self.options.cleans(Clean::StructuredContent)
             || self.places.contains(&Some(Place::All));
         Ok(Rules {
+            is_recoded: self.is_recoded,
+            converts_ages: medveil_deid_core::rules::Rules::of_plan(self.plan).keeps_values_true,
             additions: self.additions(&all)?,
             keeps_numbers: self.keeps_numbers(&all),
             first_text_model: medveil_deid_core::rules::Rules::of_plan(self.plan)
@@ -296,6 +305,7 @@ impl<'a> Builder<'a> {
     ) -> Result<Placed, PlanFault> {
         let form = known.map_or(Form::Empty, |known| form(known.basic));
         let kind = known.and_then(|known| known.kind);
+        let recoded = tag.and_then(recode::attribute_at).filter(|_| self.is_recoded);
         let mut within = Vec::new();
         for (number, rule) in self.plan.rules.iter().enumerate() {
             let sequences = match (&rule.matcher, &self.places[number]) {
@@ -306,7 +316,10 @@ impl<'a> Builder<'a> {
                 }
                 _ => continue,
             };
-            let mut decision = self.by_rule(number, vr, kind, form)?;
+            if self.plan.skips(rule, "", recoded.unwrap_or_default(), kind) {
+                continue;
+            }
+            let mut decision = self.by_rule(number, vr, kind, form, recoded)?;
             let invalid = |error| PlanFault { rule: number, fault: RuleFault::Place(error) };
             if tag == Some(PIXELS)
                 && sequences.is_empty()
@@ -316,7 +329,8 @@ impl<'a> Builder<'a> {
                 decision.fate = Fate::Keep;
             }
             // A shift keeps only the times of visits, so the time of a birth is removed.
-            let shifts = self.plan.rules[number].action.method().change == Change::Shifted;
+            let shifts = rule.action.method().change == Change::Shifted
+                || rule.action.replaced_by_calendar().is_some();
             if vr == VR::TM && shifts && known.is_some_and(|known| !known.options.contains('m')) {
                 decision.fate = Fate::Remove;
             }
@@ -342,6 +356,7 @@ impl<'a> Builder<'a> {
         vr: VR,
         kind: Option<Kind>,
         form: Form,
+        recoded: Option<&'static str>,
     ) -> Result<Decision, PlanFault> {
         let action = &self.plan.rules[number].action;
         let rule = u16::try_from(number).unwrap_or(NO_RULE);
@@ -354,10 +369,15 @@ impl<'a> Builder<'a> {
             Some(Effect::Removed) => Fate::Remove,
             // No other action applies to sequences.
             _ if vr == VR::SQ => Fate::Remove,
+            _ if action.replaced_by_calendar().is_some()
+                && action.method().change == Change::Kept =>
+            {
+                Fate::Keep
+            }
             // A shift moves whole days, so the time stays.
             _ if vr == VR::TM && action.method().change == Change::Shifted => Fate::Keep,
             _ if vr == VR::TM => Fate::Remove,
-            _ => Fate::Apply(self.bind(rule, &**action, kind)?),
+            _ => Fate::Apply(self.bind(rule, &**action, kind, recoded)?),
         };
         Ok(Decision { fate, form, rule })
     }
@@ -392,8 +412,11 @@ impl<'a> Builder<'a> {
                 'm' if matches!(vr, VR::TM | VR::SH) => Fate::Keep,
                 'm' => {
                     let (plan, default) = (self.plan, action("shift-date"));
-                    let shift = plan.common_shift().unwrap_or(&*default);
-                    Fate::Apply(self.bind(NO_RULE, shift, known.kind)?)
+                    let shift = plan.common_shift().or(plan.true_dates()).unwrap_or(&*default);
+                    match shift.method().change {
+                        Change::Kept => Fate::Keep,
+                        _ => Fate::Apply(self.bind(NO_RULE, shift, known.kind, None)?),
+                    }
                 }
                 'V' | 'P' | 'd' | 's' | 'g' => Fate::Clean,
                 _ => Fate::Keep,
@@ -409,7 +432,7 @@ impl<'a> Builder<'a> {
     /// The treatment of unknown attributes. Only a rule for everything keeps them.
     fn unknown(&mut self) -> Result<Decision, PlanFault> {
         match self.places.iter().position(|place| *place == Some(Place::All)) {
-            Some(rule) => self.by_rule(rule, VR::UN, None, Form::Gone),
+            Some(rule) => self.by_rule(rule, VR::UN, None, Form::Gone, None),
             None => Ok(GONE),
         }
     }
@@ -421,7 +444,12 @@ impl<'a> Builder<'a> {
         let mut all = Vec::new();
         for (rule, place) in self.places.clone().into_iter().enumerate() {
             if let Some(Place::Private { group, creator, element }) = place {
-                all.push((group, creator, element, self.by_rule(rule, VR::UN, None, Form::Gone)?));
+                all.push((
+                    group,
+                    creator,
+                    element,
+                    self.by_rule(rule, VR::UN, None, Form::Gone, None)?,
+                ));
             }
         }
         if self.options.retains(Retain::SafePrivate) {
@@ -509,20 +537,25 @@ impl<'a> Builder<'a> {
         rule: u16,
         action: &dyn Action,
         kind: Option<Kind>,
+        recoded: Option<&'static str>,
     ) -> Result<u16, PlanFault> {
-        if let Some(known) = self.bound.get(&(rule, kind)) {
+        if let Some(known) = self.bound.get(&(rule, kind, recoded)) {
             return Ok(*known);
         }
         let matcher = self.plan.rules.get(usize::from(rule)).map(|rule| rule.matcher.to_string());
         let label = matcher.unwrap_or_else(|| "dicom".to_owned());
         let site = Site { study: self.study, kind, label: &label };
         let fail = |fault| PlanFault { rule: rule.into(), fault: RuleFault::Action(fault) };
-        let transform = action.prepare(&site).map_err(fail)?;
+        let transform = match recoded {
+            Some(name) => self.plan.prepare_unpooled(action, name, &site),
+            None => action.prepare(&site),
+        };
+        let transform = transform.map_err(fail)?;
         let change = action.method().change;
         self.actions.push(Prepared {
             by_value: transform.reads() == Reads::Value,
             transform,
-            shifts: change == Change::Shifted,
+            shifts: change == Change::Shifted || action.replaced_by_calendar().is_some(),
             cleans_text: action.text_model().is_some(),
             is_token: change.is_token(),
             cost: match Loss::of_parameters(&action.parameters()) {
@@ -534,7 +567,7 @@ impl<'a> Builder<'a> {
         // There are at most as many actions as pairs of rule and kind, and a plan has far fewer
         // than the limit.
         let at = u16::try_from(self.actions.len() - 1).unwrap_or(NO_RULE);
-        self.bound.insert((rule, kind), at);
+        self.bound.insert((rule, kind, recoded), at);
         Ok(at)
     }
 }

@@ -50,6 +50,7 @@ impl Warning {
         "time-zone",
         "implied-ages",
         "common-dates",
+        "needs",
         "date-shift",
         "stay-dates",
         "zeros-restored",
@@ -103,6 +104,9 @@ impl Warning {
     /// The code of the note on what a run took from that record.
     #[doc(hidden)]
     pub const STUDY_FOLLOWED: &str = "study-followed";
+    /// The code of the note on how a delivery relates to the earlier ones.
+    #[doc(hidden)]
+    pub const DELIVERY: &str = "delivery";
 
     /// Whether the warning says whom the figures count. They can't be understood without it.
     pub fn is_about_persons(&self) -> bool {

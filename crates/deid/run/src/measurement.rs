@@ -24,7 +24,7 @@ pub(super) fn of_tables(
 ) -> Measurement {
     let mut measurement = linker.measure();
     if let Some(extract) = request.study.extract().filter(|_| request.rules().follows_dictionary) {
-        measurement.unconfirmed = unconfirmed(extract.schema());
+        measurement.unconfirmed = unconfirmed(&extract.selection().listed_part(extract.schema()));
     }
     let states_knowledge = request.plan.privacy.as_ref().is_some_and(|all| all.knows.is_some());
     if request.rules().limits_measured_risk && states_knowledge {

@@ -36,7 +36,9 @@ impl RevealingNotes {
         labels: Option<&Labels>,
     ) -> Option<Self> {
         let plan = request.plan;
-        let privacy = plan.privacy.as_ref().filter(|_| plan.recodes_all_visits())?;
+        if !plan.recodes_all_visits() {
+            return None;
+        }
         let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(Kind::FreeText));
         let releases_text = rule.map_or(plan.head.unmatched == Unmatched::Keep, |rule| {
             rule.action.text_model().is_some() || rule.action.method().change == Change::Kept
@@ -48,7 +50,7 @@ impl RevealingNotes {
         let hides_facts = tables.iter().any(is_recoded) || labels.is_some_and(Labels::hides_facts);
         let is_note = |source: &&Source| source.format == Format::Text && !cda::is_cda(source);
         let count = sources.iter().filter(is_note).count();
-        let are_needed = privacy.need().any(|name| name == NOTE_FILES);
+        let are_needed = plan.needs().names(NOTE_FILES);
         (releases_text && hides_facts && count > 0).then_some(RevealingNotes { count, are_needed })
     }
 

@@ -3,6 +3,7 @@
 
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::needs::Selection;
 use medveil_errors::Coded;
 use medveil_table::{Fate, SharedFacts, TableOutcome};
 use medveil_words::{Text, Words, words};
@@ -10,7 +11,12 @@ use medveil_words::{Text, Words, words};
 use crate::source::Hidden;
 
 /// The notes on one table, each a sentence.
-pub(super) fn of_table(file: &str, outcome: &TableOutcome, shared: &SharedFacts) -> Vec<Words> {
+pub(super) fn of_table(
+    file: &str,
+    outcome: &TableOutcome,
+    shared: &SharedFacts,
+    listed: &Selection,
+) -> Vec<Words> {
     let mut notes: Vec<Words> = of_format(&outcome.format);
     let records = outcome.assessment.followed;
     if records > 0 {
@@ -56,7 +62,8 @@ pub(super) fn of_table(file: &str, outcome: &TableOutcome, shared: &SharedFacts)
     let unnamed = outcome
         .columns
         .iter()
-        .filter(|(column, _)| column.rule.is_none() && matches!(column.fate, Fate::Drop));
+        .filter(|(column, _)| column.rule.is_none() && matches!(column.fate, Fate::Drop))
+        .filter(|(column, _)| listed.has_column(file, &column.finding.name));
     let names: Vec<String> =
         unnamed.map(|(column, _)| column.finding.name.escape_debug().to_string()).collect();
     if !names.is_empty() {

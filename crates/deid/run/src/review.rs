@@ -82,6 +82,9 @@ impl<'a> FileReviewer<'a> {
         let joins = self.extract.index().joins();
         let joins = &joins[joins.partition_point(|join| join.file < table.file)..];
         for join in joins.iter().take_while(|join| join.file == table.file) {
+            if !self.is_listed(table, join) {
+                continue;
+            }
             let code = if join.orphans == 0 { "join-checked" } else { "join-orphans" };
             warnings.push(Warning { code, words: describe_join(join) });
         }
@@ -127,6 +130,17 @@ impl<'a> FileReviewer<'a> {
                     .to_owned(),
             ));
         }
+    }
+
+    /// Whether the study's list lets both sides of a join leave.
+    fn is_listed(&self, table: &Table, join: &Join) -> bool {
+        let listed = self.extract.selection();
+        let mut unlisted = listed.unlisted_columns().iter();
+        listed.has_column(&table.file, &join.column)
+            && !unlisted.any(|(file, columns)| {
+                let name = join.parent.strip_prefix(medveil_schema::table_name(file));
+                name.and_then(|it| it.strip_prefix('.')).is_some_and(|it| columns.contains(it))
+            })
     }
 
     fn merged_patients(&self, table: &Table) -> Option<Warning> {

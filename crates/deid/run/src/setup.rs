@@ -8,10 +8,12 @@ use std::sync::Arc;
 
 use medveil_deid_core::assess::Recipient;
 use medveil_deid_core::decisions::Decisions;
+use medveil_deid_core::delivery::{DeliveryTerms, Exports};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
+use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, PlanError, builtin};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
@@ -41,8 +43,11 @@ pub struct RunOptions {
     pub study: Option<String>,
     /// The column that identifies the patient, overriding the plan's.
     pub subject: Option<String>,
-    /// Columns that local recoding must keep useful.
+    /// Columns that local recoding must keep useful, or `NAME=PRECISION`.
     pub need: Vec<String>,
+    /// The study's list of variables.
+    #[doc(hidden)]
+    pub needs: Option<Needs>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
     /// Whether to refuse the run while a question about its columns is open.
@@ -57,6 +62,12 @@ pub struct RunOptions {
     pub recipient_name: Option<String>,
     /// What the release is for. It is kept in the same way.
     pub purpose: Option<String>,
+    /// What the study's exports hold. It is kept in the same way.
+    #[doc(hidden)]
+    pub exports: Option<Exports>,
+    /// The numbers or pseudonyms of patients who have withdrawn. They need a `key`.
+    #[doc(hidden)]
+    pub withdrawn: Vec<String>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
     /// Collects the decisions of `clean-text`.
@@ -80,7 +91,7 @@ impl RunOptions {
         if self.subject.is_some() {
             plan.head.subject.clone_from(&self.subject);
         }
-        let plan = plan.with_need(&self.need).map_err(SetupError::Need)?;
+        let plan = self.apply_needs(plan)?;
         if (self.require_reviewed || self.require_confirmed) && !plan.infers_schema() {
             return Err(SetupError::ReviewWithoutInference);
         }
@@ -103,6 +114,19 @@ impl RunOptions {
         let links_numbers = self.patients.is_some() || self.crosswalk.is_some();
         let plan = self.apply(plan).ok()?;
         (!links_numbers || Rules::of_plan(&plan).resolves_identity).then_some(plan)
+    }
+
+    fn apply_needs(&self, plan: Plan) -> Result<Plan, SetupError> {
+        let mut needs = self.needs.as_ref().or(plan.stated_needs()).cloned().unwrap_or_default();
+        let mut names = Vec::new();
+        for text in &self.need {
+            match needs.with_setting(text).filter(|_| Rules::of_plan(&plan).keeps_values_true) {
+                Some(more) => needs = more,
+                None => names.push(text.clone()),
+            }
+        }
+        let plan = plan.with_need(&names).map_err(SetupError::Need)?;
+        plan.with_needs(needs).map_err(SetupError::Needs)
     }
 
     fn read_key(&self, plan: &Plan) -> Result<MasterKey, SetupError> {
@@ -148,6 +172,7 @@ impl Run {
             .with_extract(declared.requiring_review(options.require_reviewed))
             .with_crosswalk(options.crosswalk.map(Crosswalk::new))
             .with_record_place(place)
+            .with_delivery_terms(DeliveryTerms::new(options.exports, &options.withdrawn))
             .with_recipient(options.recipient)
             .with_workload(options.workload)
             .reviewing_images(options.review_images)
@@ -223,6 +248,11 @@ pub enum SetupError {
     #[error("the system's random number generator failed: {0}")]
     #[coded("run.random", "系统随机数生成器不可用（{}）", _0.to_string())]
     Random(getrandom::Error),
+    /// The plan cannot serve the study's list of variables.
+    #[doc(hidden)]
+    #[error("{0}")]
+    #[coded(_0.clone())]
+    Needs(medveil_errors::Message),
 }
 
 fn random() -> Result<Zeroizing<[u8; 32]>, SetupError> {

@@ -448,6 +448,8 @@ pub struct Sources {
     pub skipped: Vec<String>,
     /// The skipped files and parts of workbooks that a person may have written.
     pub(super) skipped_parts: Vec<Skipped>,
+    /// The files that a run has read, but of which its study lists nothing.
+    pub(super) unlisted: Vec<Source>,
     /// Images. They become one source when all of them are found.
     pub(super) images: Vec<Image>,
     pub(super) unpacked_images: NamedCopies,

@@ -145,7 +145,8 @@ impl Binding {
                     let label = place.as_ref().unwrap_or(&finding.name);
                     let site = Site { study, kind: finding.kind, label };
                     let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
-                    if change == Change::Kept || plan.rules[rule].infers() {
+                    let is_kept = change == Change::Kept && action.replaced_by_calendar().is_none();
+                    if is_kept || plan.rules[rule].infers() {
                         Fate::Keep
                     } else if change == Change::Shifted && subject.is_none() && model.is_none() {
                         return Err(at(Trouble::NoSubject { action: name }));
@@ -256,8 +257,22 @@ impl Binding {
         }
         if is_local && !is_reference && rules.limits_measured_risk {
             binding.add_known_columns(Knowledge::assumed_by(plan));
+            binding.bind_categories(plan, file);
         }
         Ok(binding)
+    }
+
+    /// Lets the places and occupations that count towards k pass as categories.
+    fn bind_categories(&mut self, plan: &Plan, file: &str) {
+        for at in &self.known_columns {
+            let BoundColumn { finding, fate, .. } = &mut self.columns[*at];
+            if let Fate::Apply { action, transform, .. } = fate
+                && *action == GENERALIZE.name
+                && let Some(category) = plan.recoded_category(file, &finding.name, finding.kind)
+            {
+                *transform = Box::new(category);
+            }
+        }
     }
 
     /// A column of identifiers, as receipts describe it.

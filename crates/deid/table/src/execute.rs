@@ -55,12 +55,13 @@ pub(super) fn transform(
     let is_skipped = |row: usize| skipped.get(row) == Some(&true);
     let mut done = TransformedBlock {
         columns: std::iter::repeat_with(|| None).take(width).collect(),
-        dropped: vec![false; rows.rows()],
+        dropped: binding.unlisted_rows(rows),
         empty: (0..rows.rows()).map(|row| is_skipped(row) || is_empty(rows, row, width)).collect(),
         skipped: (0..rows.rows()).map(is_skipped).collect(),
         counts: vec![Counts { kept: rows.rows() as u64, ..Counts::default() }; width],
         refused: vec![None; width],
         followed: 0,
+        first_ages: Vec::new(),
     };
     // Each distinct patient is looked up once: first by the tables' joins, then in all formats.
     let link = binding.subject.map(|column| &rows.columns[column]);

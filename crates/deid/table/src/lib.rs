@@ -36,6 +36,7 @@ mod assess;
 mod bind;
 mod block;
 mod by_name;
+mod column_kinds;
 mod columns;
 mod contributions;
 mod copied_columns;
@@ -52,6 +53,7 @@ mod kernel;
 mod knowledge;
 mod linkage;
 mod linking;
+mod listed_items;
 mod local;
 mod measure;
 mod memo;
@@ -105,9 +107,11 @@ pub use crate::format::{TableFormat, Written};
 pub use crate::gather::WantedFacts;
 pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
-pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 #[doc(hidden)]
-pub use crate::local::{Labelling, Tightening, Timelines, Waiting};
+pub use crate::local::{
+    Band, Conflict, Labelling, Tightening, Timelines, TraitOutcome, Waiting, WayOut,
+};
+pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::description::ParquetDescription;

@@ -206,7 +206,8 @@ impl SharedFacts {
         self.roll_call.take().map(RollCall::finish).unwrap_or_default()
     }
 
-    pub(super) fn roll_call(&self) -> Option<&RollCall> {
+    #[doc(hidden)]
+    pub fn roll_call(&self) -> Option<&RollCall> {
         self.roll_call.as_ref()
     }
 
@@ -394,6 +395,9 @@ pub(super) fn left_out(
         Grain::Part => None,
     };
     let Some(column) = column else { return Vec::new() };
-    let dropped = ids(binding, column, rows).into_iter().zip(&done.dropped);
-    dropped.filter(|(id, dropped)| **dropped && *id != NO_ID).map(|(id, _)| id).collect()
+    // An item that the study does not list takes nobody with it.
+    let unlisted = binding.unlisted_rows(rows);
+    let all = ids(binding, column, rows).into_iter().enumerate();
+    let dropped = all.filter(|(row, id)| done.dropped[*row] && !unlisted[*row] && *id != NO_ID);
+    dropped.map(|(_, id)| id).collect()
 }

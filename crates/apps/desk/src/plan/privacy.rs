@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{LOCAL, Plan as Rules, Privacy};
 use serde::Deserialize as _;
 
@@ -55,6 +56,19 @@ impl Plan {
             weights.retain(|_, weight| weight.is_finite());
             weights.extend(needed.into_iter().map(|name| (name, f64::INFINITY)));
         })
+    }
+
+    /// Applies the text of a study's list of variables, as `--needs` does.
+    pub(crate) fn with_needs(self, text: &str) -> Result<Self, Failed> {
+        if text.is_empty() {
+            return Ok(self);
+        }
+        let needs = Needs::from_toml(text).map_err(Failed::coded)?;
+        let rules = Rules::from_toml(&self.text).map_err(Failed::coded)?;
+        let mut rules = rules.with_needs(needs).map_err(Failed::coded)?;
+        // A run derives them again. Here they would pass for the steward's own.
+        rules.rules.retain(|rule| rule.need().is_none());
+        Self::read(&rules.to_json().to_string())
     }
 
     fn requirements(&self) -> Privacy {

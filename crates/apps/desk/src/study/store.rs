@@ -47,6 +47,8 @@ struct SettingsFile {
     actions: BTreeMap<String, Value>,
     k: Option<u32>,
     needed: BTreeMap<String, bool>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    needs: String,
     phrases: BTreeMap<String, bool>,
     known: String,
     dictionary: Vec<Table>,
@@ -126,6 +128,7 @@ impl Studies {
             actions: draft.actions.clone(),
             k: draft.k,
             needed: draft.needed.clone(),
+            needs: draft.needs.clone(),
             phrases: draft.phrases.clone(),
             known: draft.known.clone(),
             dictionary: draft.dictionary.tables().to_vec(),
@@ -174,6 +177,7 @@ impl Studies {
             actions: file.actions,
             k: file.k,
             needed: file.needed,
+            needs: file.needs,
             phrases: file.phrases,
             known: file.known,
             dictionary: Arc::new(Schema::new(file.dictionary)),
@@ -195,6 +199,7 @@ impl Studies {
         (settings.study, settings.key) = (Some(history.study), key.to_owned());
         settings.recipient = history.recipient.unwrap_or(settings.recipient);
         settings.purpose = history.purpose.unwrap_or(settings.purpose);
+        settings.exports = history.exports;
         // The command line may have moved the study to a later version of its built-in plan.
         let text = history.plan.and_then(|plan| builtin::text(&plan.replace("-adapted@", "@")));
         if let Some(recorded) = text.and_then(|text| Plan::read(text).ok())

@@ -65,6 +65,16 @@ class Plan:
         plan._read()
         return plan
 
+    def with_needs(self, path: AnyPath) -> Plan:
+        """The plan for a study that lists its variables in this file, as for `deid --needs`.
+
+        Only those variables leave, whether by `apply` or on Spark.
+        """
+        read = run("read-plan", {"text": self.text, "needs": text_of(Path(path))})
+        plan = self.from_text(json.dumps(read["plan"]))
+        plan._folder = self._folder
+        return plan
+
     def _read(self) -> None:
         read = run("read-plan", {"text": self.text})
         self.rules: dict[str, Any] = read["plan"]
@@ -123,6 +133,8 @@ class Plan:
         schema: Schema | AnyPath | None = None,
         require_reviewed: bool = False,
         require_confirmed: bool = False,
+        exports: str | None = None,
+        withdrawn: Iterable[str | int] = (),
         earlier: AnyPath | Iterable[AnyPath] = (),
         known: AnyPath | None = None,
         patients: AnyPath | None = None,
@@ -153,6 +165,9 @@ class Plan:
             schema: A corrected schema, or the path of its file. What it leaves open is inferred.
             require_reviewed: Whether the release is refused while `review` has open questions.
             require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
+            exports: "complete" if each export has all of the study's patients, so that missing
+                ones are listed for deletion, or "increments". The study's record keeps it.
+            withdrawn: The numbers or pseudonyms of patients whom the recipient must delete.
             earlier: Folders of earlier releases to the same recipient. The risk is that of all
                 together.
             known: A file of names, numbers and addresses to look for in free text, one a line.
@@ -197,6 +212,7 @@ class Plan:
                 "require_confirmed": require_confirmed,
                 "seed": seed,
                 "earlier": before,
+                **delivery_terms(exports, withdrawn),
                 "recipient": recipient_facts(recipient),
                 "need": [need] if isinstance(need, str) else list(need),
                 "workload": [workload] if isinstance(workload, str) else list(workload),
@@ -209,6 +225,15 @@ class Plan:
         release = Release(folder, scratch, data, answer)
         warn(release)
         return release
+
+
+def delivery_terms(exports: str | None, withdrawn: Iterable[str | int]) -> dict[str, Any]:
+    """What `--exports` and `--withdrawn` state."""
+    if exports not in (None, "complete", "increments"):
+        raise ValueError('exports: expected "complete" or "increments"')
+    if isinstance(withdrawn, (str, bytes)) or hasattr(withdrawn, "columns"):
+        raise TypeError("withdrawn: expected a list of patient numbers")
+    return {"exports": exports, "withdrawn": [str(number) for number in withdrawn]}
 
 
 def earlier_releases(earlier: AnyPath | Iterable[AnyPath], key: AnyPath | None) -> list[str]:

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
+use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, builtin};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -25,11 +26,17 @@ impl Run for Plans {
 #[serde(deny_unknown_fields)]
 pub(super) struct ReadPlan {
     text: String,
+    /// The text of a study's list of variables.
+    needs: Option<String>,
 }
 
 impl Run for ReadPlan {
     fn run(&self, _: &Inputs, _: &AtomicBool) -> Result<Value, Fault> {
-        let plan = Plan::read(self.text.as_bytes()).map_err(Fault::coded)?;
+        let mut plan = Plan::read(self.text.as_bytes()).map_err(Fault::coded)?;
+        if let Some(text) = &self.needs {
+            let needs = Needs::from_toml(text).map_err(Fault::coded)?;
+            plan = plan.with_needs(needs).map_err(Fault::coded)?;
+        }
         Ok(json!({ "plan": plan.to_json(), "sha256": hex::encode(plan.digest()) }))
     }
 }

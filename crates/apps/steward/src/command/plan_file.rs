@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_errors::{Coded, message};
 use medveil_run::RunOptions;
@@ -44,6 +45,11 @@ pub fn version_of_study(plan: Plan, name: &str, options: &RunOptions, console: &
 pub fn load_schema(path: Option<&Path>) -> Result<Schema, Failure> {
     let Some(path) = path else { return Ok(Schema::default()) };
     Schema::from_toml(&text_file::read(path)?).map_err(text_file::invalid(path))
+}
+
+/// Reads a study's list of variables.
+pub(crate) fn load_needs(path: &Path) -> Result<Needs, Failure> {
+    Needs::from_toml(&text_file::read(path)?).map_err(text_file::invalid(path))
 }
 
 /// The folder of a plan's hierarchy files: the one that contains the plan.

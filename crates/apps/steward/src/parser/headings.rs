@@ -54,8 +54,8 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new(
         "Risk and utility",
         "风险与可用性",
-        "require_confirmed require_reviewed need earlier recipient recipient_name purpose \
-         workload seed",
+        "require_confirmed require_reviewed need needs earlier recipient recipient_name purpose \
+         exports withdrawn workload seed",
     ),
     Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
     Group::new("Other output", "其他输出", "stdout refused_report steward_report trial"),

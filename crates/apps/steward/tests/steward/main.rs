@@ -4,6 +4,7 @@
 mod anonymize;
 mod bad_input;
 mod databases;
+mod deliveries;
 mod documents;
 mod error_codes;
 mod hierarchies;
@@ -12,6 +13,7 @@ mod identity;
 mod image_review;
 mod images;
 mod life;
+mod needs;
 mod notes;
 mod overwrite;
 mod plans;

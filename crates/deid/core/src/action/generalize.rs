@@ -22,6 +22,7 @@
 
 pub(crate) mod age;
 pub(crate) mod bins;
+pub(crate) mod place;
 mod populated_zip;
 
 use std::collections::BTreeMap;
@@ -52,6 +53,7 @@ pub struct Generalize {
     as_of: String,
     map: BTreeMap<String, String>,
     other: Option<String>,
+    as_needed: bool,
 }
 
 impl Default for Generalize {
@@ -65,6 +67,7 @@ impl Default for Generalize {
             as_of: super::AS_OF.to_owned(),
             map: BTreeMap::new(),
             other: None,
+            as_needed: false,
         }
     }
 }
@@ -172,6 +175,17 @@ pub(super) const METHOD: Method = Method {
                 zh: "`map` 之外的值所归类别；未设则拒绝",
             },
         },
+        Parameter {
+            name: "as-needed",
+            shape: Shape::Boolean,
+            default: Some("false"),
+            doc: Text {
+                en: "under local recoding, a place, postcode or occupation gets the precision \
+                     that the study needs; without `to`, the rule applies only if it is needed",
+                zh: "局部重编码时，地区、邮编或职业按研究所需的精度保留；\
+                     未设 `to` 时，该规则只适用于研究所需的变量",
+            },
+        },
     ],
     guarantee: Text {
         en: "values in a class are indistinguishable; class sizes are measured, not guaranteed",
@@ -216,6 +230,8 @@ enum Generalizer {
     Postcode(postcode::Keep),
     /// A level of divisions that postcodes don't have.
     NoPostcodeLevel,
+    /// The value may leave only through local recoding.
+    Withheld,
     Zip3,
     PopulatedZip3,
     Icd10(icd10::To),
@@ -263,6 +279,9 @@ impl Generalize {
                 "`other` requires `map`",
                 "`other` 须与 `map` 一起使用"
             ));
+        }
+        if self.as_needed && self.to.is_none() {
+            return Ok(Generalizer::Withheld);
         }
         if has_map {
             if self.origin.is_some() || self.bottom.is_some() || self.top.is_some() {
@@ -412,6 +431,7 @@ impl Transform for Generalizer {
             Generalizer::NoPostcodeLevel => {
                 Err(Refusal::Unknown("level of a postcode: it identifies only the province"))
             }
+            Generalizer::Withheld => Ok(Effect::Removed),
             Generalizer::Zip3 => known(zip3::generalize(code(), out), "ZIP code"),
             Generalizer::PopulatedZip3 => known(populated_zip::generalize(code(), out), "ZIP code"),
             Generalizer::Icd10(to) => known(icd10::generalize(text, *to, out), "ICD-10 code"),

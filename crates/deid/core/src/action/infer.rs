@@ -13,20 +13,29 @@ use super::{
     Transform,
 };
 use crate::kind::Text;
+use crate::needs::{Calendar, Needs};
 use crate::plan::Unmatched;
 use crate::rules::{self, NEWEST, OLDEST, UNSTATED};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 struct Infer {
     content: Unmatched,
     rules: u32,
     confirmed: bool,
+    finest_calendar: Calendar,
+    needs: Option<Needs>,
 }
 
 impl Default for Infer {
     fn default() -> Self {
-        Infer { content: Unmatched::Drop, rules: UNSTATED, confirmed: false }
+        Infer {
+            content: Unmatched::Drop,
+            rules: UNSTATED,
+            confirmed: false,
+            finest_calendar: Calendar::Day,
+            needs: None,
+        }
     }
 }
 
@@ -63,6 +72,24 @@ pub(crate) const METHOD: Method = Method {
             doc: Text {
                 en: "whether a release needs a confirmed source dictionary",
                 zh: "是否须先确认源数据字典才能发布",
+            },
+        },
+        Parameter {
+            name: "finest-calendar",
+            shape: Shape::Choice(&["interval", "season", "month", "day"]),
+            default: Some("\"day\""),
+            doc: Text {
+                en: "the most of the true calendar that a study may ask for",
+                zh: "研究可要求的真实日期的最高精度",
+            },
+        },
+        Parameter {
+            name: "needs",
+            shape: Shape::Any,
+            default: None,
+            doc: Text {
+                en: "the variables that the study needs, as `--needs` sets them",
+                zh: "研究所需的变量，由 `--needs` 设置",
             },
         },
     ],
@@ -106,6 +133,12 @@ pub(crate) fn with_confirmed(infer: &dyn Action, confirmed: bool) -> Option<Box<
     parse(parameters).ok()
 }
 
+/// An `infer` action that carries these needs.
+pub(crate) fn with_needs(infer: &dyn Action, needs: Needs) -> Box<dyn Action> {
+    let infer: Infer = super::parameters(infer.parameters()).expect("its own parameters are valid");
+    Box::new(Infer { needs: Some(needs).filter(|needs| !needs.is_empty()), ..infer })
+}
+
 impl Action for Infer {
     fn method(&self) -> &'static Method {
         &METHOD
@@ -117,6 +150,10 @@ impl Action for Infer {
 
     fn rules_version(&self) -> Option<u32> {
         Some(self.rules)
+    }
+
+    fn needs(&self) -> Option<&Needs> {
+        self.needs.as_ref()
     }
 
     fn on_whole(&self) -> Option<Effect> {

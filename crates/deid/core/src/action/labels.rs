@@ -35,6 +35,9 @@ fn detail(language: Language, name: &str, key: &str, value: &str, is_date: bool)
         (_, "bottom") => language.say("under {} combined", "低于 {} 的合为一组"),
         (_, "digits") => language.say("significant digits: {}", "保留 {} 位有效数字"),
         (_, "max-days") => language.say("by up to {} days", "不超过 {} 天"),
+        (_, "as-needed") if value == "true" => {
+            language.say("a precision that the study states prevails", "研究指定的精度优先")
+        }
         (_, "truncate") if value == "true" => language.say("truncated", "两端截断"),
         (_, "keep-time") if value == "false" => language.say("time of day not kept", "不保留时刻"),
         _ => {
@@ -89,6 +92,7 @@ pub fn setting(language: Language, name: &str) -> &str {
         "bottom" => language.say("Bottom-code below", "底端合并界限"),
         "bin" => language.say("Interval width", "区间宽度"),
         "origin" => language.say("Interval start", "区间起点"),
+        "as-needed" => language.say("Follow the needs of the study", "按研究所需"),
         "as-of" => language.say("Reference date", "基准日期"),
         "at" => language.say("Age at", "年龄计算时点"),
         "map" => language.say("Mapping", "映射表"),
@@ -180,6 +184,7 @@ const CLASSES: &[Text] = &[
     Text::new("day", "日"),
     Text::new("month", "月"),
     Text::new("quarter", "季度"),
+    Text::new("season", "季节"),
     Text::new("year", "年"),
     Text::new("decade", "十年"),
     Text::new("street", "街道"),

@@ -69,7 +69,7 @@ pub use merged::Given;
 pub use merged::Merged;
 pub use pseudonymize::{REVERSIBLE_MARK, Restorer};
 pub use set::Assignment;
-pub(crate) use shift_date::ShiftDate;
+pub(crate) use shift_date::{ShiftDate, midnight};
 
 /// Every action, in the order of the documentation.
 pub const METHODS: &[&Method] = &[
@@ -277,6 +277,18 @@ pub trait Action: fmt::Debug + Send + Sync {
 
     /// The parameters that differ from their defaults, as an object (empty for none).
     fn parameters(&self) -> Value;
+
+    /// The action that the plan writes, if this one stands in for it under a study's calendar.
+    #[doc(hidden)]
+    fn replaced_by_calendar(&self) -> Option<&Value> {
+        None
+    }
+
+    /// The study's needs, if the action carries them.
+    #[doc(hidden)]
+    fn needs(&self) -> Option<&crate::needs::Needs> {
+        None
+    }
 
     /// The epsilon and delta that each released value costs. `None` if the action gives no
     /// differential privacy.

@@ -308,7 +308,7 @@ impl Tagged for Shifter {
 }
 
 /// Writes midnight in the spelling of a time of day, with its offset from UTC.
-fn midnight(time: &str, out: &mut String) {
+pub(crate) fn midnight(time: &str, out: &mut String) {
     const LATER: [&str; 7] = ["上午", "下午", "中午", "晚上", "早上", "早晨", "傍晚"];
     let period = LATER.iter().find_map(|period| Some((time.find(period)?, period.len())));
     let (before, clock) = match period {

@@ -119,11 +119,11 @@ impl Plan {
         self
     }
 
-    /// The plan as its contract names it: without the changes for a case.
+    /// The plan as its contract names it: without a study's needs and the changes for a case.
     #[must_use]
     pub fn agreed(mut self) -> Plan {
         self.privacy = self.privacy.map(Privacy::agreed);
-        self
+        self.without_needs()
     }
 }
 

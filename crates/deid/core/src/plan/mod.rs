@@ -52,6 +52,8 @@ mod images;
 pub mod microsoft;
 mod notes;
 mod parse;
+#[doc(hidden)]
+pub mod recoded;
 mod recoding;
 pub mod schema;
 mod text_rules;
@@ -375,6 +377,7 @@ impl Plan {
             .map(rules::without_implied_rules)
             .map(Plan::with_own_text_model)
             .map(rules::with_versioned_actions)
+            .and_then(Plan::with_own_needs)
     }
 
     /// Reads the JSON form.
@@ -383,6 +386,7 @@ impl Plan {
             .map(rules::without_implied_rules)
             .map(Plan::with_own_text_model)
             .map(rules::with_versioned_actions)
+            .and_then(Plan::with_own_needs)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.
@@ -393,6 +397,9 @@ impl Plan {
             .map(|rule| {
                 let mut json = serde_json::json!({ "match": rule.matcher, "action":
                     action::to_json(rule.action.as_ref()) });
+                if let Some(written) = rule.action.replaced_by_calendar() {
+                    json["action"] = written.clone();
+                }
                 if let Some(source) = &rule.source {
                     json["source"] = Value::from(source.as_str());
                 }
@@ -438,7 +445,13 @@ impl Plan {
             })
         };
         let matches = |rule: &Rule| rule.matcher.matches_column(name, kind) || is_qualified(rule);
-        self.rules.iter().position(|rule| matches(rule) && !rule.infers())
+        let is_own = |rule: &Rule| {
+            matches(rule)
+                && !rule.infers()
+                && !self.skips(rule, file, name, kind)
+                && rule.need().is_none()
+        };
+        self.narrowed((file, name, kind), self.rules.iter().position(is_own))
     }
 
     /// The rule that keeps a column of study content, if there is one.
@@ -487,6 +500,7 @@ impl Plan {
     pub fn unused_column_rules(&self, columns: &[String]) -> Vec<usize> {
         let unused = |rule: &Rule| {
             matches!(rule.matcher, Match::Column(_))
+                && rule.need().is_none()
                 && !columns.iter().any(|name| rule.matcher.matches_column(name, None))
         };
         (0..self.rules.len()).filter(|i| unused(&self.rules[*i])).collect()
@@ -518,7 +532,11 @@ impl Plan {
             Match::Hl7(_) => fields.is_some() && !met(fields, *at),
             Match::Dicom(_) => attributes.is_some() && !met(attributes, *at),
         };
-        (0..self.rules.len()).filter(idle).collect()
+        (0..self.rules.len())
+            .filter(idle)
+            .filter(|at| !self.rules[*at].is_conditional())
+            .filter(|at| self.rules[*at].need().is_none())
+            .collect()
     }
 
     /// The rule or hierarchy that computes ages for a day before the year of the run, if there is

@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `sample`, `treatment` | the input's values; the plan's action on each column |
 //! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
+//! | `screening` | rules out most pairs of columns without comparing their rows |
 //! | `common_days`, `durations` | days that many patients share; durations that lead to them |
 //! | `inclusion`, `joins` | joins that the release must preserve |
 //! | `contents` | row numbers; columns of identifiers |
@@ -16,6 +17,7 @@
 //! | `drafting` | changes to unconfirmed entries, and doubts about them |
 //! | `question`, `answers`, `concern` | questions, what their answers declare, and their groups |
 //! | `view`, `doubt` | samples and findings for the confirmation sheet |
+//! | `unlisted` | drops the findings about what a study does not list |
 //! | `outcome` | compares the released values, and words the findings |
 
 mod answers;
@@ -34,7 +36,9 @@ pub(crate) mod objections;
 mod outcome;
 mod question;
 mod sample;
+mod screening;
 mod treatment;
+mod unlisted;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,6 +77,7 @@ pub(crate) fn inspect(
         study: request.study,
         may_change: request.rules().checks_release,
         follows_dictionary: request.rules().follows_dictionary,
+        describes_variables: request.rules().describes_variables,
         tables: inferred.tables().to_vec(),
         declared,
         samples,
@@ -94,7 +99,7 @@ pub(crate) fn inspect(
     }
     inspection.join_twins();
     let parents = inspection.check_joins();
-    let joins: Vec<_> =
+    let mut joins: Vec<_> =
         parents.iter().map(|(child, parent)| inspection.join(*child, *parent)).collect();
     let common = inspection.common_days();
     for table in 0..inspection.tables.len() {
@@ -115,11 +120,13 @@ pub(crate) fn inspect(
     if request.rules().describes_variables {
         inspection.demote(&mut doubts);
     }
+    inspection.forget_unlisted(&mut joins);
     let Inspection { tables, questions, mut disputes, warnings, emptied_durations, .. } =
         inspection;
     let schema = Schema::new(tables).with_assessments(inferred);
     refusals.extend(objections::refusals(&schema, &disputes));
-    disputes.extend(in_cells);
+    let listed = medveil_deid_core::needs::Selection::new(request.plan, &schema);
+    disputes.extend(in_cells.into_iter().filter(|(file, name, _)| listed.has_column(file, name)));
     let findings = CheckFindings {
         is_checked: !schema.tables().is_empty(),
         doubts,
@@ -192,6 +199,7 @@ struct Inspection<'a> {
     /// Older rules must repeat their releases, so under them the check only reports.
     may_change: bool,
     follows_dictionary: bool,
+    describes_variables: bool,
     tables: Vec<Table>,
     /// The steward's declarations, by input file.
     declared: &'a Schema,

@@ -53,7 +53,7 @@ pub(super) struct ObservedJoin {
 pub(super) struct JoinSide {
     pub(super) file: String,
     pub(super) column: usize,
-    header: String,
+    pub(super) header: String,
     /// The header, safe for a terminal.
     name: String,
     qualified: String,

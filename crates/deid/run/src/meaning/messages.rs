@@ -1,6 +1,7 @@
 //! Tells the steward what the risk counts, and the ways out if it is too high.
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::needs::Selection;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_report::Warning;
@@ -57,10 +58,11 @@ impl TellingColumns<'_> {
         ));
         let states = self.states().map(|Words { en, zh }| {
             words!(
-                "{en}: a changing state is not recoded, so k does not cover it. The stated risk \
-             counts its present value, but not when it changed",
-                "{zh}：属于会变化的状态，不做重编码，不在 k 的保证范围内；\
-             所列风险已计入其当前取值，但未计入其变化的时间"
+                "{en}: a changing state is not recoded, so k does not cover it, and neither do \
+                 the figures for classes. The share of patients found counts its present value, \
+                 but not when it changed",
+                "{zh}：属于会变化的状态，不做重编码，不在 k 的保证范围内，也未计入等价类的各项指标；\
+                 可被找到的患者比例已计入其当前取值，但未计入其变化的时间"
             )
         });
         let emptied = self.select(&|own, _, is_emptied| is_emptied && own.groups_patients());
@@ -135,6 +137,7 @@ impl TellingColumns<'_> {
     /// The same among all that the rules release. The test is told whether recoding has emptied it.
     fn select(&self, test: &dyn Fn(&Column, Change, bool) -> bool) -> Option<Words> {
         let plan = Some(self.plan).filter(|plan| Rules::of_plan(plan).describes_variables)?;
+        let listed = Selection::new(plan, self.schema);
         let mut names = Vec::new();
         for table in self.schema.tables() {
             for (at, column) in table.columns.iter().enumerate() {
@@ -145,6 +148,7 @@ impl TellingColumns<'_> {
                     self.recoding.is_some_and(|local| local.leaves_out(&table.file, at));
                 if test(column, change, is_emptied)
                     && !column.remove
+                    && listed.has_column(&table.file, &column.name)
                     && !matches!(change, Change::Removed | Change::Noised)
                 {
                     let source = self.sources.iter().find(|source| source.name == table.file);

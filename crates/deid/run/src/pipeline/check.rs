@@ -19,7 +19,7 @@ use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
 use crate::meaning::messages::{DERIVED, TellingColumns};
-use crate::measurement::{add_earlier_columns, holds_at_upper_end};
+use crate::measurement::holds_at_upper_end;
 use crate::request::Request;
 use crate::source_dictionary::variables::reads_file_name;
 
@@ -52,13 +52,16 @@ impl<'a> Check<'a> {
         };
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(telling.warnings());
+            first.warnings.extend(release.succession.scope(request));
         }
         let report = new_report(request, reports, &details.unused_rules);
         let ComparisonResult { loss, linked, mut earlier } =
             compare_patients(schema, &report, release.patients, release.earlier, recoding)?;
-        let with_earlier_columns = release.succession.risk_with_earlier_columns.clone();
+        let mut measurement = release.measurement.clone();
+        let figures = (&mut measurement, earlier.as_mut());
+        let empties_too_late = release.succession.risk_with_earlier_columns.is_some();
         let delivered =
-            release.succession.finish(request, earlier.as_mut(), (folder, &files), schema.job)?;
+            release.succession.finish(request, figures, (folder, &files), schema.job)?;
         let report = match loss {
             Some(loss) => report.of_persons(loss),
             None => report,
@@ -71,16 +74,14 @@ impl<'a> Check<'a> {
             judge_patients_files(schema, recoding, &mut report);
             add_recoding_refusals(request, recoding, &mut report);
         }
-        let mut measurement = release.measurement;
         // A refusal would not take back what the recipient has, and would delay the deletions.
-        let exceeds_alone = measurement.excess().is_some();
-        if let Some(with_columns) = &with_earlier_columns {
-            add_earlier_columns(&mut measurement, with_columns);
+        let exceeds_alone = release.measurement.excess().is_some();
+        if empties_too_late || measurement != release.measurement {
             raise_found(&measurement, &mut report, &mut assessments);
         }
-        let excess = match with_earlier_columns {
-            Some(_) => medveil_report::excess_risk_of_deliveries(&measurement),
-            None => medveil_report::excess_risk(&measurement, &report),
+        let excess = match exceeds_alone && !empties_too_late {
+            true => medveil_report::excess_risk(&measurement, &report),
+            false => medveil_report::excess_risk_of_deliveries(&measurement),
         };
         let is_proven = holds_at_upper_end(&measurement, request.plan);
         request.study.set_measurement(Some(measurement.clone()));
@@ -197,10 +198,13 @@ fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
     let Some(privacy) = &request.plan.privacy else { return };
-    let refusals = match recoding.refusals() {
+    let mut refusals = match recoding.refusals() {
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),
         refusals => refusals.to_vec(),
     };
+    if refusals.is_empty() {
+        refusals = crate::needs::unmet::emptied(request.plan, &report.files);
+    }
     refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
 }
 

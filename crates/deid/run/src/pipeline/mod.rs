@@ -51,6 +51,10 @@ pub(crate) fn run(
 ) -> Result<RunOutcome, DatasetError> {
     request.study.set_measurement(None);
     let outcome = release(Inputs::new(request, sources, record, job)?, folder);
+    match outcome {
+        Ok(_) => crate::needs::files::explain(sources),
+        Err(_) => crate::needs::files::restore(sources),
+    }
     // What was stored holds for this run's plan and keys alone.
     sources.files.iter_mut().for_each(|source| source.stored = None);
     outcome

@@ -18,7 +18,8 @@ use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::flattened::{FlatRecords, shifts_dates};
-use crate::recoding::{PatientTable, RecodedPatients, replay, title};
+use crate::formats::{Format, cda};
+use crate::recoding::{PatientTable, RecodedPatients, Spans, replay, title};
 use crate::request::Request;
 use crate::succession::Succession;
 use crate::visits::{Labels, Visits, journal};
@@ -74,8 +75,9 @@ impl<'a> Recoding<'a> {
         if recodes {
             recoding.local = Some(recoding.solve(rehearse)?);
         } else {
+            let schema = recoding.bound.schema;
             for (name, format) in recoding.bound.formats.recodable() {
-                replay(name, format, &recoding.bound.schema.extract);
+                replay(name, format, &schema.extract, &schema.request())?;
             }
         }
         let Recoding { bound, labels, .. } = &mut recoding;
@@ -93,6 +95,7 @@ impl<'a> Recoding<'a> {
         self.succession.begin_observing(&mut self.bound.tables.shared);
         let mut tables = self.observe_tables()?;
         self.observe_formats(&mut tables, rehearse)?;
+        self.succession.observe(&tables, self.bound.schema.request().plan);
         self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
         let schema = self.bound.schema;
         let has_tables = !tables.is_empty();
@@ -105,7 +108,13 @@ impl<'a> Recoding<'a> {
         for ((name, patients), (_, format)) in self.others.drain(..).zip(formats) {
             if has_tables && local.refusals().is_empty() {
                 let found = local.take(&title(name));
-                let recoded = patients.apply(found.as_ref(), name, format, &schema.extract);
+                let recoded = patients.apply(
+                    found.as_ref(),
+                    name,
+                    format,
+                    &schema.extract,
+                    &schema.request(),
+                )?;
                 self.of_formats.insert(name, recoded);
             }
         }
@@ -123,7 +132,8 @@ impl<'a> Recoding<'a> {
         let must_rehearse =
             rehearse == RehearsalPolicy::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
-        let mut tightening = self.first_try_in_study(&tables)?;
+        let first = self.first_try_in_study(&tables)?;
+        let mut tightening = self.succession.keep_emptied(first, &tables, schema.extract.schema());
         let mut rehearsals = MOST_REHEARSALS;
         if request.rules().describes_variables {
             let mut columns =
@@ -151,11 +161,17 @@ impl<'a> Recoding<'a> {
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
             let limit = target(&tightening, &local, most);
             let found = self.rehearse(&local)?.breakdown_while(limit, &needs_echo);
+            let is_within_limit = found.as_ref().is_some_and(|found| !found.grade.exceeds(most));
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
             };
+            local = self.recode(tables.clone(), &next)?;
+            if is_within_limit && !local.conflicts().is_empty() {
+                // A reserve for later deliveries is not worth an unmet need.
+                local = self.recode(tables.clone(), &tightening)?;
+                break;
+            }
             tightening = next;
-            local = self.recode(tables.clone(), &tightening)?;
         }
         // Emptying a column does not take it from a recipient who has an earlier delivery.
         let columns = schema.extract.schema().tables();
@@ -180,7 +196,11 @@ impl<'a> Recoding<'a> {
                 self.succession.test(&trial, request);
             }
         }
-        Ok(self.succession.constrain(first, request.plan, sources))
+        // A custodian must release all whom it has selected.
+        Ok(self
+            .succession
+            .constrain(first, request.plan, sources)
+            .with_waiting(!request.is_partial()))
     }
 
     /// What the first recoding does beyond the plan's models.
@@ -218,6 +238,7 @@ impl<'a> Recoding<'a> {
         let (schema, mut local) = (self.bound.schema, self.partition(tables, tightening)?);
         if let Some(labelling) = local.take_labelling(tightening) {
             self.bound.tables.shared.follow(&labelling.labels, &labelling.waiting);
+            self.succession.note_emptied(tightening, schema.extract.schema());
             self.succession.accept(labelling, &schema.request())?;
         }
         Ok(local)
@@ -283,15 +304,29 @@ impl<'a> Recoding<'a> {
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
         let is_rehearsed =
             recodes_formats(request) && (knows_visit || rehearse == RehearsalPolicy::Always);
-        if is_rehearsed || self.succession.needs_pseudonyms() {
-            self.rows = self.bound.formats.flatten();
-        }
+        let keeps_rows = is_rehearsed || self.succession.needs_pseudonyms();
+        let spans = request.rules().keeps_values_true.then(Spans::default);
+        let sees_all_dates = sources.iter().all(|source| {
+            source.format.table().is_none()
+                && (source.format != Format::Text || cda::is_cda(source))
+        });
         for (name, format) in self.bound.formats.recodable() {
+            let rows = keeps_rows.then(|| self.rows.add_format(name, format.measured_attributes()));
+            format.set_sink(spans.as_ref().map(|all| all.sink(rows.clone())).or(rows.clone()));
+            format.want_only_extremes(spans.is_some() && !keeps_rows);
             let own = sources.iter().filter(|source| source.format.facts().name == name);
-            let patients = PatientTable::collect(format, request, own, schema.job)?;
-            tables.extend(patients.observations(&title(name)));
+            let patients = PatientTable::collect(
+                format,
+                request,
+                own,
+                spans.clone(),
+                sees_all_dates,
+                schema.job,
+            )?;
+            format.set_sink(rows);
             self.others.push((name, patients));
         }
+        tables.extend(self.others.iter().filter_map(|(name, all)| all.observations(&title(name))));
         if is_rehearsed && knows_visit && self.rows.has_formats() {
             let visits = Visits::collect(&self.rows, tables, shifts_dates(request.plan))?;
             tables.extend(self.visits.insert(visits).observations());

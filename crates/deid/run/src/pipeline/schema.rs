@@ -16,6 +16,8 @@ use super::profile::Profile;
 use crate::check::{self, CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::formats::text_names;
+use crate::needs::files::{keep_unlisted, may_link};
+use crate::needs::unmet::Offer;
 use crate::packing::Packing;
 use crate::request::Request;
 use crate::schema::InputTables;
@@ -39,8 +41,11 @@ pub(super) struct Schema<'a> {
 impl<'a> Schema<'a> {
     pub(super) fn new(profile: Profile<'a>) -> Result<Self, DatasetError> {
         let Profile { mut inputs, inference, samples } = profile;
-        let SchemaDecision { model, findings, .. } =
+        let SchemaDecision { model, findings, fitted } =
             decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
+        let (request, sources) = (inputs.request, &inputs.sources.files);
+        Offer { request, sources, model: &model, samples: &samples, missing: &fitted.missing }
+            .require()?;
         drop(samples);
         check::require_review(inputs.request, &findings)?;
         source_dictionary::require_confirmation(inputs.request, &model)?;
@@ -49,6 +54,9 @@ impl<'a> Schema<'a> {
         variables::follow_places(extract.schema(), &mut inputs.sources.files);
         let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
+        if !may_link(request.plan, extract.selection(), &sources.files) {
+            keep_unlisted(request.plan, extract.selection(), sources)?;
+        }
         let (study, mut identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
         let study = study
@@ -64,6 +72,7 @@ impl<'a> Schema<'a> {
         identity_warnings.extend(conflicts);
         identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
+        keep_unlisted(request.plan, extract.selection(), sources)?;
         Ok(Schema { request, study, sources, job, extract, identity_warnings, findings })
     }
 
@@ -171,6 +180,7 @@ fn extract(
     waived.extend(request.rules().follows_dictionary.then(|| note_files::NOTE_FILES.to_owned()));
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
+        .limited_by(request.plan)
         .with_comments_withheld(given.withholds_comments())
         .with_selected(given.selected().clone())
         .with_waived(waived)

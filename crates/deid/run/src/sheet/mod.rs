@@ -13,6 +13,7 @@
 //! | `choice`, `detail` | what a person can say, in both languages |
 //! | `doubts`, `traits` | the columns that demand an answer; the direct questions |
 //! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
+//! | `series` | the files of a folder that has one for each patient |
 //! | `edit`, `relations` | answers about columns, and about patients and joins |
 //! | `export`, `import` | the sheet as a spreadsheet |
 //!
@@ -29,6 +30,7 @@ mod places;
 mod preview;
 mod proposal;
 mod relations;
+mod series;
 mod traits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,6 +83,9 @@ pub struct Sheet {
     /// The index of each entry's line, and its index there.
     #[serde(skip)]
     by_id: BTreeMap<String, (usize, usize)>,
+    /// The entries that the study does not list, by id. They take answers, but need none.
+    #[serde(skip)]
+    unlisted: BTreeMap<String, Entry>,
 }
 
 /// A table with its patient and its joins.
@@ -102,6 +107,11 @@ pub struct TableLine {
     /// Whether one number may stand for several people, so that the patient must be named.
     pub needs_answer: bool,
     pub status: Status,
+    #[serde(skip)]
+    is_listed: bool,
+    /// Its folder, if that has a file for each patient.
+    #[serde(skip)]
+    series: Option<String>,
 }
 
 /// A column that references another, or may.
@@ -160,6 +170,9 @@ pub struct Entry {
     /// Whether its proposed meaning protects it, so that to repeat that meaning is an answer.
     #[serde(skip)]
     is_precaution: bool,
+    /// That of its table.
+    #[serde(skip)]
+    series: Option<String>,
 }
 
 /// A value, and what the plan makes of it.
@@ -189,8 +202,7 @@ type EntryId = (usize, usize);
 impl Sheet {
     /// Whether nothing is left to decide.
     pub fn is_confirmed(&self) -> bool {
-        self.tables.iter().all(|table| table.status.is_confirmed())
-            && !self.lines.iter().any(Line::is_open)
+        !self.tables.iter().any(TableLine::is_open) && !self.lines.iter().any(Line::is_open)
     }
 
     pub fn entries(&self) -> impl Iterator<Item = &Entry> {
@@ -198,7 +210,8 @@ impl Sheet {
     }
 
     pub fn entry(&self, id: &str) -> Option<&Entry> {
-        self.by_id.get(id).map(|(line, at)| &self.lines[*line].entries[*at])
+        let listed = self.by_id.get(id).map(|(line, at)| &self.lines[*line].entries[*at]);
+        listed.or_else(|| self.unlisted.get(id))
     }
 
     /// Like [`entry`](Sheet::entry), with an error that names the column.
@@ -231,6 +244,12 @@ impl Sheet {
 }
 
 impl TableLine {
+    /// Whether it awaits a person. A table of which the study lists nothing does not.
+    #[doc(hidden)]
+    pub fn is_open(&self) -> bool {
+        self.is_listed && !self.status.is_confirmed()
+    }
+
     /// The [id](Entry::id) of one of its columns.
     pub fn id(&self, header: &str) -> String {
         format!("{}.{header}", self.name)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::needs::Selection;
 use medveil_errors::Coded;
 use medveil_schema::{Assessment, Clue, Column, Form, Role, Table, table_name};
 use medveil_words::{Text, Words, words};
@@ -12,9 +13,11 @@ use super::doubts::{self, ExposedColumn};
 use super::lines::{self, Bulk, ColumnTraits};
 use super::preview::ExamplePreview;
 use super::relations::parents;
+use super::series;
 use super::{Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine};
 use crate::check::{ColumnDoubt, ColumnHandling, DoubtSubject, TableSamples};
 use crate::error::DatasetError;
+use crate::needs::unmet::Offer;
 use crate::pipeline::{self, SchemaDecision};
 use crate::request::Request;
 use crate::source::Source;
@@ -49,6 +52,7 @@ impl Sheet {
             doubts: findings.doubts(),
             assessments: assessments.map(|it| ((&*it.file, &*it.column.name), it)).collect(),
             parents: parents(model.tables()),
+            listed: Selection::new(request.plan, &model),
         };
         let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
         notes.extend(unreadable.iter().map(|(file, reason)| Words::from(reason.located(file))));
@@ -61,6 +65,11 @@ impl Sheet {
             entries
                 .extend(columns.map(|(column, it)| proposer.entry((at, column), it, &objections)));
         }
+        let offer =
+            Offer { request, sources, model: &model, samples: &samples, missing: &fitted.missing };
+        notes.extend(offer.unmet().into_iter().map(Words::from));
+        let unlisted = entries.extract_if(.., |(entry, _)| !proposer.is_listed(entry.place));
+        let unlisted = unlisted.map(|(entry, _)| (entry.id.clone(), entry)).collect();
         let (lines, mut by_id) = (lines::group(entries, tables.len()), BTreeMap::new());
         for (line, entries) in lines.iter().map(|line| &line.entries).enumerate() {
             by_id.extend(entries.iter().enumerate().map(|(at, it)| (it.id.clone(), (line, at))));
@@ -74,6 +83,7 @@ impl Sheet {
             given: request.study.extract().map(|given| given.schema().clone()).unwrap_or_default(),
             fitted: fitted.tables.clone(),
             by_id,
+            unlisted,
             traits: Vec::new(),
             describes_variables: request.rules().describes_variables,
         };
@@ -93,6 +103,7 @@ struct SheetProposer<'a> {
     doubts: BTreeMap<(&'a str, &'a str), ColumnDoubt>,
     assessments: BTreeMap<(&'a str, &'a str), &'a Assessment>,
     parents: BTreeMap<EntryId, EntryId>,
+    listed: Selection,
 }
 
 impl<'a> SheetProposer<'a> {
@@ -145,7 +156,9 @@ impl<'a> SheetProposer<'a> {
         let inputs = link.iter().flat_map(|link| &examples[*link]);
         let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
         TableLine {
+            is_listed: self.listed.has_table(&model.file),
             patient: Patient::new(model),
+            series: series::folder(model, &file),
             details: Detail::of_table(model),
             columns: model.columns.iter().map(|column| column.name.clone()).collect(),
             examples: inputs.map(|example| example.input.clone()).collect(),
@@ -245,6 +258,7 @@ impl<'a> SheetProposer<'a> {
             details: Detail::of_column(model),
             median: self.samples.median(&table.file, place.1),
             is_precaution,
+            series: series::folder(table, file),
             is_unique: self.samples.is_unique(&table.file, place.1),
         };
         let change = handling.change;
@@ -274,6 +288,11 @@ impl<'a> SheetProposer<'a> {
             true => column.evidence().or_else(|| self.samples.stray_identifier(table, at)),
             false => column.suspicion().map(Words::from),
         }
+    }
+
+    fn is_listed(&self, place: EntryId) -> bool {
+        let (file, column) = self.key(place);
+        self.listed.has_column(file, column)
     }
 
     fn key(&self, (table, column): EntryId) -> (&'a str, &'a str) {

@@ -89,7 +89,7 @@ impl PersonalTrait {
 impl Sheet {
     pub(super) fn with_traits(mut self) -> Sheet {
         let lines = PersonalTrait::ALL.map(|about| {
-            let holders = self.entries().filter(|entry| {
+            let holders = self.entries().chain(self.unlisted.values()).filter(|entry| {
                 !self.models[entry.place.0].reference
                     && !entry.examples.is_empty()
                     && PersonalTrait::of(self.model(entry)) == Some(about)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_deid_core::needs::Selection;
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::{Report, Warning};
 use medveil_schema::{Inference, Schema};
@@ -109,6 +110,9 @@ impl FittedDictionary {
                     first_file.get_or_insert(&source.name);
                 }
             }
+            if let Some(words) = super::delivered_items::advice(source) {
+                findings.warn(&source.name, Warning { code: Warning::UNCONFIRMED_WITHHELD, words });
+            }
         }
         if let Some(first) = tables.first().filter(|_| !withheld.is_empty()) {
             let Words { en, zh } = list(&withheld, usize::MAX);
@@ -139,6 +143,7 @@ pub(crate) fn require_confirmation(
 ) -> Result<(), DatasetError> {
     let is_required = request.plan.requires_confirmed()
         || request.study.extract().is_some_and(|given| given.requires_confirmation());
+    let model = Selection::new(request.plan, model).listed_part(model);
     if !is_required || model.is_confirmed() {
         return Ok(());
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::delivery::Sealed;
+use medveil_deid_core::needs::Selection;
 use medveil_schema::{header_key, table_name};
 
 use super::file::hex;
@@ -37,8 +38,11 @@ impl StoredDelivery {
             time: request.time.to_owned(),
             release: hex(&receipt.mac[..8]),
             plan: format!("{}@{}", head.name, head.version),
-            draft: request.rules().follows_dictionary && !schema.is_confirmed(),
-            counts: outcome.delivery_counts().filter(|counts| counts.patients > 0),
+            draft: request.rules().follows_dictionary
+                && !Selection::new(request.plan, &schema).listed_part(&schema).is_confirmed(),
+            counts: outcome
+                .delivery_counts()
+                .filter(|counts| counts.patients + counts.waiting + counts.gone > 0),
             added_columns: missing(&columns, before),
             removed_columns: missing(before, &columns),
             columns: columns.iter().cloned().collect(),
@@ -51,7 +55,11 @@ impl StoredDelivery {
             delivery,
             deletions: deletions.unwrap_or_default(),
             follows: start.id(),
-            register: delivered.map(|own| RegisterId::new(&own.register, own.has_labels)),
+            register: delivered.map(|own| RegisterId {
+                id: own.register.id(),
+                has_labels: own.has_labels,
+                has_risk: own.has_risk,
+            }),
             input_bytes: start.input_bytes,
             input_root: hex(&receipt.input_root),
             plan_sha256: hex(&receipt.plan_sha256),

@@ -4,29 +4,36 @@
 //! one. A steward's record and a custodian differ only in where they store it.
 
 pub(crate) mod earlier;
+mod emptied;
 mod messages;
 mod records;
+mod turnover;
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use medveil_deid_core::assess::{Breach, Earlier, Measurement};
-use medveil_deid_core::delivery::{Delivered, DeliveryCounts, Labels, Sealed};
+use medveil_deid_core::delivery::{Delivered, Labels, Sealed};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Message, message};
-use medveil_report::FileReport;
-use medveil_risk::{Linker, Place};
+use medveil_report::{FileReport, Warning};
+use medveil_risk::{Attendance, Coverage, Linker, Place};
 use medveil_schema::Table;
-use medveil_table::register::{FrozenLabels, Register, Roll};
-use medveil_table::{Labelling, LocalRecoding, SharedFacts, Tightening};
+use medveil_table::register::{
+    EmptiedColumn, FrozenLabels, Register, Roll, RollCall, Spellings, StudyMemory,
+};
+use medveil_table::{Labelling, LocalRecoding, Observations, SharedFacts, Tightening};
 
 use self::messages::{emptied_too_late, nobody_found, outdated, raised_k, refined, restarted};
 pub(crate) use self::messages::{lost_register, stop};
+use self::turnover::{Turnover, is_complete};
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::flattened::FlatRecords;
+use crate::measurement::add_earlier_columns;
+use crate::needs::changes;
 use crate::request::Request;
 use crate::source::Source;
 
@@ -39,7 +46,17 @@ pub(crate) struct Succession {
     /// `None` unless the run freezes labels.
     labelling: Option<Labelling>,
     roll: Roll,
+    /// The patients of the records that the plan leaves out.
+    dropped: BTreeSet<u64>,
+    /// Whether the rules carry classes and risks on from earlier deliveries.
+    is_cumulative: bool,
+    recodes: bool,
+    coverage: Coverage,
+    /// The study's categories with those of this export, and the columns that disagree.
+    spellings: Spellings,
+    respelt: Vec<String>,
     kept_columns: BTreeSet<String>,
+    emptied: BTreeSet<EmptiedColumn>,
     /// If the run empties columns that the recipient already has: the patients found with them.
     pub(crate) risk_with_earlier_columns: Option<Measurement>,
 }
@@ -52,7 +69,20 @@ impl Succession {
         }
         let before = sealed.cloned().unwrap_or_default().open::<Register>(request.study);
         let before = before.ok_or_else(|| lost_register(request))?;
-        let mut succession = Succession { is_delivery: true, before, ..Succession::default() };
+        let mut succession = Succession {
+            is_delivery: true,
+            is_cumulative: request.rules().allows_increments,
+            recodes: recodes(request.plan),
+            spellings: before.memory.spellings.clone(),
+            before,
+            ..Succession::default()
+        };
+        let change = changes::obstacle(&succession.before.memory.needs, request);
+        match change.filter(|_| succession.before.deliveries > 0) {
+            Some(_) if !is_named(request) && request.earlier.is_empty() => succession.restart(),
+            Some(reason) => return Err(stop(request, reason)),
+            None => {}
+        }
         let (k, labels) =
             (LocalRecoding::frozen_class_size(request.plan), &succession.before.labels);
         let frozen = labels.class_size;
@@ -95,6 +125,14 @@ impl Succession {
     ) -> Result<(), DatasetError> {
         self.before.identify(&shared.take_roll().with(others.pseudonyms()?));
         Ok(())
+    }
+
+    /// Compares the export's categories with the study's, if the plan freezes them.
+    pub(crate) fn observe(&mut self, tables: &[Observations], plan: &Plan) {
+        if self.is_cumulative && LocalRecoding::frozen_class_size(plan).is_some() {
+            let columns = Vec::from_iter(tables.iter().flat_map(Observations::categories));
+            self.respelt = Vec::from_iter(self.spellings.add(&columns));
+        }
     }
 
     /// Makes a recoding keep the study's labels, if those of the plan can be frozen.
@@ -166,6 +204,7 @@ impl Succession {
         others: &FlatRecords,
     ) -> Result<(), DatasetError> {
         if self.is_delivery && !request.is_partial() {
+            self.dropped = shared.roll_call().map(RollCall::take_dropped).unwrap_or_default();
             self.roll = shared.take_roll().with(others.pseudonyms()?);
         }
         Ok(())
@@ -173,12 +212,39 @@ impl Succession {
 
     /// Makes the measure that of a recipient with all deliveries.
     pub(crate) fn inform(&self, linker: &mut Linker) {
-        if let Some(labels) = self.continued_labels() {
-            linker.add_deliveries(labels.arrivals());
+        let memory = &self.before.memory;
+        match self.continued_labels() {
+            Some(labels) if self.is_cumulative => {
+                let membership = labels.memberships();
+                linker.set_earlier_disclosures(memory.risk.has_disclosures());
+                linker.add_deliveries(|id| membership(id).or(Some(memory.arrival(id))));
+            }
+            Some(labels) => linker.add_deliveries(labels.arrivals()),
+            None if self.is_cumulative && !self.recodes && !memory.is_empty() => {
+                linker.add_deliveries(|id| Some(memory.arrival(id)));
+            }
+            None => {}
         }
     }
 
-    /// A file shows classes without the patients who have left. With them, each still meets k.
+    /// Notes what the measure of the written release has seen.
+    pub(crate) fn note_coverage(&mut self, linker: &Linker) {
+        if self.is_cumulative {
+            self.coverage = linker.coverage();
+        }
+    }
+
+    /// The note for the report of a later delivery.
+    pub(crate) fn scope(&self, request: &Request<'_>) -> Option<Warning> {
+        let covers_all = self.before.memory.risk.deliveries >= self.before.deliveries;
+        let is_afresh = self.labels() == Labels::Afresh;
+        let words = messages::scope(is_complete(request), is_afresh, covers_all).into();
+        let is_continued = is_named(request) || self.continued_labels().is_some();
+        (self.is_cumulative && is_continued && self.before.deliveries > 0)
+            .then_some(Warning { code: Warning::DELIVERY, words })
+    }
+
+    /// A file shows classes without their absent patients. With them, each still meets k.
     pub(crate) fn count_former_patients(&self, reports: &mut [FileReport]) {
         let is_about_size = |breach: &Breach| {
             use Breach::{AverageRisk, KAnonymity, MaxRisk};
@@ -194,72 +260,120 @@ impl Succession {
         }
     }
 
-    /// Returns the new register, and completes the comparison with `--earlier`.
+    /// Returns the new register. It raises the `measurement` to that of all deliveries, and
+    /// completes the comparison with `--earlier`.
     pub(crate) fn finish(
-        self,
+        mut self,
         request: &Request<'_>,
-        compared: Option<&mut Earlier>,
+        (measurement, compared): (&mut Measurement, Option<&mut Earlier>),
         written: (&Path, &[FileReceipt]),
         job: &Job<'_>,
     ) -> Result<Option<Delivered>, DatasetError> {
-        let Succession {
-            is_delivery: true,
-            has_restarted,
-            mut before,
-            labelling,
-            mut roll,
-            kept_columns,
-            risk_with_earlier_columns,
-        } = self
-        else {
+        if !self.is_delivery {
             return Ok(None);
-        };
-        before.identify(&roll);
-        if let Some(Labelling { labels, .. }) =
-            labelling.as_ref().filter(|it| !it.labels.is_empty())
-        {
-            let seen = if roll.is_empty() { before.roll.continued(labels) } else { roll };
-            roll = seen.including(labels);
         }
-        let is_frozen = labelling.as_ref().is_some_and(|labelling| !labelling.is_partial);
-        let labelling = labelling
-            .unwrap_or_else(|| Labelling { labels: before.labels.clone(), ..Labelling::default() });
-        let (mut counts, deletions) = differences(&before.roll, &roll, &labelling);
+        let (is_frozen, labels) = (self.is_frozen(), self.labels());
+        self.complete_roll();
+        let labelling = self.labelling.take().unwrap_or_else(|| Labelling {
+            labels: self.before.labels.clone(),
+            ..Labelling::default()
+        });
+        let Turnover { mut counts, deletions, kept, mut warnings } =
+            Turnover::new(request, &self.before, (&self.roll, &self.dropped), &labelling)
+                .map_err(|reason| stop(request, reason))?;
+        counts.number = self.before.deliveries + 1;
+        counts.labels = labels;
+
+        if let Some(with_columns) = &self.risk_with_earlier_columns {
+            add_earlier_columns(measurement, with_columns);
+        }
+        let memory = self.accumulate(request, (&labelling, labels), measurement);
+
         let shifts = request.study.extract().and_then(|extract| extract.index().shift_owners());
         let mut after = Register {
-            deliveries: before.deliveries + 1,
-            has_other_labels: before.has_other_labels || !is_frozen,
-            has_unidentified: before.has_unidentified,
-            roll,
+            deliveries: counts.number,
+            has_other_labels: labels != Labels::Frozen,
+            has_unidentified: self.before.has_unidentified,
+            roll: self.roll,
             labels: labelling.labels,
-            kept_columns: &before.kept_columns | &kept_columns,
-            shifts: shifts.cloned().unwrap_or(before.shifts),
-        };
-        counts.number = after.deliveries;
-        counts.labels = match (after.has_other_labels, recodes(request.plan)) {
-            (false, _) => Labels::Frozen,
-            (true, true) => Labels::Afresh,
-            (true, false) => Labels::NotRecoded,
+            kept_columns: &self.before.kept_columns | &self.kept_columns,
+            shifts: shifts.cloned().unwrap_or(self.before.shifts),
+            memory,
         };
         if let Some(compared) = compared {
             earlier::complete(compared, (&after, is_frozen), written, request, job)?;
         }
-        if after.roll.is_empty() {
-            after.roll = before.roll;
-        }
-        let warnings = [
-            has_restarted.then(restarted),
-            labelling.is_refined.then(refined),
-            outdated(&Vec::from_iter(labelling.outdated)),
-            risk_with_earlier_columns.is_some().then(emptied_too_late),
-        ];
+        after.roll = after.roll.union(kept);
+
+        warnings.extend(self.has_restarted.then(restarted));
+        warnings.extend(labelling.is_refined.then(refined));
+        warnings.extend(outdated(&Vec::from_iter(labelling.outdated)));
+        warnings.extend(self.risk_with_earlier_columns.is_some().then(emptied_too_late));
         Ok(Some(Delivered {
             counts,
             register: Sealed::new(request.study, &after),
             has_labels: after.is_binding(),
+            has_risk: !after.memory.is_empty(),
             deletions,
-            warnings: warnings.into_iter().flatten().map(Into::into).collect(),
+            warnings: warnings.into_iter().map(Into::into).collect(),
         }))
+    }
+
+    /// Adds the patients whom only the recoding has seen.
+    fn complete_roll(&mut self) {
+        self.before.identify(&self.roll);
+        if let Some(Labelling { labels, .. }) =
+            self.labelling.as_ref().filter(|it| !it.labels.is_empty())
+        {
+            let seen = std::mem::take(&mut self.roll);
+            let seen = if seen.is_empty() { self.before.roll.continued(labels) } else { seen };
+            self.roll = seen.including(labels);
+        }
+    }
+
+    /// Adds this delivery to the study's memory, and the earlier ones to its `measurement`.
+    fn accumulate(
+        &mut self,
+        request: &Request<'_>,
+        (labelling, labels): (&Labelling, Labels),
+        measurement: &mut Measurement,
+    ) -> StudyMemory {
+        let mut memory = std::mem::take(&mut self.before.memory);
+        // Without a name, only frozen labels show that two runs are about the same patients.
+        if !self.is_cumulative || !is_named(request) && labelling.labels.is_empty() {
+            return memory;
+        }
+        if memory.is_empty() {
+            // A record that is rebuilt, or was begun under earlier rules, has only its roll.
+            memory.admit(&self.before.roll, 0);
+        }
+        let attendance = Attendance {
+            classes: labelling.labels.class_shares(&self.roll).filter(|_| self.recodes),
+            is_recoded_afresh: labels == Labels::Afresh,
+            ..memory.admit(&self.roll, self.before.deliveries)
+        };
+        let higher = memory.risk.add(measurement, std::mem::take(&mut self.coverage), &attendance);
+        add_earlier_columns(measurement, &higher);
+        measurement.has_dates = higher.has_dates;
+        memory.needs = changes::remember(&memory.needs, request.plan);
+        if labels == Labels::Frozen {
+            memory.emptied.append(&mut self.emptied);
+        }
+        memory.waiting.clone_from(&labelling.waiting);
+        memory.spellings = std::mem::take(&mut self.spellings);
+        memory
+    }
+
+    fn is_frozen(&self) -> bool {
+        self.labelling.as_ref().is_some_and(|labelling| !labelling.is_partial)
+    }
+
+    fn labels(&self) -> Labels {
+        match (self.is_frozen() && !self.before.has_other_labels, self.recodes) {
+            (true, _) => Labels::Frozen,
+            (false, true) => Labels::Afresh,
+            (false, false) => Labels::NotRecoded,
+        }
     }
 
     /// The reason why a recoding cannot be that of the next delivery.
@@ -269,8 +383,11 @@ impl Succession {
         let has_only_strangers = returning == 0 && (waiting > 0 || newcomers > 0);
         // A custodian must release all whom it has selected.
         let can_wait = !request.is_partial();
-        let reason = if has_only_strangers && !self.before.labels.is_empty() {
+        let must_return = is_complete(request) || self.is_tentative(request);
+        let reason = if has_only_strangers && must_return && !self.before.labels.is_empty() {
             nobody_found()
+        } else if !self.respelt.is_empty() {
+            messages::respelt(&self.respelt)
         } else if unrecognised >= FEWEST_RENUMBERED.max(returning / 4) {
             message!(
                 "study.patients",
@@ -298,6 +415,8 @@ impl Succession {
         let deliveries = self.before.deliveries;
         self.before = Register { deliveries, has_other_labels: true, ..Register::default() };
         self.has_restarted = true;
+        self.spellings = Spellings::default();
+        self.respelt.clear();
     }
 
     /// The labels after this delivery, if it has kept earlier ones.
@@ -313,24 +432,6 @@ pub(crate) fn recodes(plan: &Plan) -> bool {
 
 pub(crate) fn is_named(request: &Request<'_>) -> bool {
     request.study.id() != request.plan.head.name
-}
-
-/// The patients who came and went, and the pseudonyms of the latter.
-fn differences(before: &Roll, now: &Roll, labelling: &Labelling) -> (DeliveryCounts, Vec<String>) {
-    let mut counts = DeliveryCounts::default();
-    if now.is_empty() {
-        return (counts, Vec::new());
-    }
-    let is_gone = |id: &u64| !now.contains(*id) && labelling.waiting.binary_search(id).is_err();
-    counts.patients = now.patients().count() as u64;
-    counts.added = now.patients().filter(|patient| !before.contains(*patient)).count() as u64;
-    counts.gone = before.patients().filter(is_gone).count() as u64;
-    (counts.waiting, counts.corrected) = (labelling.waiting.len() as u64, labelling.corrected);
-    let gone = before.pseudonyms().filter(|(patient, _)| is_gone(patient));
-    let mut deletions: BTreeSet<&str> = gone.map(|(_, name)| name).collect();
-    // A pseudonym stays if only the removed key behind it was corrected.
-    now.pseudonyms().for_each(|(_, pseudonym)| _ = deletions.remove(pseudonym));
-    (counts, deletions.into_iter().map(str::to_owned).collect())
 }
 
 /// The driver and every task of a cluster hold all labels, so a larger study does not freeze them.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `keys` | pseudonym spaces, integer pseudonyms, lost zeros |
 //! | `dates` | chooses the transform for a column of dates |
-//! | `shift`, `coarsen`, `date_forms` | those transforms; dates as numbers or in parts |
+//! | `shift`, `calendar`, `coarsen`, `date_forms` | those transforms; dates as numbers or in parts |
 //! | `births` | the births of the oldest |
 //! | `ages` | age groups |
 //! | `answers` | demographics among results |
@@ -13,6 +13,7 @@
 mod ages;
 mod answers;
 mod births;
+mod calendar;
 mod coarsen;
 mod date_forms;
 mod dates;
@@ -25,7 +26,7 @@ use std::sync::Arc;
 
 use medveil_deid_core::action::{Action, Change, ParameterError, REDACT, Site, Transform};
 use medveil_deid_core::code::calendar::Date;
-use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner, revise};
+use medveil_deid_core::detect::{ColumnFinding, revise};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
@@ -38,10 +39,12 @@ use serde_json::json;
 
 pub(super) use self::ages::{OLDEST, bounds};
 use self::answers::DemographicAnswers;
+pub(super) use self::births::MEAN_EXCESS;
 pub(super) use self::keys::IntegerPseudonyms;
 pub use self::keys::patient_pseudonyms;
 pub(super) use self::screen::CellScreen;
 use crate::block::ColumnBlock;
+use crate::column_kinds::stated;
 use crate::fate::Fate;
 use crate::variables::Variables;
 
@@ -59,6 +62,7 @@ pub(super) struct TableModel {
     /// The year for which the run computes ages.
     year: i32,
     pools_by_last_date: bool,
+    step_of_last_years: u16,
     averages_oldest: bool,
     relies_on_shift: bool,
     /// Whether `202307` among dates is a month.
@@ -77,8 +81,7 @@ impl TableModel {
         let Some(extract) = study.extract() else { return Ok(None) };
         let Some(mut table) = extract.schema().table(file).cloned() else { return Ok(None) };
         let placed = table.columns.iter().filter(|column| column.place.is_some());
-        let names: Vec<&str> = placed.map(|column| column.name.as_str()).collect();
-        findings.extend(TableScanner::new(&names, Options::default()).finish());
+        findings.extend(placed.map(|column| stated(&column.name, Some(column))));
         let entries =
             findings.iter().map(|it| Some(table.columns[table.position(&it.name)?].clone()));
         let columns: Option<Vec<Column>> = entries.collect();
@@ -99,6 +102,7 @@ impl TableModel {
             top_age: plan.top_implied_age(),
             year: study.day().year(),
             pools_by_last_date: plan.top_age_at_last_date().is_some(),
+            step_of_last_years: plan.step_of_last_years(),
             averages_oldest: plan.averages_oldest(),
             relies_on_shift: plan.relies_on_shift(),
             reads_compact_months: Rules::of_plan(plan).shifts_every_date,
@@ -215,6 +219,7 @@ impl TableModel {
                 let is_subject = self.link == Some(at) && self.table.through.is_none();
                 keys::fate(column, is_subject, action, site)
             }
+            _ if action.replaced_by_calendar().is_some() => calendar::fate(column, action, site),
             Change::Shifted => dates::shifted(self, column, action, site),
             // A census tract's code would be misread as that of a Chinese province.
             Change::Coarser

@@ -1,5 +1,6 @@
 //! The patients of one delivery, with their pseudonyms.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
@@ -21,7 +22,10 @@ pub struct Roll(pub(super) Vec<(u64, Box<str>)>);
 
 /// Collects a [`Roll`] from blocks of records, on any thread.
 #[derive(Default)]
-pub struct RollCall(Mutex<(Roll, HashSet<u64>)>);
+pub struct RollCall {
+    released: Mutex<(Roll, HashSet<u64>)>,
+    dropped: Mutex<BTreeSet<u64>>,
+}
 
 impl Roll {
     pub(super) fn new(mut pairs: Vec<(u64, Box<str>)>) -> Roll {
@@ -34,8 +38,17 @@ impl Roll {
     /// cluster. `self` is that of the delivery before.
     #[must_use]
     pub fn continued(&self, labels: &FrozenLabels) -> Roll {
-        let stays = |patient: u64| labels.member(patient).is_none_or(|member| member.is_present);
+        self.filtered(|patient| labels.member(patient).is_none_or(|member| member.is_present))
+    }
+
+    #[must_use]
+    pub fn filtered(&self, stays: impl Fn(u64) -> bool) -> Roll {
         Roll(self.0.iter().filter(|(patient, _)| stays(*patient)).cloned().collect())
+    }
+
+    #[must_use]
+    pub fn union(self, other: Roll) -> Roll {
+        self.with(other.0)
     }
 
     /// Adds the fingerprints and pseudonyms of patients in other formats.
@@ -67,6 +80,11 @@ impl Roll {
         self.0.binary_search_by_key(&patient, |(other, _)| *other).is_ok()
     }
 
+    /// The patient with this fingerprint, as the roll knows them.
+    pub fn find(&self, fingerprint: u64) -> Option<u64> {
+        Some(patient_key(fingerprint)).filter(|patient| self.contains(*patient))
+    }
+
     /// The known pseudonyms, each with its patient.
     pub fn pseudonyms(&self) -> impl Iterator<Item = (u64, &str)> {
         let pairs = self.0.iter().map(|(patient, pseudonym)| (*patient, &**pseudonym));
@@ -86,6 +104,13 @@ impl RollCall {
         if binding.model.as_ref().is_some_and(|model| model.table.through.is_some()) {
             return;
         }
+        if done.dropped.contains(&true) {
+            let mut dropped = self.dropped.lock().unwrap_or_else(PoisonError::into_inner);
+            let unlisted = binding.unlisted_rows(rows);
+            let rows = (0..people.len()).filter(|row| done.dropped[*row] && !unlisted[*row]);
+            let room = LONGEST_ROLL.saturating_sub(dropped.len());
+            dropped.extend(rows.map(|row| patient_key(people[row])).take(room));
+        }
         let column = pseudonym_column(binding);
         let pair = |row: usize| {
             let pseudonym = column.map_or("", |at| done.released(binding, rows, row, at));
@@ -95,7 +120,7 @@ impl RollCall {
             (0..people.len()).filter(|row| people[*row] != NOBODY && !done.dropped[*row]);
         let mut pairs: Vec<(u64, &str)> = released.map(pair).collect();
         pairs.dedup();
-        let (roll, seen) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (roll, seen) = &mut *self.released.lock().unwrap_or_else(PoisonError::into_inner);
         for (patient, pseudonym) in pairs {
             if seen.len() <= LONGEST_ROLL && seen.insert(push(patient, pseudonym)) {
                 roll.0.push((patient_key(patient), pseudonym.into()));
@@ -103,9 +128,16 @@ impl RollCall {
         }
     }
 
+    /// Takes the patients of the records that were left out. It is empty if the roll is too long.
+    pub fn take_dropped(&self) -> BTreeSet<u64> {
+        let (roll, _) = &*self.released.lock().unwrap_or_else(PoisonError::into_inner);
+        let dropped = &mut *self.dropped.lock().unwrap_or_else(PoisonError::into_inner);
+        if roll.0.len() > LONGEST_ROLL { BTreeSet::new() } else { std::mem::take(dropped) }
+    }
+
     /// The roll; empty if it would be too long.
     pub fn finish(self) -> Roll {
-        let (roll, _) = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let (roll, _) = self.released.into_inner().unwrap_or_else(PoisonError::into_inner);
         if roll.0.len() > LONGEST_ROLL { Roll::default() } else { Roll::new(roll.0) }
     }
 }

@@ -9,8 +9,9 @@ use crate::console::{Console, printable, wrap};
 use crate::failure::Failure;
 
 pub(super) fn sheet(sheet: &Sheet, only_open: bool, console: &Console) -> Result<(), Failure> {
-    for shown in sheet.tables.iter().filter(|table| !only_open || !table.status.is_confirmed()) {
-        console.print(table(shown, console))?;
+    let tables = sheet.tables.iter().filter(|table| !only_open || table.is_open());
+    for alike in TableLine::series(tables) {
+        console.print(table(&alike, console))?;
     }
     for (number, shown) in (1..).zip(&sheet.lines).filter(|(_, it)| !only_open || it.is_open()) {
         console.print(line(number, shown, console))?;
@@ -28,7 +29,9 @@ pub(super) fn question(line: &TraitLine, console: &Console) -> String {
     wrap(&printable(&format!("{question} {found}")), 4)
 }
 
-pub(super) fn table(table: &TableLine, console: &Console) -> String {
+/// A table, which stands for the others of its series.
+pub(super) fn table(alike: &[&TableLine], console: &Console) -> String {
+    let table = alike[0];
     let language = console.language();
     let mut patient = table.patient.title().into_language(language);
     if !table.examples.is_empty() {
@@ -49,18 +52,18 @@ pub(super) fn table(table: &TableLine, console: &Console) -> String {
         });
     }
     rows.extend(table.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
-    block(&format!("{} {}", console.text("Table", "表"), table.name), &table.status, &rows, console)
+    let name = with_others(&table.name, alike.len(), console);
+    block(&format!("{} {name}", console.text("Table", "表")), &table.status, &rows, console)
 }
 
 pub(super) fn line(number: usize, line: &Line, console: &Console) -> String {
     let Some(bulk) = line.bulk else { return columns(number, &line.entries, console) };
-    let row = |entry: &Entry| {
-        format!("{}: {}{}", entry.id, examples(entry, console), details(&entry.details, console))
-    };
-    let rows = match line.is_open() {
-        true => line.entries.iter().map(row).collect(),
-        false => vec![console.list(&Vec::from_iter(line.entries.iter().map(|it| &it.id)), 8)],
-    };
+    let series = Entry::series(&line.entries);
+    let ids = ids(&series, console);
+    let rows = series.iter().zip(&ids).map(|(alike, id)| {
+        format!("{id}: {}{}", examples(alike[0], console), details(&alike[0].details, console))
+    });
+    let rows = if line.is_open() { rows.collect() } else { vec![console.list(&ids, 8)] };
     let title = format!("{number:>2}. {}", bulk.title().in_language(console.language()));
     block(&title, &line.first().status, &rows, console)
 }
@@ -69,10 +72,12 @@ pub(super) fn line(number: usize, line: &Line, console: &Console) -> String {
 pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> String {
     let (first, language) = (&entries[0], console.language());
     let mut rows = Vec::from_iter(first.label.clone());
-    match entries {
+    let series = Entry::series(entries);
+    let ids = ids(&series, console);
+    match series[..] {
         [_, _, ..] if !first.doubts.is_empty() => {
             rows.extend(
-                entries.iter().map(|it| format!("{}: {}", it.header, examples(it, console))),
+                series.iter().map(|it| format!("{}: {}", it[0].header, examples(it[0], console))),
             );
         }
         _ => rows.push(examples(first, console)),
@@ -90,10 +95,10 @@ pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> St
     let choices: Vec<_> = choices.chain([first.treatment.in_language(language).into()]).collect();
     let common = details(&first.details, console);
     rows.push(choices.join(console.text("; ", "；")) + &common);
-    for entry in entries {
-        let own = details(&entry.details, console);
+    for (alike, id) in series.iter().zip(&ids) {
+        let own = details(&alike[0].details, console);
         let shown = if own.is_empty() { " []" } else { &own };
-        rows.extend((own != common).then(|| format!("{}{shown}", entry.id)));
+        rows.extend((own != common).then(|| format!("{id}{shown}")));
     }
     rows.extend(first.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
     let remarks = [
@@ -107,8 +112,22 @@ pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> St
         ),
     ];
     rows.extend(remarks.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()));
-    let ids: Vec<&String> = entries.iter().map(|entry| &entry.id).collect();
     block(&format!("{number:>2}. {}", console.list(&ids, ids.len())), &first.status, &rows, console)
+}
+
+fn ids(series: &[Vec<&Entry>], console: &Console) -> Vec<String> {
+    series.iter().map(|alike| with_others(&alike[0].id, alike.len(), console)).collect()
+}
+
+/// The name of a table or a column that stands for so many files.
+fn with_others(name: &str, files: usize, console: &Console) -> String {
+    match files {
+        1 => name.to_owned(),
+        _ => console.say(
+            format!("{name} ({files} such files)"),
+            format!("{name}（同类文件共 {files} 个）"),
+        ),
+    }
 }
 
 /// Every choice, with the word that selects it.
@@ -141,8 +160,9 @@ fn details(details: &[Detail], console: &Console) -> String {
 
 pub(super) fn conclusion(sheet: &Sheet, args: &ReviewArgs, console: &Console) {
     sheet.notes.iter().for_each(|note| console.warn(note.in_language(console.language())));
-    let tables = sheet.tables.iter().filter(|table| !table.status.is_confirmed()).count();
-    let open = tables + sheet.lines.iter().filter(|line| line.is_open()).count();
+    let tables = sheet.tables.iter().filter(|table| table.is_open());
+    let open =
+        TableLine::series(tables).len() + sheet.lines.iter().filter(|line| line.is_open()).count();
     let open = console.count(open, ["line is open. ", "lines are open. ", "行待确认。"]);
     let text = match &args.write_sheet {
         _ if sheet.tables.is_empty() => console.text("The input has no table.", "输入中没有表。"),

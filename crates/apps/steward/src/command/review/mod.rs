@@ -14,7 +14,7 @@ use medveil_run::{Run, RunOptions};
 use medveil_schema::Schema;
 use serde_json::json;
 
-use super::plan_file::{load_plan, load_schema, version_of_study};
+use super::plan_file::{load_needs, load_plan, load_schema, version_of_study};
 use super::{job, write_new};
 use crate::args::ReviewArgs;
 use crate::console::{Console, interruptible, printable};
@@ -133,6 +133,7 @@ impl Review<'_> {
 fn make_sheet(args: &ReviewArgs, dictionary: &Schema, console: &Console) -> Result<Sheet, Failure> {
     let mut options = RunOptions::default();
     (options.schema, options.require_reviewed) = (Some(dictionary.clone()), true);
+    options.needs = args.needs.as_deref().map(load_needs).transpose()?;
     options.subject.clone_from(&args.subject);
     options.key.clone_from(&args.key);
     options.study.clone_from(&args.study);

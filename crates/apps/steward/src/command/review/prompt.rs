@@ -47,18 +47,17 @@ impl Prompt<'_> {
     fn tables(&mut self, review: &mut Review<'_>, by: &str) -> Result<(), Failure> {
         let mut skipped = BTreeSet::new();
         loop {
-            let is_open =
-                |it: &&TableLine| !it.status.is_confirmed() && !skipped.contains(&it.file);
-            let open: Vec<_> = review.sheet.tables.iter().filter(is_open).collect();
+            let is_open = |it: &&TableLine| it.is_open() && !skipped.contains(&it.file);
+            let open = TableLine::series(review.sheet.tables.iter().filter(is_open));
             if open.is_empty() || self.has_quit {
                 return Ok(());
             }
             let mut edit = review.sheet.edit(by).map_err(Failure::invalid)?;
-            for table in open {
-                match self.table(&mut edit, table)? {
+            for alike in open {
+                match self.table(&mut edit, &alike)? {
                     Some(answer) if answer.is_empty() => {}
                     Some(_) => break,
-                    None => _ = skipped.insert(table.file.clone()),
+                    None => skipped.extend(alike.iter().map(|table| table.file.clone())),
                 }
             }
             let dictionary = edit.finish().map_err(Failure::invalid)?;
@@ -92,17 +91,22 @@ impl Prompt<'_> {
         Ok(())
     }
 
-    /// Returns the answer that was accepted.
-    fn table(&mut self, edit: &mut Edit<'_>, table: &TableLine) -> Result<Option<String>, Failure> {
-        self.show(&display::table(table, self.console))?;
+    /// Returns the answer that was accepted. It holds for all files of the series.
+    fn table(
+        &mut self,
+        edit: &mut Edit<'_>,
+        alike: &[&TableLine],
+    ) -> Result<Option<String>, Failure> {
+        let shown = alike[0];
+        self.show(&display::table(alike, self.console))?;
         while let Some(answer) = self.read(ACCEPT)? {
-            let apply = |edit: &mut Edit<'_>| match answer.split_once('=') {
+            let apply = |edit: &mut Edit<'_>, table: &TableLine| match answer.split_once('=') {
                 Some(_) if answer.starts_with(WHERE) => {
                     let text = answer[WHERE.len()..].trim();
-                    edit.locate_by_text(&table.id(text.strip_prefix(&table.id("")).unwrap_or(text)))
+                    edit.locate_by_text(&table.id(text.strip_prefix(&shown.id("")).unwrap_or(text)))
                 }
                 Some((column, parent)) if !table.columns.contains(&answer) => {
-                    let header = column.strip_prefix(&table.id("")).unwrap_or(column);
+                    let header = column.strip_prefix(&shown.id("")).unwrap_or(column);
                     flags::join(edit, &table.id(header.trim()), parent.trim())
                 }
                 _ if answer.is_empty() => edit.confirm_table(&table.name),
@@ -118,8 +122,8 @@ impl Prompt<'_> {
             if is_help(&answer) {
                 self.show(TABLE_HELP.in_language(self.console.language()))?;
                 self.show(&Facet::OF_TABLES.map(|it| display::facet(it, self.console)).join("\n"))?;
-                self.console.paragraph(self.console.list(&table.columns, 200), 0)?;
-            } else if self.attempt(edit, apply) {
+                self.console.paragraph(self.console.list(&shown.columns, 200), 0)?;
+            } else if self.attempt(edit, |edit| alike.iter().try_for_each(|it| apply(edit, it))) {
                 return Ok(Some(answer));
             }
         }

@@ -24,12 +24,13 @@ use crate::gather::WantedFacts;
 use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::local::{LocalRecoding, Observations, Tightening};
 use crate::parquet::file::ParquetSource;
+use crate::parquet::look::ParquetHead;
 use crate::parquet::reader::ParquetReader;
-use crate::parquet::run::{self, bind, detect_first};
+use crate::parquet::run::{self, bind};
 use crate::shared_facts::{PortableFacts, SharedFacts, TableContext, Terms};
 use crate::summary::Grain;
 use crate::survey::{Survey, SurveyPart};
-use crate::{generalise, linking, local};
+use crate::{column_kinds, generalise, linking, local};
 
 /// A pass, with what the driver knows of the whole run.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -80,7 +81,7 @@ impl ClusterPass {
         ];
         let shared = self.reads_records().then_some(shared).into_iter().flatten();
         let extract = terms.study.extract().map_or(&none, |extract| &**extract);
-        let (findings, _) = detect_first(head, Some(terms.keys), job)?;
+        let findings = column_kinds::findings(&ParquetHead::new(head, job), terms)?;
         let linker = terms.beside.alike.and_then(SharedFacts::linker);
         let is_measured = matches!(self, ClusterPass::Rehearse(_) | ClusterPass::Release(_));
         let command = PlanCommand {
@@ -176,7 +177,7 @@ impl PlanCommand {
             kinds: Some(Arc::new(self.kinds.into_iter().collect())),
         };
         let extract = Extract::fixed(schema::parse(&self.schema)?).with_index(index);
-        let study = &study.clone().with_extract(extract);
+        let study = &study.clone().with_extract(extract.limited_by(plan));
         let (grain, counted, first) = (self.grain, self.counted, task.first);
         let beside = TableContext {
             file,

@@ -1,0 +1,195 @@
+//! The variables that a study needs, each with its precision.
+//!
+//! A researcher writes the list, and [`Plan::with_needs`](crate::plan::Plan::with_needs) puts it
+//! into the plan. Whoever repeats the plan therefore repeats the list.
+//!
+//! | module | job |
+//! |---|---|
+//! | `file`, `precision`, `groups`, `calendar` | what a study can state |
+//! | `plan`, `rules`, `dates` | the plan with the needs, and the rules that follow from them |
+//! | `limits` | the needs that a plan forbids |
+//! | `selection` | the tables, columns and items that leave |
+//!
+//! ```
+//! use medveil_deid_core::kind::Kind;
+//! use medveil_deid_core::needs::{Needs, Precision};
+//!
+//! let needs = Needs::from_toml(r#"
+//!     calendar = "month"
+//!
+//!     [variables]
+//!     age = "5 years"
+//!     ethnicity = { groups = { Han = ["汉族"] }, other = "Minority" }
+//!     visits.admit_date = "default"
+//! "#).unwrap();
+//! let of_births = needs.precision("patients.csv", "dob", Some(Kind::BirthDate));
+//! assert_eq!(of_births, Some(&Precision::Years(5)));
+//! assert_eq!(needs.precision("patients.csv", "sex", Some(Kind::Sex)), None);
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::cell::same_header;
+use crate::kind::Kind;
+
+mod calendar;
+mod dates;
+mod file;
+mod groups;
+mod limits;
+mod plan;
+mod precision;
+mod rules;
+mod selection;
+
+pub use calendar::Calendar;
+pub use groups::Groups;
+pub use limits::{Obstacle, unmet};
+pub use medveil_anonymity::did_you_mean;
+pub use precision::{PlaceLevel, Precision};
+pub use selection::{NamedItem, Selection};
+
+/// The names by which a list asks for the formats that have records, and no columns.
+pub const RECORD_FORMATS: [&str; 3] = ["fhir", "hl7", "dicom"];
+
+/// What a study needs. The default states nothing, so every variable leaves.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "file::Written", into = "file::Written")]
+pub struct Needs {
+    variables: BTreeMap<String, Precision>,
+    /// Whether variables that are not listed leave too.
+    keeps_others: bool,
+    calendar: Option<Calendar>,
+    max_waiting: Option<u32>,
+    /// The names of `privacy.need`. They are written there, and not with the list.
+    favoured: BTreeSet<String>,
+}
+
+/// How closely a name denotes a column. The closest name decides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fit {
+    /// `table.column`.
+    Qualified,
+    Column,
+    Kind,
+    /// `age` for a birth date and the reverse, or `home` for a place.
+    Trait,
+    /// `table.*`.
+    Table,
+}
+
+impl Needs {
+    /// The precision that a column needs, or `None` if it is not needed. `table` is the table's
+    /// name or its file, and may be empty.
+    pub fn precision(&self, table: &str, column: &str, kind: Option<Kind>) -> Option<&Precision> {
+        self.entry(table, column, kind).map(|(_, precision)| precision)
+    }
+
+    /// Like [`Needs::precision`], with the name under which the column is needed.
+    pub fn entry(
+        &self,
+        table: &str,
+        column: &str,
+        kind: Option<Kind>,
+    ) -> Option<(&str, &Precision)> {
+        self.variables()
+            .filter_map(|entry| Some((Fit::of(entry.0, table, column, kind)?, entry)))
+            .min_by_key(|(fit, (_, precision))| (**precision == Precision::Default, *fit))
+            .map(|(_, entry)| entry)
+    }
+
+    /// Every needed name, including those of `privacy.need`.
+    pub fn variables(&self) -> impl Iterator<Item = (&str, &Precision)> {
+        let favoured = self.favoured.iter().filter(|name| !self.variables.contains_key(*name));
+        self.listed().chain(favoured.map(|name| (name.as_str(), &Precision::Default)))
+    }
+
+    /// The needed names, without those of `privacy.need`.
+    pub fn listed(&self) -> impl Iterator<Item = (&str, &Precision)> {
+        self.variables.iter().map(|(name, precision)| (name.as_str(), precision))
+    }
+
+    /// Whether exactly this name is needed.
+    pub fn names(&self, name: &str) -> bool {
+        self.variables.contains_key(name) || self.favoured.contains(name)
+    }
+
+    /// Whether the list may leave out rows of long tables.
+    pub fn selects_items(&self) -> bool {
+        self.is_list() && self.variables().any(|(name, _)| name.ends_with(']'))
+    }
+
+    /// Whether only the needed variables leave.
+    pub fn is_list(&self) -> bool {
+        !self.keeps_others && !self.variables.is_empty()
+    }
+
+    /// Whether it states nothing beyond `privacy.need`.
+    pub fn is_empty(&self) -> bool {
+        self.variables.is_empty() && self.calendar.is_none() && self.max_waiting.is_none()
+    }
+
+    pub fn calendar(&self) -> Calendar {
+        self.calendar.unwrap_or_default()
+    }
+
+    pub fn states_calendar(&self) -> bool {
+        self.calendar.is_some()
+    }
+
+    /// Adds `NAME=PRECISION` or `calendar=NAME`. `None` for any other text, which may be a header.
+    pub fn with_setting(&self, text: &str) -> Option<Needs> {
+        let (name, value) = text.rsplit_once('=')?;
+        let calendar = Calendar::ALL.into_iter().find(|it| it.name() == value.trim());
+        match name.trim() {
+            "" => None,
+            "calendar" if calendar.is_some() => Some(Needs { calendar, ..self.clone() }),
+            name => Some(self.clone().with(name, value.parse().ok()?)),
+        }
+    }
+
+    /// How many patients may wait for a later delivery, if the study says so.
+    pub fn max_waiting(&self) -> Option<u32> {
+        self.max_waiting
+    }
+
+    /// Adds or replaces a variable. That never turns the needs into a list.
+    #[must_use]
+    pub fn with(mut self, name: &str, precision: Precision) -> Needs {
+        self.keeps_others = !self.is_list();
+        self.variables.insert(name.to_owned(), precision);
+        self
+    }
+}
+
+impl Fit {
+    /// `None` if `name` does not denote the column.
+    pub fn of(name: &str, table: &str, column: &str, kind: Option<Kind>) -> Option<Fit> {
+        let within = [table, medveil_schema::table_name(table)]
+            .into_iter()
+            .filter(|table| !table.is_empty())
+            .find_map(|table| name.strip_prefix(table)?.strip_prefix('.'));
+        if within.is_some_and(|name| same_header(name, column)) {
+            Some(Fit::Qualified)
+        } else if same_header(name, column) {
+            Some(Fit::Column)
+        } else if kind.is_some_and(|kind| kind.name() == name) {
+            Some(Fit::Kind)
+        } else if kind.is_some_and(|kind| kinds_of_trait(name).contains(&kind)) {
+            Some(Fit::Trait)
+        } else {
+            (within == Some("*")).then_some(Fit::Table)
+        }
+    }
+}
+
+/// The kinds that all state the trait with this name.
+fn kinds_of_trait(name: &str) -> &'static [Kind] {
+    match name {
+        "age" | "birth-date" => &[Kind::Age, Kind::BirthDate],
+        "home" => &[Kind::Geography, Kind::DivisionCode, Kind::Postcode],
+        _ => &[],
+    }
+}

@@ -1,0 +1,276 @@
+//! The tables, columns and items that a study's list lets leave.
+//!
+//! It follows from the plan and the schema alone, so a worker or an auditor finds the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_schema::variables::{ItemCodes, Notation, Place};
+use medveil_schema::{Column, Schema, Table};
+
+use super::{Fit, Needs};
+use crate::cell;
+use crate::plan::Plan;
+
+/// What stays in the hospital, by file. The default lets everything leave.
+#[derive(Clone, Debug, Default)]
+pub struct Selection {
+    unlisted_tables: BTreeSet<String>,
+    unlisted_columns: BTreeMap<String, BTreeSet<String>>,
+    items: BTreeMap<String, ItemsByColumn>,
+}
+
+/// The listed items of a long table, by the column that names them.
+pub type ItemsByColumn = BTreeMap<String, ItemCodes>;
+
+/// A name such as `labs.value[GLU]`, as it applies to one table.
+pub struct NamedItem<'a> {
+    /// The index of the column with the values.
+    pub values: usize,
+    /// The index of the column that names the items.
+    pub items: usize,
+    /// A family of codes ends in `*`.
+    pub code: &'a str,
+}
+
+/// What leaves of one table.
+struct ListedTable<'a> {
+    table: &'a Table,
+    columns: BTreeSet<usize>,
+    items: ItemsByColumn,
+}
+
+impl Selection {
+    pub fn new(plan: &Plan, schema: &Schema) -> Selection {
+        let mut selection = Selection::default();
+        if !plan.stated_needs().is_some_and(Needs::is_list) {
+            return selection;
+        }
+        let needs = plan.needs();
+        let mut tables: Vec<_> =
+            schema.tables().iter().map(|table| ListedTable::new(plan, &needs, table)).collect();
+        add_paths_to_patients(&mut tables);
+        add_keys(&mut tables);
+
+        for ListedTable { table, columns, items } in tables {
+            if columns.is_empty() {
+                selection.unlisted_tables.insert(table.file.clone());
+            }
+            let others = table.columns.iter().enumerate().filter(|(at, _)| !columns.contains(at));
+            let others = others.map(|(_, column)| column.name.clone()).collect();
+            selection.unlisted_columns.insert(table.file.clone(), others);
+            if !items.is_empty() {
+                selection.items.insert(table.file.clone(), items);
+            }
+        }
+        selection
+    }
+
+    pub fn has_table(&self, file: &str) -> bool {
+        !self.unlisted_tables.contains(file)
+    }
+
+    pub fn has_column(&self, file: &str, column: &str) -> bool {
+        self.unlisted_columns.get(file).is_none_or(|unlisted| !unlisted.contains(column))
+    }
+
+    pub fn unlisted_columns(&self) -> &BTreeMap<String, BTreeSet<String>> {
+        &self.unlisted_columns
+    }
+
+    /// `None` if all rows of the table leave.
+    pub fn items(&self, file: &str) -> Option<&ItemsByColumn> {
+        self.items.get(file)
+    }
+
+    /// The entries that a person must confirm.
+    pub fn listed_part(&self, schema: &Schema) -> Schema {
+        let mut tables = schema.tables().to_vec();
+        tables.retain(|table| self.has_table(&table.file));
+        for Table { file, columns, .. } in &mut tables {
+            columns.retain(|column| self.has_column(file, &column.name));
+        }
+        Schema::new(tables)
+    }
+}
+
+impl<'a> NamedItem<'a> {
+    pub fn find(name: &'a str, table: &Table) -> Option<NamedItem<'a>> {
+        let (host, code) = name.strip_suffix(']')?.split_once('[')?;
+        let values = table.columns.iter().position(|column| {
+            Fit::of(host, &table.file, &column.name, None).is_some_and(|fit| fit <= Fit::Column)
+        })?;
+        Some(NamedItem { values, items: item_column(table, &table.columns[values])?, code })
+    }
+
+    pub fn codes(&self) -> ItemCodes {
+        let mut codes = ItemCodes::default();
+        match self.code.strip_suffix('*') {
+            Some(prefix) => codes.prefixes.insert(cell::text(prefix).into_owned()),
+            None => codes.exact.insert(cell::identity(self.code).into_owned()),
+        };
+        codes
+    }
+
+    /// Whether an entry of the dictionary describes some of these items.
+    pub fn is_in(&self, entry: &Column) -> bool {
+        entry.place.as_ref().and_then(codes_of).is_some_and(|own| overlap(&own, &self.codes()))
+    }
+}
+
+impl<'a> ListedTable<'a> {
+    fn new(plan: &Plan, needs: &Needs, table: &'a Table) -> ListedTable<'a> {
+        let mut listed = ListedTable { table, columns: BTreeSet::new(), items: BTreeMap::new() };
+        for (at, column) in table.columns.iter().enumerate() {
+            // A release's schema lacks the items that follow their host, so they select nothing.
+            let is_needed = !column.follows_host()
+                && needs.precision(&table.file, &column.name, column.kind).is_some();
+            if is_needed || excludes_records(plan, table, column) {
+                listed.columns.insert(at);
+            }
+        }
+        let whole = listed.columns.clone();
+        for item in needs.variables().filter_map(|(name, _)| NamedItem::find(name, table)) {
+            listed.columns.insert(item.values);
+            listed.add_items(&table.columns[item.items].name, item.codes());
+        }
+        for at in &whole {
+            listed.limit_rows_to(&table.columns[*at], &whole);
+        }
+        listed.add_contents(&whole);
+        // A host has companions of its own.
+        listed.add_companions();
+        listed.add_companions();
+        listed
+    }
+
+    /// An item that is listed without its column brings only its own rows.
+    fn limit_rows_to(&mut self, entry: &Column, whole: &BTreeSet<usize>) {
+        let Some(place) = &entry.place else { return };
+        if let Some((items, codes)) = place.item_column().zip(codes_of(place))
+            && (!self.lies_in(place, whole) || self.items.contains_key(items))
+        {
+            self.add_items(items, codes);
+        }
+    }
+
+    fn add_items(&mut self, column: &str, codes: ItemCodes) {
+        let all = self.items.entry(column.to_owned()).or_default();
+        all.exact.extend(codes.exact);
+        all.prefixes.extend(codes.prefixes);
+    }
+
+    fn lies_in(&self, place: &Place, columns: &BTreeSet<usize>) -> bool {
+        let mut hosts = place.hosts().iter().filter_map(|host| self.table.position(host));
+        hosts.any(|host| columns.contains(&host))
+    }
+
+    /// Adds the variables that lie in listed columns and rows.
+    fn add_contents(&mut self, whole: &BTreeSet<usize>) {
+        for (at, entry) in self.table.columns.iter().enumerate() {
+            let Some(place) = &entry.place else { continue };
+            let rows = place.item_column().and_then(|column| self.items.get(column));
+            let is_listed = match rows.zip(codes_of(place)) {
+                Some((listed, own)) => overlap(listed, &own) && self.lies_in(place, &self.columns),
+                None => self.lies_in(place, whole) && !self.table.is_appended(entry),
+            };
+            if is_listed {
+                self.columns.insert(at);
+            }
+        }
+    }
+
+    /// Adds the columns without which a listed value cannot be written or understood.
+    fn add_companions(&mut self) {
+        let table = self.table;
+        for entry in self.columns.clone().into_iter().map(|at| &table.columns[at]) {
+            let place = entry.place.iter().filter(|_| !table.is_appended(entry));
+            let names = place.flat_map(Place::hosts).chain(&entry.unit);
+            self.columns.extend(names.filter_map(|name| table.position(name)));
+            self.columns.extend(item_column(table, entry));
+        }
+    }
+
+    fn link(&self) -> Option<usize> {
+        self.table.position(&self.table.link()?.name)
+    }
+
+    fn keys(&self) -> BTreeSet<&'a String> {
+        self.table.columns.iter().flat_map(|column| &column.key).collect()
+    }
+}
+
+/// A table through which a listed one finds its patients leaves too, with its keys alone.
+fn add_paths_to_patients(tables: &mut [ListedTable<'_>]) {
+    let mut open = Vec::from_iter((0..tables.len()).filter(|at| !tables[*at].columns.is_empty()));
+    while let Some(at) = open.pop() {
+        let table = tables[at].table;
+        let through = table.link().filter(|_| table.through.is_some());
+        let Some(key) = through.and_then(|link| link.key.as_ref()) else { continue };
+        let leads_on = |other: &usize| {
+            let link = tables[*other].table.link();
+            link.is_some_and(|link| link.key.as_ref() != Some(key))
+                && tables[*other].keys().contains(key)
+        };
+        let parent = (0..tables.len()).filter(leads_on).min_by_key(|other| {
+            let mut columns = tables[*other].table.columns.iter();
+            let is_primary = columns.any(|it| it.primary && it.key.as_ref() == Some(key));
+            (!is_primary, tables[*other].columns.is_empty())
+        });
+        if let Some(parent) = parent.filter(|parent| tables[*parent].columns.is_empty()) {
+            let link = tables[parent].link();
+            tables[parent].columns.extend(link);
+            open.push(parent);
+        }
+    }
+}
+
+/// Adds each table's patient, and the keys that it shares with another table that leaves.
+fn add_keys(tables: &mut [ListedTable<'_>]) {
+    let mut uses: BTreeMap<&String, usize> = BTreeMap::new();
+    for key in tables.iter().filter(|it| !it.columns.is_empty()).flat_map(ListedTable::keys) {
+        *uses.entry(key).or_default() += 1;
+    }
+    for listed in tables.iter_mut().filter(|it| !it.columns.is_empty()) {
+        let (table, link) = (listed.table, listed.link());
+        let relatives: BTreeSet<usize> = table.relatives().collect();
+        let joins = |at: &usize| {
+            table.columns[*at].key.as_ref().is_some_and(|key| uses[key] > 1)
+                && !relatives.contains(at)
+        };
+        listed.columns.extend((0..table.columns.len()).filter(joins).chain(link));
+        listed.add_companions();
+    }
+}
+
+/// Such a column must be read, or the records of patients who objected would be released.
+fn excludes_records(plan: &Plan, table: &Table, column: &Column) -> bool {
+    let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
+    let action = rule.map(|rule| &plan.rules[rule].action);
+    action.is_some_and(|action| action.drops_records() && !action.method().change.is_token())
+}
+
+/// The column that names the items whose values stand in `values`.
+fn item_column(table: &Table, values: &Column) -> Option<usize> {
+    let declared = table.columns.iter().find_map(|entry| match (&entry.notation, &entry.place) {
+        (Some(Notation::Items(hosts)), _) if hosts.contains(&values.name) => Some(&entry.name),
+        (_, Some(Place::Item { value, item, .. })) if *value == values.name => Some(item),
+        _ => None,
+    });
+    table.position(declared.or(values.of.as_ref().filter(|_| !values.is_date()))?)
+}
+
+fn codes_of(place: &Place) -> Option<ItemCodes> {
+    match place {
+        Place::Item { codes, .. } => Some(codes.clone()),
+        Place::Suffix { prefix, .. } => {
+            Some(ItemCodes { prefixes: [prefix.clone()].into(), ..ItemCodes::default() })
+        }
+        _ => None,
+    }
+}
+
+fn overlap(one: &ItemCodes, other: &ItemCodes) -> bool {
+    [(one, other), (other, one)]
+        .iter()
+        .any(|(a, b)| a.exact.iter().chain(&a.prefixes).any(|code| b.contains(code)))
+}

@@ -1,0 +1,78 @@
+//! Keeps the files in the hospital of which a study lists nothing.
+//!
+//! They are read first, because they name the patients whom texts must not mention.
+
+use medveil_deid_core::needs::{Needs, RECORD_FORMATS, Selection};
+use medveil_deid_core::plan::Plan;
+use medveil_errors::{io_error, message, phrase};
+use medveil_words::Text;
+
+use crate::error::DatasetError;
+use crate::formats::Format;
+use crate::note_files::NOTE_FILES;
+use crate::source::{Source, Sources};
+
+/// The name by which a list asks for a format without columns.
+pub(super) fn format_name(format: Format) -> Option<&'static str> {
+    let [fhir, hl7, dicom] = RECORD_FORMATS;
+    match format {
+        Format::Csv | Format::Parquet => None,
+        Format::FhirJson | Format::FhirNdjson => Some(fhir),
+        Format::Hl7 => Some(hl7),
+        Format::Dicom => Some(dicom),
+        Format::Text => Some(NOTE_FILES),
+    }
+}
+
+/// Whether the files that stay may help to link patients' numbers. A study's record knows only the
+/// released formats, so pseudonyms must not depend on one that precedes them.
+pub(crate) fn may_link(plan: &Plan, selection: &Selection, sources: &[Source]) -> bool {
+    let needs = plan.needs();
+    let mut leaving = sources.iter().filter(|source| leaves(&needs, selection, source));
+    leaving.clone().any(|source| source.format.table().is_some())
+        || leaving.all(|source| source.format == Format::Text)
+}
+
+pub(crate) fn keep_unlisted(
+    plan: &Plan,
+    selection: &Selection,
+    sources: &mut Sources,
+) -> Result<(), DatasetError> {
+    let needs = plan.needs();
+    let staying = sources.files.extract_if(.., |source| !leaves(&needs, selection, source));
+    sources.unlisted.extend(staying);
+    if sources.files.is_empty() && !sources.unlisted.is_empty() {
+        let error = io_error(message!(
+            "needs.unmet",
+            "it has none of the variables that the study lists",
+            "其中没有研究清单中的任何变量"
+        ));
+        return Err(DatasetError::File { file: phrase!("input", "输入").into(), error });
+    }
+    Ok(())
+}
+
+/// Puts those files back, for another attempt at the run.
+pub(crate) fn restore(sources: &mut Sources) {
+    if !sources.unlisted.is_empty() {
+        sources.files.append(&mut sources.unlisted);
+        sources.files.sort_by(|a, b| a.name.cmp(&b.name));
+    }
+}
+
+/// Tells the steward which tables and formats have stayed.
+pub(crate) fn explain(sources: &mut Sources) {
+    let names = sources.unlisted.iter().map(|it| format_name(it.format).unwrap_or(it.input_name()));
+    let names = std::collections::BTreeSet::from_iter(names);
+    sources.explanations.extend(names.into_iter().map(|name| (name.to_owned(), UNLISTED.into())));
+}
+
+fn leaves(needs: &Needs, selection: &Selection, source: &Source) -> bool {
+    match format_name(source.format) {
+        Some(name) => !needs.is_list() || needs.names(name),
+        None => selection.has_table(&source.name),
+    }
+}
+
+const UNLISTED: Text =
+    Text::new("not released: not on the study's list", "未发布：不在研究的变量清单中");

@@ -1,0 +1,13 @@
+//! Holds a run to the [needs](medveil_deid_core::needs) of its study.
+//!
+//! | module | job |
+//! |---|---|
+//! | `unmet` | needs that the source lacks, the plan forbids or the release has lost |
+//! | `files` | keeps the tables and formats in the hospital of which nothing is listed |
+//! | `notices` | says what the list and the calendar did |
+//! | `changes` | needs that differ from those of the study's earlier deliveries |
+
+pub(crate) mod changes;
+pub(crate) mod files;
+pub(crate) mod notices;
+pub(crate) mod unmet;
