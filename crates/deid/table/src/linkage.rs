@@ -167,7 +167,9 @@ impl<'a> PatientFollower<'a> {
             }
             persons.add(
                 raw,
-                self.quasi_identifiers.iter().map(|c| done.released(binding, rows, r, *c)),
+                self.quasi_identifiers
+                    .iter()
+                    .map(|c| done.first_age(r, *c).unwrap_or(done.released(binding, rows, r, *c))),
             );
             for (i, tie) in self.ties.iter().enumerate().filter(|(i, _)| self.tied[*i]) {
                 // The earlier run may not have linked the patient's numbers.

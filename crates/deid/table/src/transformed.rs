@@ -28,12 +28,19 @@ pub(super) struct TransformedBlock {
     /// The number of records that are dropped because another table left out their patient or
     /// visit.
     pub followed: u64,
+    /// For each recoded column of ages: the first age of the rows that show a later one.
+    pub first_ages: Vec<(usize, Vec<Option<String>>)>,
 }
 
 impl TransformedBlock {
     /// Drops records without any value. Spreadsheets write them for rows that were cleared.
     pub(super) fn drop_empty(&mut self) {
         self.dropped.iter_mut().zip(&self.empty).for_each(|(dropped, empty)| *dropped |= empty);
+    }
+
+    /// The label by which a cell counts towards k, if it shows a later age that follows from it.
+    pub(super) fn first_age(&self, row: usize, column: usize) -> Option<&str> {
+        self.first_ages.iter().find(|(at, _)| *at == column)?.1[row].as_deref()
     }
 
     /// Whether a record is released and has a value.

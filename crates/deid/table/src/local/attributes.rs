@@ -3,16 +3,17 @@
 use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::plan::Knows;
 use medveil_schema::{KnownAs, Role as SourceRole};
 
 use super::RecodingSettings;
+use super::bands::Banding;
+use super::bands::shortfall::Need;
 use super::cohort::Cohort;
 use super::companions::family;
 use super::entries::OwnerEntries;
 use super::lists::ListTable;
 use super::observe::{Observations, ObservedColumn, Role};
-use super::scale::ValueScale;
+use super::scale::{LabelForm, ValueScale};
 
 /// A table, and one of its observed columns.
 pub(super) type ColumnRef = (usize, usize);
@@ -31,6 +32,11 @@ pub(super) struct Attribute {
     pub(super) entries: OwnerEntries,
     /// The sorted positions of its columns in the study's register, if its labels are frozen.
     pub(super) positions: Vec<u32>,
+    pub(super) need: Option<Need>,
+    /// `None` for categories, and before rules 6.
+    pub(super) banding: Option<Banding>,
+    /// Whether it has patients' ages as ranges, of which only some may be merged.
+    pub(super) has_age_ranges: bool,
 }
 
 /// The weight of a needed column, relative to the heaviest of the others.
@@ -79,9 +85,17 @@ pub(super) fn find(
                 let weight = settings.privacy.stated_weight(name, column.kind());
                 attribute.weight = attribute.weight.max(weight);
                 attribute.is_needed |= settings.privacy.needs(&column.name, column.kind());
+                let entry = settings.needs.entry(&tables[*t].file, &column.name, column.kind());
+                if let Some((name, precision)) = entry.filter(|_| !attribute.is_strict()) {
+                    attribute.need =
+                        Some(Need { name: name.to_owned(), precision: precision.clone() });
+                }
             }
         }
-        attributes.push(attribute);
+        if attribute.need.as_ref().is_none_or(|need| Some(&need.name) != settings.given_up.as_ref())
+        {
+            attributes.push(attribute);
+        }
     }
     let least = settings.least_class().max(1);
     let growth = settings.tightening.class_size.max(least) as f64 / least as f64;
@@ -92,9 +106,11 @@ pub(super) fn find(
     let has_age = attributes.iter().any(|a| a.of_patient && a.kind == Some(Kind::Age));
     let heaviest = attributes.iter().map(|attribute| attribute.weight).fold(1.0, f64::max);
     for attribute in &mut attributes {
+        let repeats_age = has_age && attribute.kind == Some(Kind::BirthDate);
+        attribute.is_needed |= attribute.is_strict() && !repeats_age;
         if attribute.is_needed {
             attribute.weight = NEEDED * heaviest;
-        } else if has_age && attribute.kind == Some(Kind::BirthDate) {
+        } else if repeats_age {
             attribute.weight = REDUNDANT;
         }
     }
@@ -102,6 +118,11 @@ pub(super) fn find(
 }
 
 impl Attribute {
+    /// Whether it is a birth date beside an age.
+    pub(super) fn is_redundant(&self) -> bool {
+        self.weight <= REDUNDANT
+    }
+
     /// The indices of an owner's items.
     pub(super) fn items_of(&self, owner: u32) -> std::ops::Range<usize> {
         self.entries.starts[owner as usize] as usize
@@ -201,11 +222,8 @@ impl AttributeInput<'_> {
         };
         // Without dates, the ages are a patient's only timeline, and stay apart where each visit
         // is protected by itself. Elsewhere a patient's several labels would be a class of one.
-        let has_one_class = settings.allows_ageing
-            && settings.privacy.knows.is_none_or(|knows| knows == Knows::Demographics)
-            && !settings.knows_everything;
         let is_timeline = kind == Some(Kind::Age)
-            && !has_one_class
+            && !settings.has_one_class()
             && varies
             && !columns.iter().any(|(table, _)| self.tables[*table].is_dated)
             && !is_frozen();
@@ -217,6 +235,7 @@ impl AttributeInput<'_> {
             OwnerEntries::for_events(&columns, self.tables, self.lists, self.cohort, &mut scale)
         };
         let (weight, is_needed) = (0.0, false);
+        let has_ranges = kind == Some(Kind::Age) && scale.form == LabelForm::Band;
         Ok(Attribute {
             columns,
             kind,
@@ -227,6 +246,9 @@ impl AttributeInput<'_> {
             varies,
             entries,
             positions,
+            need: None,
+            banding: None,
+            has_age_ranges: settings.keeps_values_true && of_patient && has_ranges,
         })
     }
 
@@ -263,7 +285,7 @@ impl AttributeInput<'_> {
     }
 }
 
-fn is_demographic(column: &ObservedColumn) -> bool {
+pub(super) fn is_demographic(column: &ObservedColumn) -> bool {
     let is_lasting =
         |kind: Kind| kind.class() != Class::DirectIdentifier && kind != Kind::EventDate;
     column.role != Role::Stay

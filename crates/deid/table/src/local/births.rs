@@ -3,11 +3,103 @@
 //! Under rules 3 and earlier, only tables with births or deaths set a limit.
 //! Only shifted dates count, so the limit reveals no true date of an event.
 
-use medveil_deid_core::code::calendar::Date;
+use std::collections::BTreeMap;
+
+use foldhash::HashMap;
+use medveil_deid_core::code::calendar::{Date, year_of};
+use medveil_deid_core::hierarchy::days_in;
 
 use super::cohort::Cohort;
 use super::observe::Observations;
-use super::scale::{LabelForm, ValueScale};
+use super::scale::{LabelForm, POOLED, ValueScale};
+use crate::bind::Binding;
+use crate::block::ColumnBlock;
+use crate::fingerprints::{patient_key, people};
+use crate::transformed::TransformedBlock;
+
+/// The first released days of a patient.
+#[derive(Clone, Copy, Default)]
+pub(super) struct FirstDays {
+    /// In the tables of patients, visits and deaths. It decides the stage of life.
+    pub(super) visit: Option<i32>,
+    /// In any table. No birth may follow it.
+    pub(super) event: Option<i32>,
+}
+
+/// The first day of each patient in the tables that are observed for nothing else.
+pub(super) struct OtherDays(HashMap<u64, i32>);
+
+impl OtherDays {
+    /// Takes those tables out of `tables`.
+    pub(super) fn take(tables: &mut Vec<Observations>) -> OtherDays {
+        let mut days = HashMap::default();
+        for table in
+            tables.extract_if(.., |table| table.headers.iter().any(|own| own.only_limits_births))
+        {
+            for (patient, day) in table.patients.iter().zip(table.dates.firsts) {
+                days.entry(patient_key(*patient))
+                    .and_modify(|first| *first = day.min(*first))
+                    .or_insert(day);
+            }
+        }
+        OtherDays(days)
+    }
+
+    /// By patient, with the [`first_days`] of the other tables.
+    pub(super) fn with_visits(&self, visits: &[Option<i32>], cohort: &Cohort) -> Vec<FirstDays> {
+        visits
+            .iter()
+            .zip(&cohort.keys)
+            .map(|(visit, key)| FirstDays {
+                visit: *visit,
+                event: visit.iter().chain(self.0.get(key)).min().copied(),
+            })
+            .collect()
+    }
+}
+
+impl Observations {
+    /// Observes only the first day of each patient in these columns of a block.
+    pub(super) fn add_first_days(
+        &mut self,
+        columns: &[usize],
+        binding: &Binding,
+        rows: &ColumnBlock,
+        done: &TransformedBlock,
+    ) {
+        if columns.is_empty() {
+            return;
+        }
+        let (patients, mut firsts) = (people(binding, rows), BTreeMap::new());
+        for &at in columns {
+            self.headers[at].only_limits_births = true;
+            let released = (0..rows.rows()).filter(|row| done.is_somebody(*row));
+            let mut cells = Vec::from_iter(
+                released.map(|row| (patients[row], done.released(binding, rows, row, at))),
+            );
+            cells.dedup();
+            for (patient, text) in cells {
+                if let Some(((day, _), _)) = days_in(text, binding.date_orders.get(at).copied()) {
+                    firsts
+                        .entry(patient)
+                        .and_modify(|first| *first = day.min(*first))
+                        .or_insert(day);
+                }
+            }
+        }
+        self.released = vec![true; firsts.len()];
+        (self.patients, self.dates.firsts) = firsts.into_iter().unzip();
+    }
+}
+
+/// Marks a birth that a rule has pooled and written like any other, `excess` years below its bound.
+pub(super) fn with_bound(raw: &str, released: &str, excess: i32) -> Option<String> {
+    let (year, rest) = released.split_at_checked(4).filter(|(year, _)| !raw.contains(year))?;
+    let year: i32 = year.parse().ok()?;
+    let born =
+        Date::parse(raw.trim()).map(|own| own.date.year()).or_else(|| Some(year_of(raw)?.0))?;
+    (born != year && born <= year + excess).then(|| format!("{POOLED}{}{rest}", year + excess))
+}
 
 /// The earliest shifted day of each patient in the tables of births and deaths.
 pub(super) fn first_days(tables: &[Observations], cohort: &Cohort) -> Vec<Option<i32>> {

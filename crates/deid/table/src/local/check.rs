@@ -6,10 +6,12 @@ use medveil_deid_core::cell::{is_missing, same_header};
 use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::recoded::Category;
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::rules::Rules;
 use medveil_schema::{ColumnRoles, Role as SourceRole, Table};
 
+use super::bands::minorities;
 use super::observe::Role as ObservedColumn;
 use super::scale::{DATES, LabelForm, band};
 use super::timeline::MOST_DRIFT;
@@ -39,6 +41,8 @@ struct CheckedColumn<'a> {
     /// `None` if the column must leave as its rule releases it.
     role: Option<CheckedRole>,
     hierarchy: Option<&'a HierarchySpec>,
+    /// What the recoding gets of a place, instead of the rule's result.
+    category: Option<Category>,
     /// The age from which a patient counts as one of the oldest in all records.
     oldest: Option<String>,
     /// Whether a suppressed cell holds 0 or a placeholder date, because its type allows no gap.
@@ -155,6 +159,7 @@ impl<'a> LabelCheck<'a> {
                 is_demographic: is_demographic(at),
                 is_rank: roles[at].has(SourceRole::Rank),
                 role,
+                category: plan.recoded_category(file, name, kind),
                 hierarchy: privacy
                     .hierarchies
                     .iter()
@@ -176,8 +181,9 @@ impl<'a> LabelCheck<'a> {
     /// The columns that may hold labels: the listed ones that the plan allows, and all that change
     /// with the length of a stay.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
-        let may_change =
-            |column: &&CheckedColumn<'_>| column.role.is_some() || column.may_be_left_out;
+        let may_change = |column: &&CheckedColumn<'_>| {
+            column.role.is_some() || column.may_be_left_out || column.category.is_some()
+        };
         self.columns.iter().filter(may_change).map(|column| &*column.name)
     }
 
@@ -191,6 +197,7 @@ impl<'a> LabelCheck<'a> {
         let (column, value, label) = (&self.columns[at], values[at], labels[at]);
         match column.role {
             _ if value == label => true,
+            _ if column.is_category_of(raw, label, day) => true,
             _ if column.may_be_left_out && column.is_blank(label) => true,
             _ if column.may_move && self.has_moved(raw, value, label) => true,
             None => false,
@@ -266,6 +273,13 @@ impl<'a> LabelCheck<'a> {
 }
 
 impl CheckedColumn<'_> {
+    fn is_category_of(&self, raw: &str, label: &str, day: Date) -> bool {
+        let value = self.category.as_ref().and_then(|category| category.label(raw));
+        value.is_some_and(|value| {
+            value == label || self.role.is_some() && self.stands_for(&value, label, raw, day)
+        })
+    }
+
     fn is_blank(&self, label: &str) -> bool {
         let is_filler = [SUPPRESSED, "0"].contains(&label) || label.starts_with(dates::PLACEHOLDER);
         label.is_empty() || self.is_required && is_filler
@@ -285,6 +299,7 @@ impl CheckedColumn<'_> {
         family(self.kind).is_some() && is_missing(label)
             || is_ancestor(self.hierarchy, self.kind, value, label, day)
             || self.is_pooled(label)
+            || self.kind == Some(Kind::Ethnicity) && minorities::covers(label, value)
             || self.hierarchy.is_none()
                 && (icd9::ancestors(value).is_some_and(|all| all.iter().any(|code| code == label))
                     || self.is_summary(value, label, raw))

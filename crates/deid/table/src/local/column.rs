@@ -1,5 +1,7 @@
 //! The recoded cells of one column, and their figures for the report.
 
+use std::collections::BTreeMap;
+
 use foldhash::HashMap;
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::is_missing;
@@ -93,6 +95,8 @@ impl<'a> RecodedColumn<'a> {
             LabelForm::Band if is_first => "first-age-range",
             LabelForm::Band => "range",
             LabelForm::Category(hierarchy) => hierarchy,
+            _ if is_first && attribute.banding.is_some() => "first-age-band",
+            _ if attribute.banding.is_some() => "band",
             _ if is_first => "first-age-mean",
             _ => "mean",
         }
@@ -130,6 +134,7 @@ impl<'a> RecodedColumn<'a> {
                 || labels.iter().all(|label| Some(*label) == self.observed.filler.as_deref()),
             texts: self.texts.iter().map(|text| (*text).to_owned()).collect(),
             codes: cells.map(label).collect(),
+            first_ages: BTreeMap::new(),
         })
     }
 }

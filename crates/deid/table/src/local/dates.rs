@@ -31,7 +31,7 @@ pub(super) struct KnownDates {
 /// What a required date holds when it is removed.
 pub(super) const PLACEHOLDER: &str = "1900-01-01";
 
-const NO_DAY: i32 = i32::MIN;
+pub(super) const NO_DAY: i32 = i32::MIN;
 
 /// The share of `max-risk` that may be found for certain.
 const CERTAIN: f64 = 0.1;
@@ -44,6 +44,16 @@ pub(super) fn columns(binding: &Binding) -> impl Iterator<Item = usize> {
     (0..binding.columns.len()).filter(|at| {
         let column = &binding.columns[*at];
         column.finding.kind == Some(Kind::EventDate) && column.change() == Change::Shifted
+    })
+}
+
+/// The columns of released dates of events, whether they are shifted or true.
+pub(super) fn released(binding: &Binding) -> impl Iterator<Item = usize> {
+    (0..binding.columns.len()).filter(|at| {
+        let column = &binding.columns[*at];
+        column.finding.kind == Some(Kind::EventDate)
+            && column.released()
+            && column.change() != Change::Removed
     })
 }
 

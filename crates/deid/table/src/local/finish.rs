@@ -324,7 +324,9 @@ impl<'a> TableLabeller<'a> {
         let (known, rows): (Vec<u32>, Vec<u32>) =
             self.rows.iter().partition(|row| returning.class(patient(row)).is_some());
         let keys: Vec<bool> = columns.iter().map(|column| column.is_key).collect();
-        TableLabeller { rows, ..*self }.enforce(columns);
+        if !self.problem.lets_join {
+            TableLabeller { rows, ..*self }.enforce(columns);
+        }
         for (column, is_key) in columns.iter_mut().zip(keys) {
             column.is_key |= is_key && !known.is_empty();
             let Some(attribute) = column.attribute else { continue };

@@ -1,9 +1,8 @@
 //! Keeps a patient's labels the same in all deliveries of a study.
 //!
 //! Two recodings of one cohort cut across each other, and their overlay leaves patients alone. So a
-//! group of patients is formed once. Newcomers are recoded among themselves, because the recipient
-//! sees in which delivery they came: in an older group, each would stand out. A column that is
-//! added later is recoded within each group.
+//! group of patients is formed once. Newcomers join a group that covers them, or form new ones.
+//! Rules 5 allow only the latter. A column that is added later is recoded within each group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,7 +13,8 @@ use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::partition::Domain;
 use medveil_deid_core::kind::Kind;
 
-use super::attributes::Attribute;
+use super::RecodingSettings;
+use super::attributes::{Attribute, is_demographic};
 use super::finish::LabelledTable;
 use super::observe::{Observations, ObservedColumn};
 use super::scale::LabelForm;
@@ -52,14 +52,19 @@ impl Labelling {
         Waiting(self.waiting.clone())
     }
 
-    /// Finds the columns of the tables among the `earlier` labels. Newcomers who are fewer than `k`
-    /// are taken out of the tables.
-    pub(super) fn begin(tables: &mut [Observations], earlier: &FrozenLabels, k: usize) -> Self {
+    /// Finds the columns of the tables among the `earlier` labels. Newcomers who are fewer than k
+    /// are taken out of the tables, unless they may join earlier groups.
+    pub(super) fn begin(
+        tables: &mut [Observations],
+        earlier: &FrozenLabels,
+        settings: &RecodingSettings<'_>,
+    ) -> Self {
+        let k = settings.least_class();
         let mut labelling = Labelling::default();
         let labels = labelling.labels.to_mut();
         labels.class_size = k as u64;
         labels.columns = locate_columns(tables, earlier);
-        if earlier.is_empty() {
+        if earlier.is_empty() || lets_join(tables, settings) {
             return labelling;
         }
         let mut newcomers = HashSet::default();
@@ -86,6 +91,7 @@ impl Labelling {
     ) {
         let (cohort, columns) = (&problem.cohort, self.frozen_columns(problem));
         let intake = problem.settings.frozen().map_or(0, FrozenLabels::next_intake);
+        self.waiting.extend(solution.waiting.iter().map(|own| cohort.keys[*own as usize]));
         let mut rows = Vec::new();
         for (at, table) in
             problem.tables.iter().enumerate().filter(|(at, _)| !columns[*at].is_empty())
@@ -117,18 +123,22 @@ impl Labelling {
             };
             let member = self.compare(problem, patient);
             let frozen = self.labels.to_mut();
-            let class = classes.entry((group, labels)).or_insert_with_key(|(_, labels)| {
-                let labels = labels.iter().map(|(at, text)| (*at, (*text).to_owned())).collect();
-                frozen.classes.push(LabelClass { intake, group, labels });
-                frozen.classes.len() as u32 - 1
-            });
+            let class =
+                classes.entry((intake, group, labels)).or_insert_with_key(|(.., labels)| {
+                    let labels =
+                        labels.iter().map(|(at, text)| (*at, (*text).to_owned())).collect();
+                    frozen.classes.push(LabelClass { intake, group, labels });
+                    frozen.classes.len() as u32 - 1
+                });
             frozen.members.push(ClassMember { class: *class, ..member });
         }
     }
 
     /// Adds the patients of another shard.
     pub(super) fn absorb(mut self, mut shard: Labelling) -> Labelling {
-        let FrozenLabels { classes, members, .. } = std::mem::take(shard.labels.to_mut());
+        let FrozenLabels { classes, members, age_origins, .. } =
+            std::mem::take(shard.labels.to_mut());
+        self.labels.to_mut().age_origins.extend(age_origins);
         self.labels.to_mut().append(classes, members.into_iter());
         self.waiting.append(&mut shard.waiting);
         self.newcomers += shard.newcomers;
@@ -150,6 +160,7 @@ impl Labelling {
             Vec::from_iter(absent.map(|member| ClassMember { is_present: false, ..*member }));
         labels.append(earlier.classes.clone(), absent.into_iter());
         labels.tidy();
+        labels.age_origins.extend(&earlier.age_origins);
         labels.is_refined = earlier.is_refined || self.is_refined;
         self.waiting.sort_unstable();
         self
@@ -242,6 +253,15 @@ impl fmt::Debug for Labelling {
     }
 }
 
+/// Whether newcomers may join earlier groups. All that is recoded must then be a frozen trait.
+pub(super) fn lets_join(tables: &[Observations], settings: &RecodingSettings<'_>) -> bool {
+    let mut columns = tables.iter().flat_map(|table| &table.columns);
+    settings.keeps_values_true
+        && settings.has_one_class()
+        && settings.frozen().is_some()
+        && columns.all(|own| is_demographic(own) && (is_frozen(own) || is_blank(own)))
+}
+
 /// Tells each column its position among the columns of the register, and returns those.
 fn locate_columns(tables: &mut [Observations], earlier: &FrozenLabels) -> Vec<LabelColumn> {
     let mut export = Vec::new();
@@ -268,13 +288,16 @@ fn is_blank(column: &ObservedColumn) -> bool {
     column.values.iter().all(String::is_empty)
 }
 
-/// The fingerprint of a newcomer's labels.
+/// The group that a newcomer joins, or else the fingerprint of the labels.
 fn new_group(
     problem: &RecodingProblem<'_>,
     solution: &RecodingSolution,
     patient: usize,
     intake: u32,
 ) -> u64 {
+    if let Some(group) = solution.joining.get(&(patient as u32)) {
+        return *group;
+    }
     let attributes = problem.attributes.iter().zip(&solution.recoded);
     let labels = attributes.filter(|(attribute, _)| attribute.of_patient);
     let labels = labels.map(|(_, recoded)| &*recoded.labels[recoded.items[patient] as usize].0);

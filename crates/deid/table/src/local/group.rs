@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::Joined;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_words::Words;
 
+use super::bands::{Attempt, Conflict, TraitOutcome, bounds, later_ages, shortfall};
 use super::finish::{self, LabelledTable};
 use super::frozen::Labelling;
 use super::observe::Observations;
-use super::solve::RecodingProblem;
+use super::solve::{RecodingProblem, RecodingSolution};
 use super::{RecodingSettings, need};
 
 /// Under rules 3 and earlier, shifted dates enlarge the classes to at most this multiple of k.
@@ -24,6 +26,8 @@ pub(super) struct SolvedTables {
     pub(super) refusals: Vec<Words>,
     pub(super) patients: usize,
     pub(super) labelling: Option<Labelling>,
+    pub(super) traits: Vec<TraitOutcome>,
+    pub(super) conflicts: Vec<Conflict>,
 }
 
 pub(super) fn solve(
@@ -32,25 +36,29 @@ pub(super) fn solve(
     job: &Job<'_>,
 ) -> Result<SolvedTables, TableError> {
     let (least, earlier) = (settings.least_class(), settings.tightening.frozen.as_deref());
-    let labelling = earlier.map(|earlier| Labelling::begin(&mut tables, earlier, least));
-    tables.retain(Observations::takes_part);
+    let labelling = earlier.map(|earlier| Labelling::begin(&mut tables, earlier, settings));
+    let taking_part = tables.iter().filter(|table| table.takes_part());
     let is_needless = |table: &Observations| settings.is_measured && table.columns.is_empty();
-    if tables.iter().all(is_needless) {
-        let patients = tables.iter().map(Observations::patient_count).max().unwrap_or(0);
+    if taking_part.clone().all(is_needless) {
+        let patients = taking_part.map(Observations::patient_count).max().unwrap_or(0);
         return Ok(SolvedTables { patients, labelling, ..SolvedTables::default() });
     }
-    let problem = RecodingProblem::new(tables, settings)?;
+    let for_trials = settings.needs.listed().next().map(|_| tables.clone()).unwrap_or_default();
+    let mut problem = RecodingProblem::new(tables, settings)?;
     let patients = problem.cohort.count() - problem.returning.count();
     let mut solved = SolvedTables { patients, labelling, ..SolvedTables::default() };
     let (mut k, mut last) = (settings.tightening.class_size(least).min(patients).max(least), None);
     loop {
         let requirement = problem.requirement(k)?;
-        let Some(mut solution) = problem.solve(&requirement, None) else { break };
+        let Some(mut solution) = solve_with_waiting(&mut problem, &requirement) else { break };
+        problem.hold_back(&solution.waiting);
+        let relaxed = problem.relaxed(&requirement);
+        let of_tables = relaxed.as_ref().unwrap_or(&requirement);
         let mut joined = std::mem::take(&mut solution.refined);
         let mut growth = 1.0_f64;
         for (at, table) in problem.tables.iter().enumerate() {
             job.check()?;
-            let finished = finish::table(&problem, &requirement, &solution, at, &mut joined);
+            let finished = finish::table(&problem, of_tables, &solution, at, &mut joined);
             growth = growth.max(finished.growth);
             if !finished.figures.columns.is_empty() {
                 solved.tables.insert(table.file.clone(), finished);
@@ -69,9 +77,61 @@ pub(super) fn solve(
             if let Some(labelling) = &mut solved.labelling {
                 labelling.record(&problem, &solution, &solved.tables);
             }
+            solved.traits = bounds::of_tables(&problem, &solved.tables);
+            later_ages::follow(&problem, &mut solved.tables, solved.labelling.as_mut());
             solved.refusals = need::advice(&problem, &requirement, &solution);
+            if let Some((conflict, words)) =
+                conflict(&problem, &requirement, &solution, &for_trials)
+            {
+                solved.conflicts.push(conflict);
+                solved.refusals.push(words);
+            }
             solved.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
         }
     }
     Ok(solved)
+}
+
+/// Solves again without the patients whose needed values are rare, if the study lets so many wait.
+fn solve_with_waiting(
+    problem: &mut RecodingProblem<'_>,
+    requirement: &Requirement,
+) -> Option<RecodingSolution> {
+    let solution = problem.solve(requirement, None)?;
+    let Some(most) = problem.settings.max_waiting.filter(|_| problem.settings.may_hold()) else {
+        return Some(solution);
+    };
+    let rare = shortfall::rare_patients(problem, &solution, least_size(problem, requirement));
+    if rare.is_empty() || rare.len() > most as usize {
+        return Some(solution);
+    }
+    problem.held = rare;
+    problem.solve(requirement, None).or(Some(solution))
+}
+
+/// The worst unmet need, with the ways out that meet all needs of these `tables`.
+fn conflict(
+    problem: &RecodingProblem<'_>,
+    requirement: &Requirement,
+    solution: &RecodingSolution,
+    tables: &[Observations],
+) -> Option<(Conflict, Words)> {
+    let unmet = shortfall::worst(problem, solution)?;
+    let class_size = least_size(problem, requirement);
+    let attempt = Attempt {
+        needs: problem.attributes.iter().filter_map(|own| own.need.clone()).collect(),
+        rare_patients: shortfall::rare_patients(problem, solution, class_size).len(),
+        patients: problem.cohort.count(),
+        class_size,
+    };
+    Some(attempt.explain(&unmet, problem.settings, |settings| {
+        RecodingProblem::new(tables.to_vec(), settings).is_ok_and(|mut trial| {
+            let solution = solve_with_waiting(&mut trial, requirement);
+            solution.is_some_and(|solution| shortfall::worst(&trial, &solution).is_none())
+        })
+    }))
+}
+
+fn least_size(problem: &RecodingProblem<'_>, requirement: &Requirement) -> usize {
+    problem.relaxed(requirement).as_ref().unwrap_or(requirement).k()
 }

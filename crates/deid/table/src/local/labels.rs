@@ -51,6 +51,8 @@ pub(super) struct ColumnLabels {
     pub(super) texts: Vec<String>,
     /// The text of each record.
     pub(super) codes: Vec<u32>,
+    /// For the text of a later age: the first age, which is the label of the class.
+    pub(super) first_ages: BTreeMap<u32, String>,
 }
 
 /// Shows no labels, because they are patient data.
@@ -99,7 +101,12 @@ impl TableLabels {
         let column = |all: &ColumnLabels| {
             let codes = all.codes.get(records.start as usize..records.end as usize);
             let texts = if records.is_empty() { Vec::new() } else { all.texts.clone() };
-            ColumnLabels { texts, codes: codes.unwrap_or_default().to_vec(), ..*all }
+            ColumnLabels {
+                texts,
+                first_ages: all.first_ages.clone(),
+                codes: codes.unwrap_or_default().to_vec(),
+                ..*all
+            }
         };
         let timelines =
             |all: &Timelines| if records.is_empty() { Timelines::default() } else { all.clone() };
@@ -141,6 +148,10 @@ impl TableLabels {
             let stored = self.stored.as_ref().map(read).transpose()?;
             let codes = stored.as_deref().or_else(|| column.codes.get(start..start + rows.rows()));
             let codes = codes.ok_or_else(|| TableError::new(Trouble::Changed))?;
+            if !column.first_ages.is_empty() {
+                let ages = codes.iter().map(|code| column.first_ages.get(code).cloned());
+                done.first_ages.push((column.at, ages.collect()));
+            }
             let labels = codes.iter().enumerate();
             let labels = labels.filter(|(row, code)| **code != UNCHANGED && !skipped[*row]);
             let labels = labels.map(|(row, code)| (row, column.texts[*code as usize].as_str()));

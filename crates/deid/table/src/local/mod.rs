@@ -17,6 +17,7 @@
 //! | `attributes`, `companions` | find the columns that hold the same fact |
 //! | `entries` | line up the values of each visit |
 //! | `scale`, `icd9` | arrange an attribute's values, and label a class |
+//! | `bands` | keep labels true, let newcomers join classes, and name conflicts |
 //! | `sensitive` | prepare the models for sensitive columns |
 //! | `solve` | partition patients and visits |
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
@@ -32,7 +33,9 @@
 //! | `need` | advise when a needed column is lost |
 
 mod attributes;
+mod bands;
 mod births;
+mod categories;
 mod check;
 mod cohort;
 mod column;
@@ -71,6 +74,7 @@ use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::{Joined, Knowledge};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::{Plan, Privacy};
 use medveil_deid_core::rules::Rules;
@@ -79,6 +83,7 @@ use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 use medveil_words::Words;
 
+pub use self::bands::{Band, Conflict, TraitOutcome, WayOut};
 pub use self::check::LabelCheck;
 use self::finish::{DATES_REMOVED, LabelledTable};
 pub use self::frozen::{Labelling, Waiting};
@@ -114,6 +119,8 @@ pub struct LocalRecoding {
     has_dates: bool,
     left_out: BTreeSet<Place>,
     labelling: Option<Labelling>,
+    traits: Vec<TraitOutcome>,
+    conflicts: Vec<Conflict>,
 }
 
 impl LocalRecoding {
@@ -148,11 +155,16 @@ impl LocalRecoding {
     ) -> Result<LocalRecoding, TableError> {
         let Some(privacy) = &plan.privacy else { return Ok(LocalRecoding::default()) };
         let privacy = &privacy.for_study(study);
+        let age_rule = plan.rule_for_column("", Some(Kind::Age));
         let settings = RecodingSettings {
             is_measured: Rules::of_plan(plan).limits_measured_risk,
             knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
             follows_dictionary: Rules::of_plan(plan).follows_dictionary,
             allows_ageing: Rules::of_plan(plan).describes_variables,
+            keeps_values_true: Rules::of_plan(plan).keeps_values_true,
+            needs: plan.stated_needs().cloned().unwrap_or_default(),
+            max_waiting: plan.needs().max_waiting(),
+            top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
             ..RecodingSettings::new(privacy, folder, study, tightening)
         };
         let recoding = match tightening.shards {
@@ -187,6 +199,7 @@ impl LocalRecoding {
             least_class: settings.least_class(),
             patients: solved.patients,
             labelling: solved.labelling,
+            conflicts: solved.conflicts,
             ..LocalRecoding::default()
         };
         for (file, headers) in headers {
@@ -203,6 +216,10 @@ impl LocalRecoding {
                     table.add_figure(&header.name, "moved-with-stays", 0.0);
                 }
             }
+            let left_out =
+                Vec::from_iter(table.labels.left_out.iter().map(|at| &headers[*at].name));
+            let traits = solved.traits.extract_if(.., |own| own.file == file);
+            recoding.traits.extend(traits.filter(|own| !left_out.contains(&&own.column)));
             if !table.figures.columns.is_empty() {
                 let result = SearchResult::Found(Box::new(table.figures));
                 recoding.tables.insert(file, Generalisation::local(table.labels, result));
@@ -257,6 +274,18 @@ impl LocalRecoding {
 
     pub(crate) fn get_mut(&mut self, file: &str) -> Option<&mut Generalisation> {
         self.tables.get_mut(file)
+    }
+
+    /// The needs that are not met. Each is among the [refusals](Self::refusals) too.
+    #[doc(hidden)]
+    pub fn conflicts(&self) -> &[Conflict] {
+        &self.conflicts
+    }
+
+    /// The bands of each column of numbers or dates. Empty before rules 6.
+    #[doc(hidden)]
+    pub fn traits(&self) -> &[TraitOutcome] {
+        &self.traits
     }
 
     /// The classes of the joined tables, if there are several.

@@ -91,7 +91,7 @@ pub(super) fn advice(
     };
     let refusal = |at: usize| {
         let (column, now) = (name(at), kept(problem, solution, at));
-        if now >= ENOUGH {
+        if now >= ENOUGH || problem.attributes[at].is_strict() {
             return None;
         }
         let helps = |k: usize, given_up: Option<usize>| {

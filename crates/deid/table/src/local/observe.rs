@@ -15,6 +15,7 @@ use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_deid_core::rules::Rules;
 use medveil_schema::{ColumnRoles, Role as SourceRole, ValueType};
 
+use super::births;
 use super::companions::family_of_kind;
 use super::dates::{self, KnownDates};
 use super::echoes::StayCopies;
@@ -26,6 +27,7 @@ use crate::block::ColumnBlock;
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{ids, people};
 use crate::generalise::protected;
+use crate::modelled::MEAN_EXCESS;
 use crate::pass::BoundTable;
 use crate::reader::{ReadExtent, TableReader};
 use crate::register::pseudonym_column;
@@ -75,6 +77,8 @@ pub(super) struct ColumnHeader {
     pub(super) is_patient: bool,
     /// Whether it is the name of the file, which then has the records of one patient.
     pub(super) is_file_name: bool,
+    /// Whether its dates are all that is observed of the table, with the first day of each patient.
+    pub(super) only_limits_births: bool,
 }
 
 /// A column, with a dictionary of its values.
@@ -175,6 +179,12 @@ impl Observations {
         for column in &mut self.columns {
             column.push(cells.get(column.at).unwrap_or(&""));
         }
+    }
+
+    /// Gives the last such record its released day: that of its age, or of the first event.
+    #[doc(hidden)]
+    pub fn push_day(&mut self, day: Option<i32>) {
+        self.dates.firsts.push(day.unwrap_or(dates::NO_DAY));
     }
 
     /// Takes the patients and visits that the rules leave out, for
@@ -318,6 +328,7 @@ impl ObservedColumn {
             is_key: false,
             is_patient: false,
             is_file_name: false,
+            only_limits_births: false,
         }
     }
 
@@ -366,7 +377,8 @@ pub(crate) fn observe<R: TableReader>(
             privacy,
             is_measured: Rules::of_plan(terms.plan).limits_measured_risk,
             knows_everything: Knowledge::assumed_by(terms.plan) == Knowledge::Everything,
-            drops_records: terms.plan.rules.iter().any(|rule| rule.action.drops_records()),
+            drops_records: terms.plan.rules.iter().any(|rule| rule.action.drops_records())
+                || terms.plan.needs().selects_items(),
         };
         // Only demographics are recoded in shards. Other searches need all records at once.
         let may_spill =
@@ -402,11 +414,32 @@ impl BlockObserver<'_> {
 
     /// The dates that no recoded birth date may follow.
     fn after_birth(&self, binding: &Binding, columns: &[ObservedColumn]) -> Vec<usize> {
-        let has_births = columns.iter().any(|column| column.kind() == Some(Kind::BirthDate));
+        let is_true = binding.rules.keeps_values_true;
+        let kinds = [Some(Kind::BirthDate), Some(Kind::Age)];
+        let kinds = if is_true { &kinds[..] } else { &kinds[..1] };
+        let has_births = columns.iter().any(|column| kinds.contains(&column.kind()));
         let is_event =
             |at: &usize| binding.lists_visits || binding.roles[*at].has(SourceRole::Death);
-        let dates = dates::columns(binding).filter(|_| !self.knows_everything);
-        dates.filter(|at| has_births || self.is_measured && is_event(at)).collect()
+        let mut dates = match is_true {
+            _ if self.knows_everything => Vec::new(),
+            true => dates::released(binding).collect(),
+            false => dates::columns(binding).collect(),
+        };
+        let takes_all =
+            has_births || is_true && (!columns.is_empty() || dates.iter().any(is_event));
+        dates.retain(|at| takes_all || self.is_measured && is_event(at));
+        dates
+    }
+
+    /// The dates of any other table, such as one of results, if the run releases births.
+    fn other_dates(&self, binding: &Binding) -> Vec<usize> {
+        let tables = binding.model.iter().flat_map(|model| model.extract.schema().tables());
+        let mut columns = tables.flat_map(|table| &table.columns);
+        let applies = binding.rules.keeps_values_true
+            && !self.knows_everything
+            && binding.patient.is_some()
+            && columns.any(|column| column.kind == Some(Kind::BirthDate) && !column.remove);
+        dates::released(binding).filter(|_| applies).collect()
     }
 
     /// Whether the recipient knows a visit, and the plan leaves open which columns that means.
@@ -478,6 +511,7 @@ impl BlockObserver<'_> {
             || self.drops_records
             || !columns.is_empty()
             || !self.after_birth(binding, &columns).is_empty()
+            || !self.other_dates(binding).is_empty()
             || self.infers_visit() && StayColumns::find(binding).is_some()
     }
 
@@ -495,11 +529,13 @@ impl BlockObserver<'_> {
             self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
         });
         let after_birth = self.after_birth(binding, &columns);
+        let other_dates = self.other_dates(binding);
         let roll_call = terms.beside.alike.and_then(SharedFacts::roll_call);
         let pseudonyms = roll_call.and_then(|_| pseudonym_column(binding));
         let is_wanted = |at: usize| {
             date.is_some_and(|(date, _)| date == at)
                 || after_birth.contains(&at)
+                || other_dates.contains(&at)
                 || pseudonyms == Some(at)
                 || columns.iter().any(|column| column.at == at)
                 || stay.as_ref().is_some_and(|stay| stay.reads(at))
@@ -515,7 +551,10 @@ impl BlockObserver<'_> {
         let mut part = Observations {
             headers: headers(binding),
             left_out: left_out(terms, binding, rows, &done),
-            is_dated: dates::columns(binding).next().is_some(),
+            is_dated: dates::columns(binding).next().is_some()
+                || binding.rules.keeps_values_true
+                    && !self.knows_everything
+                    && dates::released(binding).next().is_some(),
             may_omit: (terms.beside.alike.is_none() || terms.beside.grain == Grain::Part)
                 && binding.model.as_ref().is_some_and(|model| {
                     may_omit_rows(terms.plan, &model.table) && !model.is_referenced()
@@ -523,6 +562,7 @@ impl BlockObserver<'_> {
             ..Observations::default()
         };
         if !is_observed && date.is_none() && after_birth.is_empty() {
+            part.add_first_days(&other_dates, binding, rows, &done);
             return Ok(part);
         }
         part.released = (0..rows.rows()).map(|row| done.is_somebody(row)).collect();
@@ -530,7 +570,18 @@ impl BlockObserver<'_> {
             if part.released[row] { done.released(binding, rows, row, at) } else { "" }
         };
         for column in &mut columns {
-            (0..rows.rows()).for_each(|row| column.push(text(row, column.at)));
+            let may_be_pooled = binding.rules.keeps_values_true
+                && column.kind() == Some(Kind::BirthDate)
+                && binding.columns[column.at].change() == Change::Coarser;
+            let excess =
+                may_be_pooled.then(|| MEAN_EXCESS * i32::from(terms.plan.averages_oldest()));
+            for row in 0..rows.rows() {
+                let released = text(row, column.at);
+                let pooled = excess.and_then(|excess| {
+                    births::with_bound(rows.text(row, column.at), released, excess)
+                });
+                column.push(pooled.as_deref().unwrap_or(released));
+            }
         }
         let order = |at: usize| binding.date_orders.get(at).copied();
         if let Some((at, shift)) = date {
@@ -584,6 +635,7 @@ fn headers(binding: &Binding) -> Vec<ColumnHeader> {
             is_key: change.is_token(),
             is_patient: binding.patient == Some(at),
             is_file_name: binding.patient == Some(at) && binding.is_from_file_name(at),
+            only_limits_births: false,
         }
     };
     binding.columns.iter().enumerate().map(header).collect()

@@ -44,6 +44,8 @@ pub(super) fn solve(
         let is_small = table.patient_count() < settings.least_class().min(all.patients);
         let mut own = group::solve(Vec::from_iter((!is_small).then_some(table)), settings, job)?;
         all.refusals.append(&mut own.refusals);
+        all.conflicts.append(&mut own.conflicts);
+        all.traits.append(&mut own.traits);
         let mut finished = own.tables.remove(&file).unwrap_or_else(LabelledTable::unchanged);
         for (at, header) in headers.iter().enumerate() {
             if header.is_key {

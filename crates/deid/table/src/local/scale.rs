@@ -4,12 +4,15 @@ use foldhash::HashMap;
 use medveil_anonymity::partition::Domain;
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::is_missing;
+use medveil_deid_core::code::address::{self, Level};
 use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::hierarchy::draft_all_levels;
+use medveil_deid_core::hierarchy::division::Division;
+use medveil_deid_core::hierarchy::{HierarchySpec, draft_all_levels};
 use medveil_deid_core::kind::Kind;
 use medveil_schema::Role as SourceRole;
 
+use super::bands::minorities;
 use super::observe::{ObservedColumn, Role};
 use super::{RecodingSettings, icd9};
 use crate::modelled::{OLDEST, bounds};
@@ -21,6 +24,10 @@ pub(super) struct ValueScale {
     /// By node: its text, and whether that marks a missing value.
     texts: Vec<(String, bool)>,
     nodes: HashMap<String, u32>,
+    /// By node, for categories.
+    parents: HashMap<u32, u32>,
+    /// The ethnic group beside which all others form one wider category.
+    pub(super) majority: Option<u32>,
 }
 
 /// How a class of different values is released.
@@ -43,6 +50,9 @@ pub(super) const DATES: [LabelForm; 3] = [
     LabelForm::Date(Order::Undeclared),
 ];
 
+/// Begins the birth of one of the oldest patients, which is only an upper bound.
+pub(super) const POOLED: &str = "<=";
+
 /// A column with at most this many different numbers holds codes of categories.
 const CATEGORIES: usize = 8;
 
@@ -63,6 +73,8 @@ impl ValueScale {
             form: LabelForm::Category("flat"),
             texts: vec![(String::new(), false); Domain::NUMBERS as usize + 1],
             nodes: HashMap::default(),
+            parents: HashMap::default(),
+            majority: None,
         };
         let mut tree = HashMap::default();
         if given.is_none() && is_icd9(column, &present) {
@@ -71,7 +83,17 @@ impl ValueScale {
                 let above = icd9::ancestors(value);
                 scale.add_category(&mut tree, above.iter().flatten().map(String::as_str), value);
             }
-        } else if let Some(form) = ordered_form(column, &present).filter(|_| given.is_none()) {
+        } else if let Some(majority) =
+            minorities::majority(columns, settings).filter(|_| given.is_none())
+        {
+            for value in &present {
+                let above = minorities::category(value, &majority);
+                scale.add_category(&mut tree, above.as_deref().into_iter(), value);
+            }
+            scale.majority = scale.nodes.get(&majority).copied();
+        } else if let Some(form) =
+            ordered_form(column, &unpooled(column, &present, settings)).filter(|_| given.is_none())
+        {
             scale.form = form;
             // A visit without a night is no short stay, and is never averaged with one.
             let is_number = |value: &&&str| column.role != Role::Stay || **value != "0";
@@ -80,8 +102,7 @@ impl ValueScale {
             // Numbers that get here are codes, which have no intervals.
             let is_code = matches!(column.kind(), None | Some(Kind::Measure))
                 && present.iter().all(|value| LabelForm::Number(0).read(value).is_some());
-            let draft =
-                || (!is_code).then(|| draft_all_levels(column.kind(), &present, settings.day).0);
+            let draft = || (!is_code).then(|| drafted(column.kind(), &present, settings));
             if let Some(spec) = given.map(|spec| spec.clone().at(settings.day)).or_else(draft) {
                 let hierarchy = spec.build(&present, settings.folder).map_err(|error| {
                     let trouble = Trouble::Hierarchy(Box::new(error));
@@ -115,7 +136,9 @@ impl ValueScale {
             if node == Domain::ROOT || self.text(node) != label {
                 node = *tree.entry((node, label.to_owned())).or_insert_with(|| {
                     self.texts.push((label.to_owned(), is_missing(label)));
-                    self.domain.add(node)
+                    let child = self.domain.add(node);
+                    self.parents.insert(child, node);
+                    child
                 });
             }
         }
@@ -133,6 +156,17 @@ impl ValueScale {
     /// The node of each value of one of the attribute's columns.
     pub(super) fn nodes(&self, column: &ObservedColumn) -> Vec<u32> {
         column.values.iter().map(|value| self.nodes[value]).collect()
+    }
+
+    /// The text of each node.
+    pub(super) fn texts(&self) -> impl Iterator<Item = &str> + Clone {
+        self.texts.iter().map(|(text, _)| text.as_str())
+    }
+
+    /// A value and its wider categories, the finest first.
+    pub(super) fn ancestors(&self, node: u32) -> impl Iterator<Item = u32> {
+        let all = std::iter::successors(Some(node), |node| self.parents.get(node).copied());
+        all.filter(|node| *node != Domain::ROOT)
     }
 
     pub(super) fn node_count(&self) -> usize {
@@ -199,10 +233,7 @@ impl ValueScale {
             }
             LabelForm::Band => {
                 let bands = texts.filter_map(band);
-                Some(match bands.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))? {
-                    (low, OLDEST) => format!("{low}+"),
-                    (low, high) => format!("{low}-{high}"),
-                })
+                bands.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).map(range_text)
             }
             LabelForm::Category(_) => None,
         }
@@ -229,6 +260,42 @@ impl LabelForm {
 pub(super) fn band(text: &str) -> Option<(u8, u8)> {
     let band = bounds(text).or_else(|| text.trim().parse().ok().map(|age| (age, age)));
     band.filter(|(low, high)| low <= high)
+}
+
+pub(super) fn range_text(range: (u8, u8)) -> String {
+    match range {
+        (low, OLDEST) => format!("{low}+"),
+        (low, high) => format!("{low}-{high}"),
+    }
+}
+
+/// The values of a column, with pooled births in the notation of the others.
+fn unpooled<'a>(
+    column: &ObservedColumn,
+    values: &[&'a str],
+    settings: &RecodingSettings<'_>,
+) -> Vec<&'a str> {
+    if !settings.keeps_values_true || column.kind() != Some(Kind::BirthDate) {
+        return values.to_vec();
+    }
+    values.iter().map(|value| value.trim_start_matches(POOLED)).collect()
+}
+
+/// The hierarchy of a column without a given one. Chinese places keep theirs beside foreign ones.
+fn drafted(kind: Option<Kind>, values: &[&str], settings: &RecodingSettings<'_>) -> HierarchySpec {
+    let is_place = matches!(kind, Some(Kind::Geography | Kind::DivisionCode));
+    let is_chinese = |value: &&str| address::generalize(value, Level::Province, &mut String::new());
+    match draft_all_levels(kind, values, settings.day).0 {
+        HierarchySpec::Flat(_)
+            if settings.keeps_values_true && is_place && values.iter().any(is_chinese) =>
+        {
+            HierarchySpec::Division(Division {
+                other: Some(SUPPRESSED.into()),
+                ..Division::default()
+            })
+        }
+        draft => draft,
+    }
 }
 
 fn most(values: &[&str], fits: impl Fn(&str) -> bool) -> bool {

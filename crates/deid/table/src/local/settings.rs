@@ -7,7 +7,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::model::Model;
-use medveil_deid_core::plan::Privacy;
+use medveil_deid_core::needs::Needs;
+use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 
@@ -15,6 +16,7 @@ use crate::generalise::asked;
 use crate::register::{FrozenLabels, SharedLabels};
 
 /// What the plan and the run say about the recoding.
+#[derive(Clone)]
 pub(super) struct RecodingSettings<'a> {
     pub(super) privacy: &'a Privacy,
     /// The models as the plan writes them, and parsed.
@@ -34,6 +36,15 @@ pub(super) struct RecodingSettings<'a> {
     pub(super) follows_dictionary: bool,
     /// Whether the values that grow with a patient count as one change between deliveries.
     pub(super) allows_ageing: bool,
+    /// Whether [`bands`](super::bands) apply.
+    pub(super) keeps_values_true: bool,
+    pub(super) needs: Needs,
+    /// How many patients the study lets wait, if it says so.
+    pub(super) max_waiting: Option<u32>,
+    /// A need that a trial leaves out.
+    pub(super) given_up: Option<String>,
+    /// The age from which the plan pools patients.
+    pub(super) top_age: Option<i64>,
     pub(super) tightening: &'a Tightening,
 }
 
@@ -56,6 +67,11 @@ impl<'a> RecodingSettings<'a> {
             knows_everything: false,
             follows_dictionary: false,
             allows_ageing: false,
+            keeps_values_true: false,
+            needs: Needs::default(),
+            max_waiting: None,
+            given_up: None,
+            top_age: None,
             tightening,
         }
     }
@@ -63,6 +79,18 @@ impl<'a> RecodingSettings<'a> {
     /// The labels of earlier deliveries, if there are any.
     pub(super) fn frozen(&self) -> Option<&'a FrozenLabels> {
         self.tightening.frozen.as_deref().filter(|labels| !labels.is_empty())
+    }
+
+    /// Whether a patient has one class for all records, because no single visit is protected.
+    pub(super) fn has_one_class(&self) -> bool {
+        self.allows_ageing
+            && self.privacy.knows.is_none_or(|knows| knows == Knows::Demographics)
+            && !self.knows_everything
+    }
+
+    /// Whether patients may wait for a better class. Shards could not count them together.
+    pub(super) fn may_hold(&self) -> bool {
+        self.tightening.may_wait && self.tightening.shards() == 1
     }
 
     pub(super) fn least_class(&self) -> usize {
@@ -87,6 +115,8 @@ pub struct Tightening {
     pub(super) restarts: u8,
     /// The labels of the study's earlier deliveries, if labels are frozen.
     pub(super) frozen: Option<SharedLabels>,
+    /// Whether the run can hold patients back for a later delivery.
+    pub(super) may_wait: bool,
 }
 
 impl Tightening {
@@ -98,10 +128,27 @@ impl Tightening {
         Tightening { has_margin, frozen: Some(earlier), ..self }
     }
 
+    /// Lets patients wait, if labels are frozen and the run is `able` to hold records back.
+    #[must_use]
+    pub fn with_waiting(self, able: bool) -> Self {
+        Tightening { may_wait: able && self.frozen.is_some(), ..self }
+    }
+
     /// Lets classes shrink again when a column goes, and leaves room for states if there are any.
     #[must_use]
     pub fn for_variables(self, has_states: bool) -> Self {
         Tightening { has_states, restarts: 3, ..self }
+    }
+
+    /// The same, with these columns emptied too.
+    #[must_use]
+    pub fn emptying(mut self, columns: impl Iterator<Item = Place>) -> Self {
+        self.left_out.extend(columns);
+        self
+    }
+
+    pub fn emptied(&self) -> &BTreeSet<Place> {
+        &self.left_out
     }
 
     /// The same without emptying these columns; `None` if it empties none of them.
@@ -112,7 +159,7 @@ impl Tightening {
     }
 
     pub(crate) fn of_one_shard(&self) -> Self {
-        Tightening { shards: 1, ..self.clone() }
+        Tightening { shards: 1, ..self.clone() }.with_waiting(self.may_wait && self.shards() == 1)
     }
 
     pub fn shards(&self) -> usize {

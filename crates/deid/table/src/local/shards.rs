@@ -14,6 +14,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::search::{SearchResult, Searched};
 
+use super::bands::bounds;
 use super::labels::{ColumnLabels, TableLabels, UNCHANGED};
 use super::observe::Observations;
 use super::spill::{SpillFile, StoredCodes};
@@ -151,8 +152,9 @@ impl LocalRecoding {
         self.labelling = labellings.reduce(Labelling::absorb);
         // A refusal has figures of its shard, so one is enough.
         if self.refusals.is_empty() {
-            self.refusals = shard.refusals;
+            (self.refusals, self.conflicts) = (shard.refusals, shard.conflicts);
         }
+        bounds::merge(&mut self.traits, shard.traits);
         self.least_class = shard.least_class;
         self.patients =
             if number == 0 { shard.patients } else { self.patients.min(shard.patients) };
@@ -185,13 +187,18 @@ impl TableLabels {
             let at = self.columns.partition_point(|other| other.at < column.at);
             if self.columns.get(at).is_none_or(|other| other.at != column.at) {
                 let (texts, codes) = (Vec::new(), vec![UNCHANGED; records]);
-                self.columns.insert(at, ColumnLabels { texts, codes, ..column });
+                self.columns.insert(
+                    at,
+                    ColumnLabels { texts, codes, first_ages: BTreeMap::new(), ..column },
+                );
             }
             let all = &mut self.columns[at];
             let labelled = rows.iter().zip(&column.codes).filter(|(_, code)| **code != UNCHANGED);
             for (row, code) in labelled {
                 all.codes[*row as usize] = all.texts.len() as u32 + code;
             }
+            let first = all.texts.len() as u32;
+            all.first_ages.extend(column.first_ages.into_iter().map(|(at, age)| (first + at, age)));
             all.texts.extend(column.texts);
             all.keeps_type &= column.keeps_type;
         }

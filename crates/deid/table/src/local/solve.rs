@@ -9,12 +9,13 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::Kind;
 
 use super::attributes::{self, Attribute};
+use super::bands::{Banding, Grouper, Grouping, label_loss, shown_label};
 use super::cohort::Cohort;
 use super::lists::ListTable;
 use super::observe::{Observations, Role};
 use super::returning::ReturningPatients;
 use super::sensitive::SensitiveColumn;
-use super::{RecodingSettings, births, companions};
+use super::{RecodingSettings, births, companions, frozen};
 
 /// The tables of a run, prepared for partitioning.
 pub(super) struct RecodingProblem<'a> {
@@ -30,6 +31,12 @@ pub(super) struct RecodingProblem<'a> {
     pub(super) protected: Vec<SensitiveColumn>,
     /// By patient; empty unless a birth date is recoded.
     first_days: Vec<Option<i32>>,
+    /// Whether newcomers may join the classes of earlier deliveries.
+    pub(super) lets_join: bool,
+    /// Whether any table of the run releases dates of events.
+    pub(super) has_dates: bool,
+    /// The patients who wait, because their needed values are rare.
+    pub(super) held: BTreeSet<u32>,
 }
 
 /// The label of every value.
@@ -42,6 +49,9 @@ pub(super) struct RecodingSolution {
     sizes: Vec<u64>,
     /// The class of each event by its further values too, as a fingerprint.
     pub(super) refined: Vec<u64>,
+    /// The newcomers who join an earlier class, each with its group.
+    pub(super) joining: BTreeMap<u32, u64>,
+    pub(super) waiting: BTreeSet<u32>,
 }
 
 pub(super) struct RecodedAttribute {
@@ -61,6 +71,10 @@ impl<'a> RecodingProblem<'a> {
         mut tables: Vec<Observations>,
         settings: &'a RecodingSettings<'a>,
     ) -> Result<RecodingProblem<'a>, TableError> {
+        let lets_join = frozen::lets_join(&tables, settings);
+        let has_dates = tables.iter().any(|table| table.is_dated);
+        let other_days = births::OtherDays::take(&mut tables);
+        tables.retain(Observations::takes_part);
         let cohort = Cohort::new(&mut tables);
         let leaders: Vec<_> = tables.iter().map(companions::leaders).collect();
         let list = |at: usize| ListTable::find(&tables[at], at, &leaders[at], &cohort);
@@ -79,7 +93,7 @@ impl<'a> RecodingProblem<'a> {
             Vec::new()
         };
         let returning = ReturningPatients::new(&cohort, settings.frozen());
-        Ok(RecodingProblem {
+        let mut problem = RecodingProblem {
             settings,
             tables,
             leaders,
@@ -89,7 +103,42 @@ impl<'a> RecodingProblem<'a> {
             attributes,
             protected,
             first_days,
-        })
+            lets_join,
+            has_dates,
+            held: BTreeSet::new(),
+        };
+        if settings.keeps_values_true {
+            let days = other_days.with_visits(&problem.first_days, &problem.cohort);
+            for at in 0..problem.attributes.len() {
+                problem.attributes[at].banding =
+                    Banding::new(&problem, &problem.attributes[at], &days);
+            }
+        }
+        Ok(problem)
+    }
+
+    /// Whether classes depend on nothing but the traits of patients.
+    pub(super) fn has_only_traits(&self) -> bool {
+        self.protected.is_empty() && self.attributes.iter().all(|own| own.of_patient)
+    }
+
+    /// The least that a class must meet, if that differs. Classes grow beyond the plan's k to lower
+    /// the average risk, so the rarest patients may have smaller ones rather than lose their values.
+    pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
+        let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
+        let applies = self.settings.keeps_values_true && self.has_only_traits() && k < patients;
+        applies.then(|| Requirement::new(self.settings.least_class().max(k / 2)))
+    }
+
+    /// Takes the records of waiting patients out of the tables.
+    pub(super) fn hold_back(&mut self, waiting: &BTreeSet<u32>) {
+        for (table, events) in self.tables.iter_mut().zip(&mut self.cohort.events) {
+            for (is_released, event) in table.released.iter_mut().zip(events) {
+                if *is_released && waiting.contains(&self.cohort.patients[*event as usize]) {
+                    (*is_released, *event) = (false, NONE);
+                }
+            }
+        }
     }
 
     /// The plan's models, with classes of `k` persons.
@@ -114,17 +163,18 @@ impl<'a> RecodingProblem<'a> {
         let cohort = &self.cohort;
         let wanted = || self.attributes.iter().enumerate().filter(|(at, _)| Some(*at) != given_up);
         let (persons, strata) = self.strata(requirement)?;
-        let mut patients = Units::new(persons, self.sensitive_by_patient());
+        let mut patients = Units::new(persons.clone(), self.sensitive_by_patient());
         let all_events = 0..cohort.patients.len() as u32;
         let sensitive = self.protected.iter().map(|column| {
             column.by_owner(cohort.events[column.table].iter().copied(), all_events.len())
         });
-        let persons = all_events.clone().map(|event| cohort.person_of_event(event));
-        let mut events = Units::new(persons.collect(), sensitive.collect());
+        let owners = all_events.clone().map(|event| cohort.person_of_event(event));
+        let mut events = Units::new(owners.collect(), sensitive.collect());
         let (mut of_patients, mut of_events) = (Vec::new(), Vec::new());
         for (at, attribute) in wanted() {
             let Attribute { scale, weight, .. } = attribute;
             if let Some(mut values) = attribute.by_patient(cohort) {
+                attribute.level_stated_bands(&mut values);
                 for (patient, node) in (0..).zip(&mut values) {
                     if self.returning.has_label(attribute, patient) {
                         *node = Domain::ABSENT;
@@ -153,31 +203,32 @@ impl<'a> RecodingProblem<'a> {
             Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
         let mut by_event = Partitioner::new(&events, requirement);
         let (mut classes, least) = (Vec::new(), self.settings.least_class());
-        let is_absent = |node: u32| node == Domain::ABSENT;
-        let strata = strata.into_iter().chain(self.returning.groups());
-        for class in strata.flat_map(|stratum| by_patient.classes(stratum)) {
-            let own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
-            let is_returning = self.returning.class(class[0] as usize).is_some();
+        let grouper = Grouper {
+            problem: self,
+            requirement,
+            units: &patients,
+            persons: &persons,
+            attributes: &of_patients,
+        };
+        let mut grouping = grouper.group(strata, &mut by_patient);
+        let mut joining = solution.admit(self, &grouping);
+        grouping.classes.extend(
+            self.returning.groups().into_iter().flat_map(|group| by_patient.classes(group)),
+        );
+        for class in grouping.classes {
+            let mut own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
             for (number, at) in of_patients.iter().enumerate() {
-                let attribute = &self.attributes[*at];
                 let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
-                let owners = if attribute.of_patient { &class } else { &own };
-                let recoded = &mut solution.recoded[*at];
-                if is_returning && attribute.of_patient && nodes.clone().all(is_absent) {
-                    // Only the loss counts. The tables get the frozen text.
-                    let nodes = class.iter().map(|patient| attribute.main(*patient));
-                    recoded.label(attribute, nodes, owners, 0, None);
-                } else if !is_returning || class.len() >= least {
-                    recoded.label(
-                        attribute,
-                        nodes,
-                        owners,
-                        0,
-                        self.latest_birth(attribute, &class),
-                    );
-                }
+                self.label_class(
+                    &self.attributes[*at],
+                    nodes,
+                    (&class, &own),
+                    &mut solution.recoded[*at],
+                );
             }
-            solution.add_class(cohort, &own, if is_returning { least } else { 0 });
+            let earlier = self.returning.class(class[0] as usize);
+            own.extend(earlier.and_then(|class| joining.remove(&class.group)).unwrap_or_default());
+            solution.add_class(cohort, &own, earlier.map_or(0, |_| least));
             // Events of different sorts, such as visits and deaths, do not hide each other.
             let mut sorts: BTreeMap<Option<usize>, Vec<u32>> = BTreeMap::new();
             for event in own {
@@ -195,6 +246,7 @@ impl<'a> RecodingProblem<'a> {
                 classes.push(class);
             }
         }
+        joining.values().for_each(|events| solution.add_class(cohort, events, least));
         for (at, attribute) in wanted().filter(|(_, attribute)| !attribute.of_patient) {
             if self.is_listed(attribute) {
                 let emptied = &mut solution.recoded[at].emptied;
@@ -208,6 +260,34 @@ impl<'a> RecodingProblem<'a> {
         }
         solution.refine(&classes);
         Some(solution)
+    }
+
+    /// Labels one attribute for a class of patients, who have these `events`.
+    fn label_class(
+        &self,
+        attribute: &Attribute,
+        nodes: impl Iterator<Item = u32> + Clone,
+        (class, events): (&[u32], &[u32]),
+        recoded: &mut RecodedAttribute,
+    ) {
+        let earlier = self.returning.class(class[0] as usize);
+        let is_frozen = attribute.of_patient && nodes.clone().all(|node| node == Domain::ABSENT);
+        match earlier {
+            // Only the loss counts. The tables get the frozen text.
+            Some(earlier) if is_frozen && self.settings.keeps_values_true => {
+                let label = shown_label(earlier, attribute).unwrap_or_default();
+                class.iter().for_each(|patient| recoded.adopt(attribute, *patient, &label));
+            }
+            Some(_) if is_frozen => {
+                let nodes = class.iter().map(|patient| attribute.main(*patient));
+                recoded.label(attribute, nodes, class, 0, None);
+            }
+            Some(_) if class.len() < self.settings.least_class() => {}
+            _ => {
+                let owners = if attribute.of_patient { class } else { events };
+                recoded.label(attribute, nodes, owners, 0, self.latest_birth(attribute, class));
+            }
+        }
     }
 
     /// The upper limit for the label of these patients, if the attribute is their birth date.
@@ -321,7 +401,7 @@ impl<'a> RecodingProblem<'a> {
         (with, without)
     }
 
-    fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {
+    pub(super) fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {
         let Cohort { events, patients, persons, .. } = &self.cohort;
         let patient = |event: &u32| patients.get(*event as usize).copied().unwrap_or(NONE);
         let codes =
@@ -329,11 +409,24 @@ impl<'a> RecodingProblem<'a> {
         self.protected.iter().map(codes).collect()
     }
 
+    fn is_new(&self, patient: u32) -> bool {
+        self.returning.class(patient as usize).is_none() && !self.held.contains(&patient)
+    }
+
     /// Groups the new patients by the tables that show their attributes, and by whether they have
     /// events: only those can hide each other. Groups that are too small join the largest without
     /// counting towards its k. Returns the person that each patient counts as, and the groups.
     fn strata(&self, requirement: &Requirement) -> Option<(Vec<u32>, Vec<Vec<u32>>)> {
         let mut persons = self.cohort.persons.clone();
+        if self.lets_join {
+            // The tables that a newcomer is in are facts of a visit, like the month of joining.
+            let mut all = Vec::from_iter((0..persons.len() as u32).filter(|own| self.is_new(*own)));
+            all.retain(|patient| self.cohort.is_named(*patient as usize));
+            all.retain(|patient| {
+                self.attributes.iter().any(|own| own.main(*patient) != Domain::ABSENT)
+            });
+            return Some((persons, Vec::from_iter((!all.is_empty()).then_some(all))));
+        }
         // The last table seen, a fingerprint of all of them, and whether there are events.
         let mut seen = vec![(usize::MAX, 0, false); persons.len()];
         for (at, table) in self.tables.iter().enumerate() {
@@ -352,7 +445,7 @@ impl<'a> RecodingProblem<'a> {
         }
         let mut groups: BTreeMap<(u64, bool), Vec<u32>> = BTreeMap::new();
         for (patient, (_, tables, events)) in (0..).zip(seen) {
-            if self.returning.class(patient as usize).is_none() {
+            if self.is_new(patient) {
                 groups.entry((tables, events)).or_default().push(patient);
             }
         }
@@ -390,7 +483,31 @@ impl RecodingSolution {
             classes,
             sizes: Vec::new(),
             refined: Vec::new(),
+            joining: BTreeMap::new(),
+            waiting: problem.held.clone(),
         }
+    }
+
+    /// Gives newcomers the labels of the classes that they join. Returns their events by group.
+    fn admit(
+        &mut self,
+        problem: &RecodingProblem<'_>,
+        grouping: &Grouping,
+    ) -> BTreeMap<u64, Vec<u32>> {
+        let mut events = BTreeMap::<u64, Vec<u32>>::new();
+        for (patient, class) in &grouping.joining {
+            for (at, label) in class.labels.iter().enumerate() {
+                self.recoded[at].adopt(
+                    &problem.attributes[at],
+                    *patient,
+                    label.as_deref().unwrap_or_default(),
+                );
+            }
+            self.joining.insert(*patient, class.group);
+            events.entry(class.group).or_default().extend(problem.cohort.events_of(*patient));
+        }
+        self.waiting.extend(&grouping.waiting);
+        events
     }
 
     fn refine(&mut self, classes: &[Vec<u32>]) {
@@ -420,7 +537,7 @@ impl RecodingSolution {
                 .filter(|table| table.has_quasi_identifiers())
                 .map(|table| table.file.clone())
                 .collect(),
-            patients: problem.cohort.count() as u64,
+            patients: (problem.cohort.count() - self.waiting.len()) as u64,
             classes: self.sizes.len() as u64,
             min_class: self.sizes.iter().copied().min().unwrap_or(0),
             below: self.sizes.iter().filter(|size| Some(**size) < required).sum(),
@@ -430,6 +547,16 @@ impl RecodingSolution {
 }
 
 impl RecodedAttribute {
+    pub(super) fn text(&self, item: usize) -> &str {
+        &self.labels[self.items[item] as usize].0
+    }
+
+    /// Gives a patient a label of an earlier delivery.
+    fn adopt(&mut self, attribute: &Attribute, patient: u32, label: &str) {
+        self.items[patient as usize] = self.labels.len() as u32;
+        self.labels.push((label.to_owned(), label_loss(attribute, patient, label)));
+    }
+
     /// Gives the item of this rank of each owner the label for `nodes`, at most `limit`.
     fn label(
         &mut self,
@@ -439,8 +566,10 @@ impl RecodedAttribute {
         rank: usize,
         limit: Option<f64>,
     ) {
-        for item in owners.iter().filter_map(|owner| attribute.items_of(*owner).nth(rank)) {
-            self.items[item] = self.labels.len() as u32;
+        let items = owners.iter().filter_map(|owner| attribute.items_of(*owner).nth(rank));
+        items.clone().for_each(|item| self.items[item] = self.labels.len() as u32);
+        if attribute.is_bounded() {
+            return self.labels.push(attribute.true_label(&Vec::from_iter(items)));
         }
         let cells = nodes.clone().filter(|node| *node != Domain::ABSENT).count().max(1);
         let loss = attribute.scale.domain.loss(nodes.clone()) / cells as f64;

@@ -1,5 +1,6 @@
 //! What the dictionary says of rows, states, derived columns and groups decides the release.
 
+mod bands;
 mod derived;
 mod groups;
 mod partitions;

@@ -1,0 +1,181 @@
+//! The bounds that a recipient gets for each released number or date.
+//!
+//! They are read from the finished tables, so they hold for whatever a cell shows. All classes
+//! with one value share its band, and the bounds therefore split no class.
+
+use std::collections::BTreeMap;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::HashMap;
+
+use super::banding::{BandedValue, Banding};
+use super::cover::Mark;
+use super::later_ages::frozen_origin;
+use super::life::ADULT_REACH;
+use super::ruler::Ruler;
+use crate::local::attributes::Attribute;
+use crate::local::finish::LabelledTable;
+use crate::local::observe::Role;
+use crate::local::solve::RecodingProblem;
+
+/// The bands of one recoded column.
+#[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]
+pub struct TraitOutcome {
+    pub file: String,
+    pub column: String,
+    pub kind: Option<String>,
+    /// Whether the column has discharge dates, and the bands are the days of their stays.
+    pub is_stay: bool,
+    /// In ascending order.
+    pub bands: Vec<Band>,
+}
+
+/// A released value, and the inclusive bounds of the true values behind it.
+#[derive(Clone, Debug, PartialEq, BorshSerialize, BorshDeserialize)]
+pub struct Band {
+    pub value: String,
+    /// A bound is empty at the open end of the oldest patients.
+    pub low: String,
+    pub high: String,
+    /// The value and both bounds in steps.
+    steps: [Mark; 3],
+}
+
+/// The bands of all columns of numbers and dates.
+pub(in crate::local) fn of_tables(
+    problem: &RecodingProblem<'_>,
+    finished: &BTreeMap<String, LabelledTable>,
+) -> Vec<TraitOutcome> {
+    let mut outcomes = Vec::new();
+    for attribute in &problem.attributes {
+        let Some(banding) = &attribute.banding else { continue };
+        for (number, (at, column)) in attribute.columns.iter().enumerate() {
+            let table = &problem.tables[*at];
+            let Some(labelled) = finished.get(&table.file) else { continue };
+            let column = &table.columns[*column];
+            let mut bounds = HashMap::<&str, Option<[Mark; 3]>>::default();
+            for row in table.rows() {
+                let label = labelled.labels.get(row, column.at);
+                if label.is_some() && label == column.filler.as_deref() {
+                    continue;
+                }
+                let steps = bounds.entry(label.unwrap_or(column.text(row)));
+                let steps = steps.or_insert_with_key(|label| Some([banding.ruler.read(label)?; 3]));
+                if let Some([label, low, high]) = steps
+                    && let Some(value) = value_behind(problem, attribute, (number, row), *label)
+                {
+                    let [first, last] = banding.bounds(value, *label);
+                    (*low, *high) = (first.min(*low), last.max(*high));
+                }
+            }
+            let bands = bounds
+                .into_iter()
+                .filter_map(|(value, steps)| Some(Band::new(value, steps?, &banding.ruler)));
+            let mut outcome = TraitOutcome {
+                file: table.file.clone(),
+                column: column.name.clone(),
+                kind: column.kind().map(|kind| kind.name().to_owned()),
+                is_stay: column.role == Role::Stay,
+                bands: Vec::new(),
+            };
+            outcome.add(bands);
+            outcomes.push(outcome);
+        }
+    }
+    outcomes
+}
+
+/// Adds the bands of another shard.
+pub(in crate::local) fn merge(all: &mut Vec<TraitOutcome>, shard: Vec<TraitOutcome>) {
+    for own in shard {
+        match all.iter_mut().find(|other| other.file == own.file && other.column == own.column) {
+            Some(other) => other.add(own.bands.into_iter()),
+            None => all.push(own),
+        }
+    }
+}
+
+/// The value for which a record shows `label`, in the attribute's column of this number. `None` if
+/// the source was corrected after the label was given: a wider band would tell the new value.
+fn value_behind(
+    problem: &RecodingProblem<'_>,
+    attribute: &Attribute,
+    (number, row): (usize, usize),
+    label: Mark,
+) -> Option<BandedValue> {
+    let banding = attribute.banding.as_ref()?;
+    if let Some(entries) = attribute.entries.cells.get(number) {
+        return *banding.values.get(entries[row] as usize)?;
+    }
+    let patient = problem.cohort.patient(attribute.columns[number].0, row);
+    let (ruler, mut value) = (&banding.ruler, banding.values[patient]?);
+    if let Some([age, _]) = frozen_origin(problem, attribute, patient)
+        && ruler.year(value.truth[0]) != Mark::from(age)
+    {
+        value = banding.age(ruler.start(age.into()), "")?;
+    }
+    let reach = banding.width.map_or(ADULT_REACH, |width| width / 2);
+    let is_far = (ruler.year(label) - ruler.year(value.tolerance.value)).abs() > reach;
+    let is_outdated = banding.is_bounded && is_far && problem.returning.class(patient).is_some();
+    (!is_outdated).then_some(value)
+}
+
+impl Banding {
+    /// The stated band of a value, or else the band around `label` that reaches it.
+    fn bounds(&self, value: BandedValue, label: Mark) -> [Mark; 2] {
+        let [first, last] = value.truth;
+        if self.is_bounded && self.width.is_some() {
+            return value.truth;
+        }
+        let closed_end = if first == Mark::MIN { last } else { first };
+        let distance = (closed_end - label).abs();
+        // An exact bound would be one member's own amount or day.
+        let mut reach = round_up(distance);
+        if self.is_bounded {
+            let year = self.ruler.steps_per_year();
+            reach = reach.min((distance + year - 1) / year * year);
+        }
+        let is_count = closed_end >= 0 && matches!(self.ruler, Ruler::Numbers { .. });
+        let low = if is_count { (label - reach).max(0) } else { label - reach };
+        [low.min(first), (label + reach).max(last)]
+    }
+}
+
+impl TraitOutcome {
+    fn add(&mut self, bands: impl Iterator<Item = Band>) {
+        self.bands.extend(bands);
+        self.bands.sort_by(|a, b| (a.steps[0], &a.value).cmp(&(b.steps[0], &b.value)));
+        self.bands.dedup_by(|other, kept| kept.absorb(other));
+    }
+}
+
+impl Band {
+    fn new(value: &str, steps: [Mark; 3], ruler: &Ruler) -> Band {
+        let [low, high] = [steps[1], steps[2]].map(|step| match step {
+            Mark::MIN | Mark::MAX => String::new(),
+            _ => ruler.write(step).unwrap_or_default(),
+        });
+        Band { value: value.to_owned(), low, high, steps }
+    }
+
+    /// Widens it to another band of the same value. Returns false if the values differ.
+    fn absorb(&mut self, other: &Band) -> bool {
+        if self.value != other.value {
+            return false;
+        }
+        if other.steps[1] < self.steps[1] {
+            (self.steps[1], self.low) = (other.steps[1], other.low.clone());
+        }
+        if other.steps[2] > self.steps[2] {
+            (self.steps[2], self.high) = (other.steps[2], other.high.clone());
+        }
+        true
+    }
+}
+
+/// The next of 0, 1, 2, 5, 10, 20 and so on.
+fn round_up(distance: Mark) -> Mark {
+    let Some(digits) = distance.checked_ilog10() else { return 0 };
+    let rounded = [1, 2, 5, 10].map(|first| first * Mark::pow(10, digits));
+    rounded.into_iter().find(|rounded| *rounded >= distance).unwrap_or(distance)
+}

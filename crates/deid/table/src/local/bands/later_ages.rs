@@ -1,0 +1,176 @@
+//! Makes a patient's later ages follow from the label of the first.
+//!
+//! In a dated table, a later age adds the whole years between the released dates. Adding the true
+//! difference would show between which two visits the birthday lies.
+
+use std::collections::BTreeMap;
+
+use foldhash::HashMap;
+use medveil_deid_core::kind::Kind;
+
+use super::banding::Banding;
+use super::cover::Mark;
+use crate::local::attributes::{Attribute, ColumnRef};
+use crate::local::dates::NO_DAY;
+use crate::local::finish::LabelledTable;
+use crate::local::frozen::Labelling;
+use crate::local::labels::ColumnLabels;
+use crate::local::solve::RecodingProblem;
+
+/// The age in completed years that a patient's label stands for, and its released day.
+type Origin = [i32; 2];
+
+struct Ages<'a> {
+    problem: &'a RecodingProblem<'a>,
+    attribute: &'a Attribute,
+    banding: &'a Banding,
+}
+
+/// Rewrites the later ages of the `finished` tables, and notes the first ones for later deliveries.
+pub(in crate::local) fn follow(
+    problem: &RecodingProblem<'_>,
+    finished: &mut BTreeMap<String, LabelledTable>,
+    mut labelling: Option<&mut Labelling>,
+) {
+    for attribute in &problem.attributes {
+        let is_age = attribute.of_patient && attribute.kind == Some(Kind::Age);
+        let Some(banding) = attribute.banding.as_ref().filter(|own| is_age && own.is_bounded)
+        else {
+            continue;
+        };
+        let ages = Ages { problem, attribute, banding };
+        let origins = ages.origins();
+        for &place in &attribute.columns {
+            if let Some(table) = finished.get_mut(&problem.tables[place.0].file) {
+                ages.rewrite(place, &origins, table);
+            }
+        }
+        if let Some((labelling, position)) = labelling.as_mut().zip(attribute.positions.first()) {
+            let known = problem.cohort.keys.iter().zip(origins);
+            let known = known.filter_map(|(key, origin)| Some(((*key, *position), origin?)));
+            labelling.labels.to_mut().age_origins.extend(known);
+        }
+    }
+}
+
+/// The origin that an earlier delivery has fixed.
+pub(super) fn frozen_origin(
+    problem: &RecodingProblem<'_>,
+    attribute: &Attribute,
+    patient: usize,
+) -> Option<Origin> {
+    let (earlier, key) = (problem.settings.frozen()?, problem.cohort.keys[patient]);
+    attribute.positions.iter().find_map(|at| earlier.age_origins.get(&(key, *at)).copied())
+}
+
+impl Ages<'_> {
+    /// Each record with an age: its row, its patient, the age in years, and its day.
+    fn records(
+        &self,
+        (at, column): ColumnRef,
+    ) -> impl Iterator<Item = (usize, usize, i32, Option<i32>)> {
+        let (table, ruler) = (&self.problem.tables[at], &self.banding.ruler);
+        let column = &table.columns[column];
+        let ages = Vec::from_iter(
+            column.values.iter().map(|text| Some(ruler.year(ruler.read(text)?) as i32)),
+        );
+        table.rows().filter_map(move |row| {
+            let age = ages[column.codes[row] as usize]?;
+            Some((row, self.problem.cohort.patient(at, row), age, table.dates.earliest(row)))
+        })
+    }
+
+    /// By patient.
+    fn origins(&self) -> Vec<Option<Origin>> {
+        let mut firsts = vec![None; self.problem.cohort.keys.len()];
+        for (_, patient, age, day) in self.attribute.columns.iter().flat_map(|at| self.records(*at))
+        {
+            firsts[patient] = firsts[patient].into_iter().chain([(age, day.is_none(), day)]).min();
+        }
+        let firsts =
+            firsts.into_iter().map(|first| first.map(|(age, _, day)| [age, day.unwrap_or(NO_DAY)]));
+        firsts
+            .enumerate()
+            .map(|(patient, first)| frozen_origin(self.problem, self.attribute, patient).or(first))
+            .collect()
+    }
+
+    /// The rows with another age than the first, each with the years to add if its date tells them.
+    fn later_rows(
+        &self,
+        place: ColumnRef,
+        origins: &[Option<Origin>],
+    ) -> Vec<(usize, Option<i32>)> {
+        // An age that differs only between exports would tell the month of the birthday.
+        let adds_difference = !self.problem.has_dates && self.attribute.varies;
+        let top = self.banding.top.as_ref().map(|(top, _)| self.banding.ruler.year(*top) as i32);
+        let mut rows = Vec::new();
+        for (row, patient, age, day) in self.records(place) {
+            let Some([first_age, first_day]) = origins[patient].filter(|first| first[0] != age)
+            else {
+                continue;
+            };
+            let days = day.filter(|_| first_day != NO_DAY).map(|day| day - first_day);
+            let years = days.map(|days| (4 * days + 3).div_euclid(DAYS_IN_FOUR_YEARS));
+            let years =
+                years.filter(|years| Some(age) == top || years.abs_diff(age - first_age) <= 1);
+            rows.push((row, if adds_difference { Some(age - first_age) } else { years }));
+        }
+        rows
+    }
+
+    fn rewrite(&self, place: ColumnRef, origins: &[Option<Origin>], table: &mut LabelledTable) {
+        let column = &self.problem.tables[place.0].columns[place.1];
+        let rows = self.later_rows(place, origins);
+        let labels = table.labels.columns.iter_mut().find(|labels| labels.at == column.at);
+        let figures = table.figures.columns.iter_mut().find(|own| own.column == column.name);
+        let Some((labels, figures)) = labels.zip(figures).filter(|_| !rows.is_empty()) else {
+            return;
+        };
+
+        // If the dates are not those of the ages, all rows keep the first age.
+        let undated = rows.iter().filter(|(_, years)| years.is_none()).count();
+        let follows = self.problem.settings.has_one_class() && 10 * undated <= rows.len();
+        figures.hierarchy = if follows { "age-band-then-years" } else { "first-age-band" }.into();
+        let mut codes = HashMap::default();
+        for (row, years) in rows.into_iter().filter(|_| follows) {
+            let first =
+                labels.texts.get(labels.codes[row] as usize).map_or(column.text(row), |own| own);
+            let Some(step) =
+                self.banding.ruler.read(first).filter(|_| column.filler.as_deref() != Some(first))
+            else {
+                continue;
+            };
+            let is_pooled = self.banding.top.as_ref().is_some_and(|top| top.1 == column.text(row));
+            let code = *codes.entry((first.to_owned(), years, is_pooled)).or_insert_with_key(
+                |(first, ..)| {
+                    let later = years.and_then(|years| self.later(step, years, is_pooled));
+                    labels.add_later_age(
+                        first,
+                        later.or_else(|| column.filler.clone()).unwrap_or_default(),
+                    )
+                },
+            );
+            labels.codes[row] = code;
+        }
+    }
+
+    fn later(&self, first: Mark, years: i32, is_pooled: bool) -> Option<String> {
+        // Only those whom the plan pools may appear among the oldest.
+        let ruler = &self.banding.ruler;
+        let top = self.problem.settings.top_age.filter(|_| !is_pooled);
+        let highest = top.map_or(Mark::MAX, |top| ruler.start(top) - 1);
+        self.banding.write((first + ruler.start(years.into())).min(highest).max(0))
+    }
+}
+
+impl ColumnLabels {
+    fn add_later_age(&mut self, first: &str, later: String) -> u32 {
+        let code = self.texts.len() as u32;
+        self.texts.push(later);
+        self.first_ages.insert(code, first.to_owned());
+        code
+    }
+}
+
+const DAYS_IN_FOUR_YEARS: i32 = 1461;
