@@ -44,6 +44,15 @@ impl Table {
         Table::Others,
     ];
 
+    /// Its columns of dates. An event may have its released onset as a fifth cell, unmeasured.
+    pub fn dates(self) -> &'static [usize] {
+        match self {
+            Table::Patients => &[],
+            Table::Visits => &[0, 2],
+            _ => &[0, 4],
+        }
+    }
+
     /// What a column says, if it gets labels.
     pub fn fact(self, column: usize) -> Option<Fact> {
         Some(match (self, column) {

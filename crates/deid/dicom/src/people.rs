@@ -1,12 +1,13 @@
 //! The patient of an image, with the demographics that a neighbour may know.
 
-use dicom_core::Tag;
+use dicom_core::{Tag, VR};
 use medveil_deid_core::assess::{ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::kind::Kind;
 
 use crate::element::Encoding;
 use crate::facts::DataSet;
 use crate::part10::text_of;
+use crate::spelling::fit;
 
 /// The demographics of a patient.
 const COLUMNS: [(&str, Kind, Tag); 5] = [
@@ -67,6 +68,15 @@ pub(crate) fn in_bytes(bytes: &[u8], encoding: Encoding) -> Values {
         if let Some(column) = COLUMNS.iter().position(|(.., known)| *known == tag) {
             values[column] = text_of(value);
         }
+    }
+    values
+}
+
+/// Later ages follow from the first one and the dates, so only that one tells a patient's class.
+pub(crate) fn with_first_age(mut values: Values, first_age: Option<String>) -> Values {
+    if let Some(mut label) = first_age {
+        let [_, _, age, ..] = &mut values;
+        *age = if fit(VR::AS, &mut label, false) { label } else { String::new() };
     }
     values
 }

@@ -90,6 +90,7 @@ struct Elements<'a> {
     /// The `CodeableConcept` with its code.
     concept: Option<Node<'a>>,
     reasons: Vec<Node<'a>>,
+    onset: Option<Node<'a>>,
 }
 
 impl<'a> Elements<'a> {
@@ -131,8 +132,10 @@ impl<'a> Elements<'a> {
                 }
                 b"period" | b"effectivePeriod" | b"performedPeriod" | b"occurrencePeriod"
                 | b"billablePeriod" => *date = node.child("start"),
-                b"onsetDateTime" | b"issued" | b"created" | b"recorded" | b"dateAsserted"
-                | b"receivedTime" | b"sent" => other_date = Some(node),
+                b"onsetDateTime" => (other_date, found.onset) = (Some(node), Some(node)),
+                b"onsetPeriod" => found.onset = node.child("start"),
+                b"issued" | b"created" | b"recorded" | b"dateAsserted" | b"receivedTime"
+                | b"sent" => other_date = Some(node),
                 _ => {}
             }
         }
@@ -207,6 +210,9 @@ impl<'a> Splicer<'a> {
                 cells[2][1] = format!("{name}/{}", cells[2][1]).into();
                 cells[3] = wording(found.concept);
             }
+            let [date, code, third, fourth] = cells;
+            let [_, onset] = self.cell(found.onset);
+            let cells = [date, code, third, fourth, [Cow::default(), onset]];
             flat.rows.push(table, [patient, visit], &cells);
             for reason in found.reasons {
                 let code = self.cell(concept(reason));

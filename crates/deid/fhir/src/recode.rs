@@ -30,6 +30,16 @@ pub const ATTRIBUTES: [(&str, Kind); 8] = [
     ("Patient.address.country", Kind::Nationality),
 ];
 
+/// The kind at a rule's path, if recoding replaces or removes all that the path matches.
+pub(super) fn kind_at(path: &str) -> Option<Kind> {
+    let mut kinds = path.split('|').map(|part| match part.trim() {
+        "Person.birthDate" | "RelatedPerson.birthDate" => Some(Kind::BirthDate),
+        part => ATTRIBUTES.iter().find(|(name, _)| *name == part).map(|(_, kind)| *kind),
+    });
+    let first = kinds.next()?;
+    first.filter(|_| kinds.all(|kind| kind == first))
+}
+
 /// Whether JSON may hold a Patient. An escape could spell the type in another way.
 pub(super) fn may_hold_patient(json: &[u8]) -> bool {
     memmem::find(json, b"\"Patient\"").is_some() || memmem::find(json, b"\\u00").is_some()

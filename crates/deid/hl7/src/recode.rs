@@ -9,6 +9,7 @@ use crate::escape;
 use crate::message::{Line, Message};
 use crate::model::{Meaning, Model, Name};
 use crate::people::{pieces, read};
+use crate::place::Place;
 
 /// Takes a patient's raw identifier, and changes the values of [`recoded_attributes`] in place. An
 /// empty value is removed.
@@ -19,7 +20,15 @@ pub fn recoded_attributes() -> Vec<(&'static str, Kind)> {
     ATTRIBUTES.map(|(name, kind, ..)| (name, kind)).into()
 }
 
-/// Those values in a PID segment.
+/// The name of the attribute at a place.
+pub(crate) fn attribute_at(place: &Place) -> Option<&'static str> {
+    let own = ATTRIBUTES.iter().find(|(.., field, component)| {
+        place.segment == *b"PID" && (*field, *component) == (place.field, place.component)
+    });
+    own.map(|(name, ..)| *name)
+}
+
+/// The values of the attributes in a PID segment.
 pub(crate) fn attributes(segment: &Message<'_>) -> [String; ATTRIBUTES.len()] {
     let fields = segment.fields::<40>(&Line { start: 0, end: segment.bytes.len() });
     let value = |field: usize, component: usize| {

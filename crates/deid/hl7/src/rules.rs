@@ -16,6 +16,7 @@ use medveil_deid_core::study::Study;
 use crate::fault::{PlanFault, RuleFault};
 use crate::model::{Field, Meaning, Model, NUMBERS, Name, Part};
 use crate::place::Place;
+use crate::recode;
 
 /// The treatment of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -150,8 +151,8 @@ fn slot(name: &Name) -> usize {
 }
 
 impl Rules {
-    pub fn new(plan: &Plan, study: &Study) -> Result<Rules, PlanFault> {
-        Builder::new(plan, study)?.build()
+    pub fn new(plan: &Plan, study: &Study, is_recoded: bool) -> Result<Rules, PlanFault> {
+        Builder { is_recoded, ..Builder::new(plan, study)? }.build()
     }
 
     /// The rules for OBX-5 of a type.
@@ -176,12 +177,14 @@ impl Rules {
 struct Builder<'a> {
     plan: &'a Plan,
     study: &'a Study,
+    /// Whether the run's local recoding follows.
+    is_recoded: bool,
     /// The place of each rule, if it has one.
     places: Vec<Option<Place>>,
     fields: Vec<FieldRule>,
     actions: Vec<Prepared>,
-    /// Actions by rule and kind.
-    bound: HashMap<(usize, Option<Kind>), u16>,
+    /// Actions by rule, kind and recoded attribute.
+    bound: HashMap<(usize, Option<Kind>, Option<&'static str>), u16>,
     /// Rules of fields that no rule names by place. Fields with the same type and meaning share
     /// them.
     alike: HashMap<(&'static str, Meaning), u16>,
@@ -203,6 +206,7 @@ impl<'a> Builder<'a> {
         Ok(Builder {
             plan,
             study,
+            is_recoded: false,
             places,
             fields,
             actions,
@@ -306,7 +310,8 @@ impl<'a> Builder<'a> {
         let concerns = |rule: &Place| {
             rule.segment == place.segment && (rule.field == 0 || rule.field == place.field)
         };
-        let is_named = self.named(concerns).next().is_some();
+        let is_named =
+            self.named(concerns).next().is_some() || self.is_recoded && place.segment == *b"PID";
         if !is_named && let Some(known) = self.alike.get(&(field.ty, field.meaning)) {
             return Ok(*known);
         }
@@ -404,6 +409,7 @@ impl<'a> Builder<'a> {
             Meaning::Kind(kind) => Some(kind),
             Meaning::Unknown | Meaning::Told => None,
         };
+        let recoded = recode::attribute_at(place).filter(|_| self.is_recoded);
         for (number, rule) in self.plan.rules.iter().enumerate() {
             let action = rule.action.method();
             let keeps = action.change == Change::Kept;
@@ -418,13 +424,13 @@ impl<'a> Builder<'a> {
                 }),
                 _ => false,
             };
-            if !matches {
+            if !matches || self.plan.skips(rule, "", recoded.unwrap_or_default(), kind) {
                 continue;
             }
             let fate = match (keeps, removes()) {
                 (true, _) => Fate::Keep,
                 (_, true) => Fate::Remove,
-                _ => Fate::Apply(self.bind(number, kind)?),
+                _ => Fate::Apply(self.bind(number, kind, recoded)?),
             };
             return Ok(Decision { fate, rule: u16::try_from(number).unwrap_or(NO_RULE) });
         }
@@ -435,14 +441,22 @@ impl<'a> Builder<'a> {
         Ok(Decision { fate, rule: NO_RULE })
     }
 
-    fn bind(&mut self, rule: usize, kind: Option<Kind>) -> Result<u16, PlanFault> {
-        if let Some(known) = self.bound.get(&(rule, kind)) {
+    fn bind(
+        &mut self,
+        rule: usize,
+        kind: Option<Kind>,
+        recoded: Option<&'static str>,
+    ) -> Result<u16, PlanFault> {
+        if let Some(known) = self.bound.get(&(rule, kind, recoded)) {
             return Ok(*known);
         }
         let found = &self.plan.rules[rule];
         let label = found.matcher.to_string();
         let site = Site { study: self.study, kind, label: &label };
-        let transform = found.action.prepare(&site);
+        let transform = match recoded {
+            Some(name) => self.plan.prepare_unpooled(&*found.action, name, &site),
+            None => found.action.prepare(&site),
+        };
         let transform =
             transform.map_err(|fault| PlanFault { rule, fault: RuleFault::Action(fault) })?;
         self.actions.push(Prepared {
@@ -459,7 +473,7 @@ impl<'a> Builder<'a> {
             },
         });
         let at = u16::try_from(self.actions.len() - 1).map_err(|_| self.too_many())?;
-        self.bound.insert((rule, kind), at);
+        self.bound.insert((rule, kind, recoded), at);
         Ok(at)
     }
 }

@@ -234,7 +234,7 @@ mod tests {
                 .rules
                 .iter()
                 .filter_map(|rule| match rule.matcher {
-                    Match::Kind(kind) => Some(kind),
+                    Match::Kind(kind) if !rule.is_conditional() => Some(kind),
                     _ => None,
                 })
                 .collect();
@@ -310,7 +310,7 @@ mod tests {
     fn no_rule_stands_twice() {
         for builtin in list() {
             let mut seen = BTreeSet::new();
-            for rule in builtin.plan().rules {
+            for rule in builtin.plan().rules.iter().filter(|rule| !rule.is_conditional()) {
                 assert!(
                     seen.insert(rule.matcher.to_string()),
                     "{}: {}",

@@ -43,6 +43,11 @@ impl Plan {
         action.top().filter(|_| applies).map(|top| top as i32)
     }
 
+    /// A pooled birth tells the true last year. Where shifts are secret, that is rounded up.
+    pub fn step_of_last_years(&self) -> u16 {
+        if self.relies_on_shift() { 5 } else { 1 }
+    }
+
     /// Whether such births become a typical year, like the class means around them.
     pub fn averages_oldest(&self) -> bool {
         self.top_age_at_last_date().is_some() && self.recodes_locally() && !self.relies_on_shift()

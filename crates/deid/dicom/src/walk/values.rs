@@ -121,7 +121,9 @@ impl Walk<'_, '_> {
         let Walk { executor, record, scratch, subject, mention, .. } = self;
         let (vr, patient) = (element.vr, subject.as_str());
         let prepared = &executor.rules.actions[usize::from(action)];
-        let Some(text) = spell(vr, text) else { return Ok(Effect::Removed) };
+        let Some(text) = spell(vr, text, executor.rules.converts_ages) else {
+            return Ok(Effect::Removed);
+        };
         if prepared.shifts && dates::is_placeholder(&text) {
             return Ok(Effect::Removed);
         }

@@ -8,11 +8,8 @@ use medveil_deid_core::action::{Cell, Effect, Reads, Refusal, Takes, Transform};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::extract::Extract;
 
-/// A pooled birth tells the true last year. Where shifts are secret, that is rounded up to this.
-pub(super) const YEARS_OF_SECRET_SHIFT: u16 = 5;
-
 /// On average, patients of 90 or more are about so many years older than that.
-const MEAN_EXCESS: i32 = 3;
+pub(crate) const MEAN_EXCESS: i32 = 3;
 
 pub(super) struct BirthPooling {
     /// For a patient without dates.

@@ -11,7 +11,7 @@ use medveil_schema::dates::placeholders;
 use medveil_schema::{Column, DatePrecision, ValueType};
 use serde_json::json;
 
-use super::births::{BirthPooling, YEARS_OF_SECRET_SHIFT};
+use super::births::BirthPooling;
 use super::coarsen::CoarsenAction;
 use super::date_forms::{is_encoded, is_year};
 use super::shift::{NO_DATE, ShiftAction, ShiftUnit};
@@ -142,6 +142,6 @@ fn with_pooled_births(
         top: top as i32,
         year: model.year,
         writes_mean: model.averages_oldest,
-        step: if model.relies_on_shift { YEARS_OF_SECRET_SHIFT } else { 1 },
+        step: model.step_of_last_years,
     }))
 }
