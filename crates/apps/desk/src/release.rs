@@ -174,6 +174,7 @@ fn command_line(run: &Run) -> String {
     let files = Deid::FILES.iter().filter(|(_, name)| run.path(SETTINGS).join(name).exists());
     words.extend(files.map(|(flag, name)| format!("{flag} {name}")));
     words.push(format!("--study={}", quote(&run.scope.study)));
+    words.extend(run.draft.exports.map(|exports| format!("--exports {}", exports.name())));
     let paths = earlier.iter().map(|path| ("--earlier", path)).chain([("--key", key)]);
     words.extend(paths.map(|(flag, path)| format!("{flag} {}", quote(&path.to_string_lossy()))));
     words.extend(reading.arguments().iter().map(|it| quote(&it.to_string_lossy())));

@@ -83,6 +83,7 @@ impl Run {
             study: scope.study.clone(),
             recipient: Some(draft.recipient.clone()).filter(|text| !text.is_empty()),
             purpose: Some(draft.purpose.clone()).filter(|text| !text.is_empty()),
+            exports: draft.exports,
             earlier: draft.earlier.clone(),
             lists_pseudonyms,
             language,
@@ -90,6 +91,7 @@ impl Run {
         fs::create_dir(deid.path(SETTINGS))?;
         deid.write_setting(Deid::PLAN, &plan.text())?;
         deid.write_setting(Deid::KNOWN, &draft.known_list())?;
+        deid.write_setting(Deid::WITHDRAWN, &draft.withdrawn)?;
         // A plan without `infer` refuses a dictionary, rather than ignore decisions on columns.
         let mut columns = draft.dictionary.tables().iter().flat_map(|table| &table.columns);
         if draft.has_dictionary() && (plan.infers_schema() || columns.any(|it| it.is_confirmed())) {

@@ -3,6 +3,7 @@
 //! A run gets the study's *register* of patients, and leaves a new one. Whoever keeps the study,
 //! a steward's record or a custodian, only stores it, and always in sealed form.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use aes_siv::KeyInit;
@@ -16,6 +17,58 @@ use zeroize::Zeroizing;
 
 use crate::study::Study;
 
+/// What the exports of a study hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Exports {
+    /// All of its patients, so the recipient must delete whoever is missing.
+    Complete,
+    /// Only new records.
+    Increments,
+}
+
+impl Exports {
+    pub const ALL: [Exports; 2] = [Exports::Complete, Exports::Increments];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Exports::Complete => "complete",
+            Exports::Increments => "increments",
+        }
+    }
+
+    pub fn from_name(name: &str) -> Option<Exports> {
+        Exports::ALL.into_iter().find(|exports| exports.name() == name)
+    }
+}
+
+/// What the steward states about a study's patients. It changes no released record.
+#[derive(Clone, Default)]
+pub struct DeliveryTerms {
+    pub exports: Option<Exports>,
+    /// The numbers or pseudonyms of the patients who have withdrawn.
+    pub withdrawn: BTreeSet<String>,
+    /// Those of them that the study's record lacked.
+    pub newly_withdrawn: BTreeSet<String>,
+    /// The earlier withdrawals that no longer hold.
+    pub reinstated: BTreeSet<String>,
+}
+
+impl DeliveryTerms {
+    /// Each line names a patient who has withdrawn, or after `+` one who consents again.
+    pub fn new(exports: Option<Exports>, lines: &[String]) -> DeliveryTerms {
+        let mut terms = DeliveryTerms { exports, ..DeliveryTerms::default() };
+        let lines = lines.iter().map(|line| line.trim().trim_matches('"'));
+        for line in lines.filter(|line| !line.is_empty()) {
+            match line.strip_prefix('+') {
+                Some(number) => terms.reinstated.insert(number.trim().to_owned()),
+                None => terms.withdrawn.insert(line.to_owned()),
+            };
+        }
+        terms
+    }
+}
+
 /// How a delivery differs from the one before it. These figures are for the steward only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -28,6 +81,9 @@ pub struct DeliveryCounts {
     /// New patients who were held back, because they are too few to hide each other.
     pub waiting: u64,
     pub gone: u64,
+    /// Earlier patients whom an increment lacks. The recipient keeps them.
+    #[serde(default)]
+    pub absent: u64,
     /// Patients whose demographics have changed in the source. They keep their labels.
     pub corrected: u64,
     pub labels: Labels,
@@ -54,6 +110,8 @@ pub struct Delivered {
     pub register: Sealed,
     /// Whether that register has labels, which no later delivery can do without.
     pub has_labels: bool,
+    /// Whether it has figures that the next delivery's risk depends on.
+    pub has_risk: bool,
     /// The pseudonyms of the patients who are gone.
     pub deletions: Vec<String>,
     pub warnings: Vec<Words>,

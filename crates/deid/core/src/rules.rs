@@ -51,6 +51,12 @@ pub struct Rules {
     /// stage guesses.
     #[doc(hidden)]
     pub describes_variables: bool,
+    /// Whether a study may list its variables, and a coarsened value contains the true one.
+    #[doc(hidden)]
+    pub keeps_values_true: bool,
+    /// Whether a delivery may be an increment, and states the risk of the earlier ones too.
+    #[doc(hidden)]
+    pub allows_increments: bool,
     /// Whether a patient keeps the same demographic labels in all deliveries of a study.
     pub freezes_labels: bool,
     /// Whether a date is shifted even if many patients share it.
@@ -201,6 +207,8 @@ impl Rules {
             },
             follows_dictionary: version >= 5,
             describes_variables: version >= 6,
+            keeps_values_true: version >= 6,
+            allows_increments: version >= 6,
             freezes_labels: version >= 5,
             shifts_every_date: version >= 5,
             checks_release: version >= 4,
@@ -295,6 +303,12 @@ pub(crate) fn is_known(version: u32) -> bool {
 #[doc(hidden)]
 pub fn infers_schema(version: u32) -> bool {
     version > OLDEST
+}
+
+/// Whether this version of the rules lists every patient for deletion whom an export lacks.
+#[doc(hidden)]
+pub fn assumes_complete_exports(version: u32) -> bool {
+    version == 5
 }
 
 /// Whether runs under this version of the rules tell drafts from confirmed releases.

@@ -39,7 +39,7 @@ use crate::assess::{Measurement, Recipient};
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
-use crate::delivery::Sealed;
+use crate::delivery::{DeliveryTerms, Sealed};
 use crate::extract::Extract;
 use crate::identity::{Crosswalk, Linker, PatientIndex, Precedent, Roster};
 use crate::image_review::ImageReview;
@@ -212,6 +212,7 @@ pub struct Study {
     publishes_plan: bool,
     recipient: Recipient,
     handover: Arc<Mutex<Handover>>,
+    delivery_terms: Arc<DeliveryTerms>,
     measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
@@ -278,6 +279,7 @@ impl Study {
             common_days: Arc::default(),
             record_place: None,
             register: None,
+            delivery_terms: Arc::default(),
             publishes_plan: false,
             recipient: Recipient::default(),
             handover: Arc::default(),
@@ -600,6 +602,15 @@ impl Study {
 
     pub fn register(&self) -> Option<&Sealed> {
         self.register.as_ref()
+    }
+
+    #[must_use]
+    pub fn with_delivery_terms(self, terms: DeliveryTerms) -> Self {
+        Study { delivery_terms: Arc::new(terms), ..self }
+    }
+
+    pub fn delivery_terms(&self) -> &DeliveryTerms {
+        &self.delivery_terms
     }
 }
 

@@ -1,6 +1,9 @@
 //! The sampled events, arranged by patient.
 
+use std::collections::BTreeMap;
+
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::kind::Kind;
 
 use crate::event::{ColumnId, Event, EventDay, VisitLikeness};
 use crate::patient_set::PatientSet;
@@ -21,13 +24,25 @@ pub(crate) struct ColumnInfo {
     pub(crate) is_expendable_score: bool,
 }
 
-/// What a study's earlier deliveries tell about a patient with frozen labels.
+/// What a study's earlier deliveries tell about a patient.
 #[derive(Clone, Copy)]
 pub struct Arrival {
     /// It is equal for patients who came in the same delivery.
     pub intake: u32,
     /// The factor by which the patient's class grows with those who have left.
     pub cover: f64,
+    /// If newcomers join earlier classes. The linker then computes the cover.
+    pub class: Option<Membership>,
+}
+
+/// A patient's frozen class, which the recipient knows even if a delivery does not repeat it.
+#[derive(Clone, Copy)]
+pub struct Membership {
+    pub class: u64,
+    /// The members whose labels are in this delivery.
+    pub labelled: u64,
+    /// All who were ever delivered in it.
+    pub size: u64,
 }
 
 /// What a column tells a recipient who knows a patient's demographics.
@@ -59,6 +74,10 @@ pub(crate) struct Population<'a> {
     standing: VisitLikeness,
     /// Whether the sample has every patient.
     pub(crate) is_complete: bool,
+    /// Whether the month of joining is known only with a visit, and not with demographics.
+    pub(crate) intake_is_of_visit: bool,
+    /// The demographics that are not frozen, such as the age at death.
+    pub(crate) changing_states: Vec<ColumnId>,
     /// What derived columns and groups tell of these patients.
     pub(crate) disclosures: Vec<Disclosure>,
 }
@@ -89,6 +108,8 @@ impl<'a> Population<'a> {
             columns,
             standing,
             is_complete: sample.limit().is_none(),
+            intake_is_of_visit: false,
+            changing_states: Vec::new(),
             disclosures: Vec::new(),
         }
     }
@@ -100,6 +121,38 @@ impl<'a> Population<'a> {
             if history.events.iter().all(|event| event.standing < self.standing) {
                 let knowable = history.events.iter().filter(|event| is_knowable(event));
                 history.stand_in = knowable.map(|event| event.standing).max();
+            }
+        }
+    }
+
+    /// Lets absent members hide the present ones. An increment may have the visits of some members
+    /// without their labels. Those are searched apart, and the whole class hides each part.
+    pub(crate) fn add_cover(&mut self, had_disclosures: bool) {
+        let mut parts: BTreeMap<(u64, bool), Vec<&mut Arrival>> = BTreeMap::new();
+        let mut sampled: BTreeMap<u64, u64> = BTreeMap::new();
+        for history in self.histories.iter_mut().filter(|history| history.is_released()) {
+            let has_labels = history.has_labels();
+            let Some(arrival) = &mut history.arrival else { continue };
+            let Some(membership) = arrival.class else { continue };
+            *sampled.entry(membership.class).or_default() += 1;
+            parts.entry((membership.class, has_labels)).or_default().push(arrival);
+        }
+        for ((class, _), part) in parts {
+            let present = part.len() as u64;
+            for arrival in part {
+                let Some(Membership { labelled, size, .. }) = arrival.class else { continue };
+                // Members outside the sample may differ from these, so they are no cover.
+                let unsampled = labelled.saturating_sub(sampled[&class]);
+                arrival.cover = size as f64 / (present + unsampled) as f64;
+            }
+        }
+
+        // A new derived column sets its patients apart from the absent ones, who lack it.
+        for disclosure in self.disclosures.iter().filter(|_| !had_disclosures) {
+            if let Some(arrival @ Arrival { class: Some(_), .. }) =
+                &mut self.histories[disclosure.patient].arrival
+            {
+                arrival.cover = 1.0;
             }
         }
     }
@@ -132,6 +185,15 @@ impl<'a> Population<'a> {
 impl<'a> PatientHistory<'a> {
     pub(crate) fn is_released(&self) -> bool {
         self.person.records > 0
+    }
+
+    pub(crate) fn has_class(&self) -> bool {
+        self.arrival.is_some_and(|arrival| arrival.class.is_some())
+    }
+
+    /// Whether this delivery shows a trait other than the age, which tables of visits often have.
+    pub(crate) fn has_labels(&self) -> bool {
+        self.person.facts.iter().any(|fact| fact.label != 0 && fact.kind != Kind::Age as u8)
     }
 
     /// The released events, each with its index in the sample.

@@ -137,9 +137,11 @@ impl<'a> PatientSearch<'a> {
 
     /// All views, sorted by their labels and then by patient.
     fn candidates(&self, knowledge: (Knowledge, DatePairing), clues: &[u64]) -> Vec<CandidateView> {
-        // Patients who have left share only their labels with those who stay.
-        let has_cover = matches!(knowledge.0, Knowledge::Demographics | Knowledge::NamedColumns)
-            && !self.knows_unconfirmed;
+        let knows_no_visit =
+            matches!(knowledge.0, Knowledge::Demographics | Knowledge::NamedColumns);
+        let knows_intake = !(knows_no_visit && self.population.intake_is_of_visit);
+        // Absent patients share only their labels with the present ones.
+        let has_cover = knows_no_visit && !self.knows_unconfirmed;
         let mut all = Vec::new();
         let histories = self.population.histories.iter().enumerate();
         for (patient, history) in histories.filter(|(_, history)| history.is_released()) {
@@ -148,9 +150,14 @@ impl<'a> PatientSearch<'a> {
                 views.iter_mut().for_each(|view| *view = view.with_unconfirmed(history.person));
             }
             let weight = 1.0 / views.len() as f64;
-            let intake = history.arrival.map_or(0, |arrival| u64::from(arrival.intake));
+            let class = history.arrival.and_then(|arrival| arrival.class);
+            let intake = history
+                .arrival
+                .filter(|_| knows_intake)
+                .map_or(0, |arrival| u64::from(arrival.intake));
             let cover = history.arrival.filter(|_| has_cover).map_or(1.0, |arrival| arrival.cover);
             all.extend(views.into_iter().map(|PatientView { key, day, visit }| {
+                let key = class.map_or(key, |membership| both(key, membership.class));
                 let key = both(key, intake << 1 | u64::from(day.is_some()));
                 CandidateView { key, patient, day, visit, weight, sought: weight, cover }
             }));

@@ -6,7 +6,7 @@ use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
 
-use crate::event::{ColumnId, Event, EventDay, FactVisibility, VisitLikeness};
+use crate::event::{ColumnId, Event, EventDay, Fact, FactVisibility, VisitLikeness};
 use crate::history::{PatientHistory, Population};
 
 /// Pairs are formed of at most so many events of a patient. Missing pairs overstate the risk.
@@ -44,14 +44,14 @@ impl<'a> EventLabels<'a> {
     pub(crate) fn new(population: &'a Population<'a>) -> Self {
         let mut by_event = Vec::with_capacity(population.events.len());
         for history in &population.histories {
-            by_event.push(demographics(history.person));
+            by_event.push(demographics(history.person, |_| true));
             by_event.extend(history.events.iter().map(|event| visit(population, event)));
         }
         EventLabels { population, by_event }
     }
 
     pub(crate) fn has_demographics(&self, history: &PatientHistory<'_>) -> bool {
-        self.by_event[history.first - 1] != 0 || history.birth().is_some()
+        self.by_event[history.first - 1] != 0 || history.birth().is_some() || history.has_class()
     }
 
     /// Whether the release has any column that this knowledge could be compared with.
@@ -105,8 +105,17 @@ impl<'a> EventLabels<'a> {
         clues: &[u64],
     ) -> Vec<PatientView> {
         let at = history.first - 1;
-        let labels =
-            if knows == Knowledge::NamedColumns { history.person.named } else { self.by_event[at] };
+        let labels = match knows {
+            Knowledge::NamedColumns => history.person.named,
+            // The class has the first age. An increment shows later ones, which tell of visits.
+            Knowledge::Demographics if history.has_class() => {
+                demographics(history.person, |fact| {
+                    fact.kind != Kind::Age as u8
+                        || self.population.changing_states.contains(&fact.column)
+                })
+            }
+            _ => self.by_event[at],
+        };
         let person =
             PatientView { key: both(labels, clues[at]), day: history.birth(), visit: None };
         let known = |at: usize| both(self.by_event[at], clues[at]);
@@ -241,12 +250,11 @@ fn set(mut members: Vec<u64>) -> u64 {
 }
 
 /// Of each column of ages only the lowest counts here, because the others tell of later visits.
-fn demographics(person: &Event) -> u64 {
+fn demographics(person: &Event, is_known: impl Fn(&Fact) -> bool) -> u64 {
     let mut columns = BTreeSet::new();
-    let facts = person
-        .facts
-        .iter()
-        .filter(|fact| fact.label != 0 && fact.state != FactVisibility::Mentioned);
+    let facts = person.facts.iter().filter(|fact| {
+        fact.label != 0 && fact.state != FactVisibility::Mentioned && is_known(fact)
+    });
     let facts = facts.filter(|fact| fact.kind != Kind::Age as u8 || columns.insert(fact.column));
     set(facts.map(|fact| both(fact.kind.into(), fact.label.into())).collect())
 }

@@ -317,6 +317,7 @@ task("study", "the next delivery keeps its study's edits, in five steps", async 
     await confirmTables(u);
     await u.fill(["Study name", "研究名称"], "heart <i>");
     await u.fill(["Recipient", "接收方"], "North <b>Institute");
+    await u.select([/^Each export holds/, /^每次导出的范围/], [/^All patients/, /全部患者/]);
     await u.click(COHORT);
     await confirmColumns(u);
     await u.within(/^GP_Surgery/).scope.locator("select").first().selectOption("redact");

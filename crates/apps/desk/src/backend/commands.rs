@@ -50,6 +50,7 @@ pub(super) async fn deidentify(
         arguments.extend([name.into(), path.into()]);
     }
     arguments.push(format!("--study={}", deid.study).into());
+    arguments.extend(deid.exports.map(|it| OsString::from(format!("--exports={}", it.name()))));
     for (flag, value) in [("--recipient-name", &deid.recipient), ("--purpose", &deid.purpose)] {
         arguments.extend(value.iter().map(|value| OsString::from(format!("{flag}={value}"))));
     }

@@ -150,6 +150,10 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
     (options.key, options.study) = (Some(deid.key.clone()), Some(deid.study.clone()));
     (options.decisions, options.review_images) = (Some(Arc::clone(decisions)), true);
     (options.recipient_name, options.purpose) = (deid.recipient.clone(), deid.purpose.clone());
+    options.exports = deid.exports;
+    if let Some(path) = deid.setting(Deid::WITHDRAWN) {
+        options.withdrawn = medveil_run::read_withdrawals(&path).map_err(Failed::coded)?;
+    }
     options.earlier.clone_from(&deid.earlier);
     options.crosswalk = deid.lists_pseudonyms.then(|| deid.path(CROSSWALK));
     options.trial = Some(deid.path(TRIAL_CHOICES));

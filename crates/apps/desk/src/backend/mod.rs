@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, atomic::AtomicU64};
 use std::{ffi::OsString, fs, io};
 
+use medveil_deid_core::delivery::Exports;
 use medveil_errors::Coded;
 use medveil_schema::Schema;
 use medveil_words::Language;
@@ -55,6 +56,7 @@ pub(crate) struct Deid {
     pub(crate) study: String,
     pub(crate) recipient: Option<String>,
     pub(crate) purpose: Option<String>,
+    pub(crate) exports: Option<Exports>,
     pub(crate) earlier: Vec<PathBuf>,
     /// Whether to write [`CROSSWALK`]. Only the library does.
     pub(crate) lists_pseudonyms: bool,
@@ -69,8 +71,9 @@ impl Deid {
     pub(crate) const SCHEMA: SettingsFile = ("--schema", "schema.toml");
     pub(crate) const KNOWN: SettingsFile = ("--known", "known.txt");
     pub(crate) const IMAGES: SettingsFile = ("--image-decisions", "image-decisions.txt");
-    pub(crate) const FILES: [SettingsFile; 4] =
-        [Self::PLAN, Self::SCHEMA, Self::KNOWN, Self::IMAGES];
+    pub(crate) const WITHDRAWN: SettingsFile = ("--withdrawn", "withdrawn.txt");
+    pub(crate) const FILES: [SettingsFile; 5] =
+        [Self::PLAN, Self::SCHEMA, Self::KNOWN, Self::IMAGES, Self::WITHDRAWN];
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.aside().join(name)

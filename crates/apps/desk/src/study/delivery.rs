@@ -64,6 +64,15 @@ impl Differences {
             h2 { (look.say("Since the last delivery", "与上次交付相比")) " " small { (last.time) } }
             @if next.counts.is_some() { (parts::figures(COUNTS.iter().map(figure))) }
             (parts::facts(facts.map(|(name, value)| (name.to_owned(), value))))
+            @if let Some(absent @ 1..) = next.counts.map(|counts| counts.absent) {
+                p .note {
+                    (look.say(
+                        "Earlier patients whom this export lacks, and the recipient keeps: ",
+                        "不在本次导出中、接收方继续保留的患者："
+                    ))
+                    strong { (parts::number(absent)) }
+                }
+            }
             @if next.counts.as_ref().is_some_and(|counts| counts.gone > 0) {
                 p .note { (look.say(
                     "Patients who are gone still count towards k, so a group can now be smaller.",
@@ -119,7 +128,7 @@ pub(super) const COUNTS: &[Count] = &[
     },
     Count {
         title: Text::new("Added", "新增"),
-        remark: Text::new("not in the last delivery", "上次交付中没有"),
+        remark: Text::new("new to the recipient", "接收方此前没有"),
         value: |counts| counts.added,
     },
     Count {

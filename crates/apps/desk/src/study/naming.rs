@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use maud::{Markup, html};
+use medveil_deid_core::delivery::Exports;
 use medveil_errors::phrase;
 use medveil_web::Look;
 
@@ -32,7 +33,40 @@ pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
              of its own.",
             "同一研究中患者的假名保持不变，因此每个接收方应单独建立一项研究。"
         )) }
+        (delivery_fields(look, draft))
     }
+}
+
+/// The fields that decide whom the recipient must delete.
+fn delivery_fields(look: &Look, draft: &Draft) -> Markup {
+    let choices = [
+        (Exports::Complete, look.say("All patients of the study", "本研究的全部患者")),
+        (Exports::Increments, look.say("Only new records", "仅新增的记录")),
+    ];
+    html! { div .fields {
+        label .field {
+            (look.say("Each export holds", "每次导出的范围"))
+            select name="exports" {
+                @if draft.exports.is_none() {
+                    option value="" { (look.say("Not stated", "未说明")) }
+                }
+                @for (kind, title) in choices {
+                    option value=(kind.name()) selected[draft.exports == Some(kind)] { (title) }
+                }
+            }
+            small { (look.say(
+                "Missing patients are listed for deletion only if exports hold all patients.",
+                "仅当每次导出全部患者时，缺失的患者才会列入删除清单。"
+            )) }
+        }
+        @if draft.inherited.is_some() || !draft.withdrawn.is_empty() {
+            label .field {
+                (look.say("Patients who have withdrawn", "已撤回同意的患者"))
+                textarea name="withdrawn" rows="2" { (draft.withdrawn) }
+                small { (look.say("One patient number per line.", "每行一个患者编号。")) }
+            }
+        }
+    } }
 }
 
 /// The study that a submitted form names.
@@ -81,7 +115,12 @@ fn rename(draft: &mut Draft, fields: &Fields) {
     if !key.is_empty() && place(key) != draft.key {
         (draft.key, draft.inherited) = (place(key), None);
     }
-    for (name, value) in [("recipient", &mut draft.recipient), ("purpose", &mut draft.purpose)] {
+    draft.exports = Exports::from_name(fields.get("exports")).or(draft.exports);
+    for (name, value) in [
+        ("recipient", &mut draft.recipient),
+        ("purpose", &mut draft.purpose),
+        ("withdrawn", &mut draft.withdrawn),
+    ] {
         if let Some(typed) = fields.find(name) {
             typed.trim().clone_into(value);
         }

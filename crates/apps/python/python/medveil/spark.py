@@ -106,6 +106,7 @@ def deidentify(
     schema: Schema | AnyPath | None = None,
     require_reviewed: bool = False,
     require_confirmed: bool = False,
+    exports: str | None = None,
     earlier: AnyPath | Iterable[AnyPath] = (),
     known: AnyPath | None = None,
     need: Iterable[str] = (),
@@ -131,6 +132,7 @@ def deidentify(
         schema: A corrected schema, or the path of its file. What it leaves open is inferred.
         require_reviewed: Whether the release is refused while a question about a column is open.
         require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
+        exports: "complete" or "increments", as in `Plan.apply`.
         earlier: Paths or URIs of earlier releases to the same recipient.
         known: A file on the driver with names, numbers and addresses to find in free text.
         need: Columns that the study needs, as in `Plan.apply`.
@@ -158,6 +160,7 @@ def deidentify(
         "schema": declared(schema),
         "require_reviewed": require_reviewed,
         "require_confirmed": require_confirmed,
+        **_plan.delivery_terms(exports, ()),
         "seed": seed,
         "recipient": _plan.recipient_facts(recipient),
         "earlier": paths(earlier),

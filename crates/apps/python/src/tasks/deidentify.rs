@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
+use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_report::{IDENTIFIERS_REMOVED, Warning};
@@ -38,6 +39,9 @@ pub(super) struct Deidentify {
     require_confirmed: bool,
     seed: Option<String>,
     earlier: Vec<PathBuf>,
+    exports: Option<Exports>,
+    #[serde(default)]
+    withdrawn: Vec<String>,
     #[serde(default)]
     recipient: String,
     #[serde(default)]
@@ -68,6 +72,8 @@ impl Deidentify {
         options.workload = tasks.map_err(Fault::coded)?;
         options.plan_folder.clone_from(&self.folder);
         options.earlier.clone_from(&self.earlier);
+        options.exports = self.exports;
+        options.withdrawn.clone_from(&self.withdrawn);
         Ok(options)
     }
 }

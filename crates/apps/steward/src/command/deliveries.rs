@@ -77,6 +77,7 @@ fn print_study(study: &StudyHistory, console: &Console) -> Result<(), Failure> {
     for (label, value) in [
         (console.text("recipient: ", "接收方："), &study.recipient),
         (console.text("purpose: ", "用途："), &study.purpose),
+        (console.text("exports: ", "导出范围："), &study.exports.map(|it| it.name().to_owned())),
     ] {
         if let Some(value) = value {
             console.print(format_args!("  {label}{}", printable(value)))?;

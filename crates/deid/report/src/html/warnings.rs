@@ -118,6 +118,7 @@ fn is_note(warning: &Warning) -> bool {
         Warning::RECODED,
         Warning::LOOSE_KEY,
         Warning::STUDY_FOLLOWED,
+        Warning::DELIVERY,
         "estimated",
     ];
     notes.contains(&warning.code)

@@ -15,7 +15,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use medveil_deid_core::delivery::Sealed;
+use medveil_deid_core::delivery::{Exports, Sealed};
 use medveil_errors::{Message, io_error, message};
 use medveil_platform::sharing;
 use serde::{Deserialize, Serialize};
@@ -37,6 +37,9 @@ pub(super) struct RecordUpdate {
     pub(super) choices: ReleaseChoices,
     pub(super) recipient: Option<String>,
     pub(super) purpose: Option<String>,
+    pub(super) exports: Option<Exports>,
+    /// All withdrawals, if the run has changed them.
+    pub(super) withdrawn: Option<Sealed>,
     pub(super) entry: StoredDelivery,
     pub(super) registers: Vec<Sealed>,
     /// The record's last release when the run began.
@@ -66,7 +69,7 @@ impl RecordUpdate {
         let is_next = before.history.last_release() == self.after.as_deref();
         let has_labels =
             before.history.entries.iter().chain([&self.entry]).any(StoredDelivery::has_labels);
-        if !is_next && (has_labels || stage.is_none()) {
+        if !is_next && (has_labels || self.withdrawn.is_some() || stage.is_none()) {
             return Err(file.error(io_error(overtaken())));
         }
         before.add_earlier(&self.earlier);
@@ -88,6 +91,8 @@ impl RecordUpdate {
         let (history, mut entry) = (&mut record.history, self.entry.clone());
         history.recipient = self.recipient.clone().or(history.recipient.take());
         history.purpose = self.purpose.clone().or(history.purpose.take());
+        history.exports = self.exports.or(history.exports);
+        history.withdrawn = self.withdrawn.clone().or(history.withdrawn.take());
         if !is_next {
             // Its counts compare it with another delivery than the one before.
             let last = history.entries.last().map_or(0, |last| last.delivery.number);

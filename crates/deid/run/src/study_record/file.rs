@@ -190,8 +190,7 @@ impl RecordFile {
 
     /// Writes a record to this file's path or a sibling.
     pub(super) fn write(&self, record: &StoredRecord, path: &Path) -> io::Result<()> {
-        // Earlier programs would drop the registers, and can still continue a study without any.
-        let version = if record.history.registers().is_empty() { 1 } else { VERSION };
+        let version = record.history.version();
         let mut content = json!({
             "format": format!("{FORMAT}{version}"),
             "study": self.study.id(),
@@ -238,7 +237,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 const FORMAT: &str = "medveil-study-v";
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 pub(super) fn read_key(path: &Path) -> Result<MasterKey, DatasetError> {
     key_file::read(path)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::assess::Knowledge;
-use medveil_deid_core::delivery::{DeliveryCounts, Sealed};
+use medveil_deid_core::delivery::{DeliveryCounts, Exports, Sealed};
 use medveil_deid_core::study::Study;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +14,8 @@ pub struct StudyHistory {
     pub study: String,
     pub recipient: Option<String>,
     pub purpose: Option<String>,
+    /// `None` if nobody has said what its exports hold.
+    pub exports: Option<Exports>,
     /// The plan that the next run follows, as `NAME@VERSION`.
     pub plan: Option<String>,
     pub deliveries: Vec<Delivery>,
@@ -48,6 +50,11 @@ pub struct Delivery {
 pub(super) struct StoredHistory {
     pub(super) recipient: Option<String>,
     pub(super) purpose: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) exports: Option<Exports>,
+    /// The numbers of the patients who have withdrawn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) withdrawn: Option<Sealed>,
     pub(super) entries: Vec<StoredDelivery>,
 }
 
@@ -71,12 +78,8 @@ pub(super) struct StoredDelivery {
 pub(super) struct RegisterId {
     pub(super) id: String,
     pub(super) has_labels: bool,
-}
-
-impl RegisterId {
-    pub(super) fn new(register: &Sealed, has_labels: bool) -> RegisterId {
-        RegisterId { id: register.id(), has_labels }
-    }
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_risk: bool,
 }
 
 impl Delivery {
@@ -95,6 +98,20 @@ impl Delivery {
 }
 
 impl StoredHistory {
+    /// The lowest version of the record that holds all this. Earlier programs drop what they do not
+    /// know, and can still continue a study without it.
+    pub(super) fn version(&self) -> u32 {
+        let has_risk =
+            self.entries.iter().flat_map(|entry| &entry.register).any(|own| own.has_risk);
+        if has_risk || self.exports.is_some() || self.withdrawn.is_some() {
+            3
+        } else if self.registers().is_empty() {
+            1
+        } else {
+            2
+        }
+    }
+
     pub(super) fn last_release(&self) -> Option<&str> {
         self.entries.last().map(|entry| &*entry.delivery.release)
     }
@@ -102,7 +119,9 @@ impl StoredHistory {
     /// The registers that are still needed: to repeat a delivery, or to make the next.
     pub(super) fn registers(&self) -> BTreeSet<&str> {
         let dependent = self.entries.iter().filter(|entry| {
-            entry.follows.has_labels || entry.has_labels() && entry.delivery.number > 1
+            entry.follows.has_labels
+                || entry.follows.has_risk
+                || entry.has_labels() && entry.delivery.number > 1
         });
         let latest = self.entries.iter().rev().find(|entry| entry.register.is_some());
         let latest = latest.into_iter().flat_map(|own| own.register.iter().chain([&own.follows]));

@@ -27,7 +27,8 @@ impl StudyHistory {
     fn under(path: &Path, key: &MasterKey, study: &str) -> Result<Option<Self>, DatasetError> {
         let Some(file) = RecordFile::new(path, key, study) else { return Ok(None) };
         let (record, _) = stored_record(&file, false)?;
-        let StoredHistory { recipient, purpose, entries } = record.history;
+        let exports = record.exports();
+        let StoredHistory { recipient, purpose, entries, .. } = record.history;
         let last = entries.last().and_then(|entry| entry.delivery.plan.rsplit_once('@'));
         let name = last.map(|(name, _)| name).or(record.plans.last().map(|plan| &*plan.name));
         let plans = record.plans.iter().filter(|plan| Some(&*plan.name) == name);
@@ -35,6 +36,7 @@ impl StudyHistory {
             study: study.to_owned(),
             recipient,
             purpose,
+            exports,
             plan: Some(format!("{}@{}", plan.name, plan.version)),
             deliveries: entries.iter().map(|entry| entry.open(file.study())).collect(),
         }))

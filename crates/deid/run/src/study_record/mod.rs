@@ -14,6 +14,7 @@
 //! | `register` | finds the register of patients and labels that a run follows |
 //! | `staging`, `publication` | write the next delivery; decide what it adds to the record |
 //! | `commit` | publishes a release and its record in one step |
+//! | `terms`, `renamed` | complete exports and withdrawals; removed columns under new names |
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
@@ -33,8 +34,10 @@ mod notices;
 mod publication;
 mod record;
 mod register;
+mod renamed;
 mod schema;
 mod staging;
+mod terms;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -58,6 +61,7 @@ use self::record::StoredRecord;
 pub(crate) use self::register::for_repetition;
 use self::register::{StartingState, is_authentic};
 use self::schema::{FollowedChoices, RecordFollower};
+pub use self::terms::read_withdrawals;
 use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::key_file;
@@ -86,7 +90,8 @@ impl StudyRecord {
     /// `None` if the run has neither a key file nor earlier releases.
     pub(crate) fn open(request: &Request<'_>) -> Result<Option<StudyRecord>, DatasetError> {
         let (key, study) = (request.key, request.study);
-        if study.record_place().is_none() && request.earlier.is_empty() {
+        let has_withdrawals = !study.delivery_terms().withdrawn.is_empty();
+        if study.record_place().is_none() && request.earlier.is_empty() && !has_withdrawals {
             return Ok(None);
         }
         let file = study

@@ -61,6 +61,19 @@ pub(super) fn warnings(
              所列风险仅适用于本次交付；可用 --earlier 一并度量（docs/guides/studies.zh-CN.md）"
         ));
     }
+    let lost = &entry.delivery.removed_columns;
+    if request.rules().allows_increments
+        && is_named(request)
+        && counts.patients > 0
+        && !lost.is_empty()
+    {
+        let names = Message::from(crate::source_dictionary::list(lost, 6));
+        all.push(phrase!(
+            "the last delivery had {names}, but this one does not; if that is not intended, \
+             correct the export and run again",
+            "上次交付含有 {names}，本次没有；如非有意为之，请更正导出数据后重新运行"
+        ));
+    }
     if let Some(delivered) = delivered.filter(|own| own.has_labels || is_named(request)) {
         all.extend(about_patients(counts, delivered.deletions.len() as u64));
         all.extend(delivered.warnings.iter().cloned().map(Message::from));
@@ -69,7 +82,7 @@ pub(super) fn warnings(
 }
 
 fn about_patients(counts: DeliveryCounts, listed: u64) -> impl Iterator<Item = Message> {
-    let DeliveryCounts { number, patients, added, waiting, gone, .. } = counts;
+    let DeliveryCounts { number, patients, added, waiting, gone, absent, .. } = counts;
     let before = patients - added + gone;
     let waits = phrase!(
         "new patients are left out until enough have come to hide each other; waiting: {waiting}",
@@ -93,6 +106,7 @@ fn about_patients(counts: DeliveryCounts, listed: u64) -> impl Iterator<Item = M
             "接收方须删除已退出的患者；可用 `medveil deliveries --deletions {number}` 列出"
         ),
     };
-    let all = [(waiting > 0, waits), (5 * gone > before, shrinks), (gone > 0, deletes)];
+    let all =
+        [(waiting > 0, waits), (absent == 0 && 5 * gone > before, shrinks), (gone > 0, deletes)];
     all.into_iter().filter_map(|(applies, message)| applies.then_some(message))
 }

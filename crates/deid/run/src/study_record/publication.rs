@@ -1,6 +1,6 @@
 //! Decides what a staged release adds to the study's record, and publishes both.
 
-use medveil_deid_core::delivery::Labels;
+use medveil_deid_core::delivery::{Labels, Sealed};
 use medveil_deid_core::study::Handover;
 use medveil_errors::{Message, phrase};
 use medveil_report::Warning;
@@ -38,6 +38,10 @@ impl StudyRecord {
                 found.append(&mut more);
             }
             Ok(None) => stage.publish()?,
+            // A withdrawal that is not recorded would never reach the recipient.
+            Err(reason) if addition.withdrawn.is_some() => {
+                return Err(crate::succession::stop(request, reason));
+            }
             Err(reason) => {
                 stage.publish()?;
                 notices.push(phrase!(
@@ -98,12 +102,17 @@ impl StudyRecord {
     fn addition(&self, request: &Request<'_>, outcome: &RunOutcome) -> RecordUpdate {
         let Handover { recipient, purpose, .. } = request.study.handover();
         let left = outcome.delivered.as_ref().map(|own| own.register.clone());
+        let terms = &self.start.terms;
+        let has_news = !terms.newly_withdrawn.is_empty() || !terms.reinstated.is_empty();
+        let file = self.file.as_ref().filter(|_| has_news);
         RecordUpdate {
             study: request.study.id().to_owned(),
             earlier: self.earlier.clone(),
             choices: self.choices(request, &outcome.released.receipt),
             recipient,
             purpose,
+            exports: terms.exports.filter(|stated| Some(*stated) != self.record.exports()),
+            withdrawn: file.map(|file| Sealed::new(file.study(), &terms.withdrawn)),
             entry: self.entry(request, outcome),
             registers: [self.start.register.clone()].into_iter().chain(left).collect(),
             after: self.record.history.last_release().map(str::to_owned),

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use medveil_deid_core::delivery::Sealed;
+use medveil_deid_core::delivery::{DeliveryTerms, Exports, Sealed};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::{Contradiction, Receipt};
 use medveil_deid_core::rules::Rules;
@@ -25,6 +25,8 @@ use crate::succession::{lost_register, stop};
 pub(super) struct StartingState {
     pub(super) register: Sealed,
     has_labels: bool,
+    has_risk: bool,
+    pub(super) terms: DeliveryTerms,
     /// The number of deliveries before the run's.
     pub(super) deliveries: u32,
     /// Whether the run takes the place of the last delivery.
@@ -48,7 +50,8 @@ impl StartingState {
             }
             None => (None, record.releases.len() as u32),
         };
-        let start = StartingState { deliveries, replaces, ..StartingState::default() };
+        let terms = super::terms::resolve(request, record, file)?;
+        let mut start = StartingState { terms, deliveries, replaces, ..StartingState::default() };
         if !request.rules().freezes_labels {
             return Ok(start);
         }
@@ -56,7 +59,8 @@ impl StartingState {
         let opened: Option<Register> = sealed.open(request.study);
         let is_intact = opened.is_some();
         let mut register = opened.unwrap_or_default();
-        let (imported, highest) = import(&mut register, request, job);
+        let (imported, highest) = import(&mut register, start.terms.exports, request, job);
+        start.has_risk = !register.memory.is_empty();
         let has_labels = register.is_binding();
         if !has_labels && id.is_some_and(|id| id.has_labels) {
             return Err(lost_register(request));
@@ -76,14 +80,14 @@ impl StartingState {
     }
 
     pub(super) fn id(&self) -> RegisterId {
-        RegisterId::new(&self.register, self.has_labels)
+        RegisterId { id: self.register.id(), has_labels: self.has_labels, has_risk: self.has_risk }
     }
 
     /// Notes in a receipt's entries which register a repeated run needs, if any.
     pub(super) fn add_to_receipt(&self, study: &Study, utility: &mut Value, first: &str) {
         // The shifts of groups depend on who was delivered before.
         let has_groups = study.extract().is_some_and(|all| all.index().shift_owners().is_some());
-        if self.has_labels || has_groups && self.deliveries > 0 {
+        if self.has_labels || self.has_risk || has_groups && self.deliveries > 0 {
             let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
             utility[first][DELIVERY] = entry;
         }
@@ -140,7 +144,12 @@ pub(crate) fn for_repetition(
 
 /// Adds the releases of `--earlier` that the register lacks. Returns how many they are, and the
 /// highest of their numbers.
-fn import(register: &mut Register, request: &Request<'_>, job: &Job<'_>) -> (u32, u32) {
+fn import(
+    register: &mut Register,
+    exports: Option<Exports>,
+    request: &Request<'_>,
+    job: &Job<'_>,
+) -> (u32, u32) {
     let is_empty = register.roll.is_empty() && register.labels.is_empty();
     let mut releases = Vec::new();
     for folder in request.earlier {
@@ -153,10 +162,17 @@ fn import(register: &mut Register, request: &Request<'_>, job: &Job<'_>) -> (u32
     releases.sort_by_key(|(number, ..)| *number);
     // Releases that were recoded afresh disagree, so only the last of them can be kept.
     let afresh = releases.partition_point(|(number, ..)| number.is_none());
-    let releases = &releases[afresh.min(releases.len().saturating_sub(1))..];
-    for (_, folder, receipt) in releases {
-        register.import(&earlier::read(folder, receipt, job), class_size(receipt));
+    let first = afresh.min(releases.len().saturating_sub(1));
+    let may_be_increments = request.rules().allows_increments && exports != Some(Exports::Complete);
+    for (at, (_, folder, receipt)) in releases.iter().enumerate() {
+        if at >= first || may_be_increments {
+            let held = register.roll.filtered(|_| may_be_increments);
+            let class_size = class_size(receipt).filter(|_| at >= first);
+            register.import(&earlier::read(folder, receipt, job), class_size);
+            register.roll = held.union(std::mem::take(&mut register.roll));
+        }
     }
+    let releases = &releases[first..];
     (releases.len() as u32, releases.last().and_then(|(number, ..)| *number).unwrap_or(0))
 }
 

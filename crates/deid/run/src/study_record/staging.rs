@@ -11,7 +11,7 @@ use super::file::{Busy, hex};
 use super::history::StoredDelivery;
 use super::record::StoredRecord;
 use super::register::StartingState;
-use super::{StudyRecord, commit, differences};
+use super::{StudyRecord, commit, differences, renamed, terms};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
 use crate::source::Sources;
@@ -54,6 +54,12 @@ impl StudyRecord {
                 return Err(succession::stop(request, commit::overtaken()));
             }
         }
+        if request.rules().allows_increments {
+            let choices = self.choices(request, &outcome.released.receipt);
+            if let Some(reason) = renamed::removed_column(&self.record, &choices, request.plan) {
+                return Err(succession::stop(request, reason));
+            }
+        }
         if has_labels {
             self.check_recordable(request, stage, &outcome.released.receipt)?;
         }
@@ -69,8 +75,12 @@ impl StudyRecord {
         folder: &Path,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
+        let terms = terms::resolve(request, &self.record, self.file.as_ref())?;
+        // A replacement would lose the deletions of patients who came or went with that delivery.
+        let has_same_withdrawals = terms.newly_withdrawn.is_empty() && terms.reinstated.is_empty();
         let may_be_replaced = |last: &&StoredDelivery| {
-            last.register.is_some()
+            has_same_withdrawals
+                && last.register.is_some()
                 && last.input_bytes == input_bytes(&sources)
                 && (last.delivery.draft || last.plan_sha256 == hex(&request.plan.digest()))
                 && self.earlier.iter().all(|named| named.release != last.delivery.release)
@@ -100,6 +110,7 @@ impl StudyRecord {
         self.start.input_bytes = input_bytes(&sources);
         let study = request.study.clone().following(self.record.precedent(request, &sources.files));
         let study = study.with_register(Some(self.start.register.clone()));
+        let study = study.with_delivery_terms(self.start.terms.clone());
         let request = Request { study: &study, ..*request };
         withhold::release_readable(&request, sources, Some(self), folder, job)
     }

@@ -7,14 +7,18 @@ use medveil_deid_core::assess::{Earlier, Joined, required_class};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::rules::Rules;
 use medveil_errors::message;
 use medveil_schema::{Schema, Table};
-use medveil_table::SUBJECT_KINDS;
 use medveil_table::register::{LabelColumn, Register, Shown};
+use medveil_table::{LocalRecoding, SUBJECT_KINDS};
 
 use super::messages::{nobody_found, stop};
 use super::records;
+use super::turnover::is_complete;
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::formats::Format;
@@ -28,11 +32,20 @@ pub(crate) fn read_receipt(folder: &Path) -> Option<Receipt> {
 
 /// What the release in a folder shows. The caller must verify it.
 pub(crate) fn read(folder: &Path, receipt: &Receipt, job: &Job<'_>) -> Shown {
-    read_files((folder, &receipt.files), &receipt.schema().unwrap_or_default(), job)
+    let plan = receipt.plan().ok();
+    read_files((folder, &receipt.files), &receipt.schema().unwrap_or_default(), plan.as_ref(), job)
 }
 
-fn read_files((folder, files): (&Path, &[FileReceipt]), schema: &Schema, job: &Job<'_>) -> Shown {
+fn read_files(
+    (folder, files): (&Path, &[FileReceipt]),
+    schema: &Schema,
+    plan: Option<&Plan>,
+    job: &Job<'_>,
+) -> Shown {
     let mut shown = Shown::default();
+    shown.joins_classes = plan.is_some_and(|plan| {
+        Rules::of_plan(plan).allows_increments && LocalRecoding::frozen_class_size(plan).is_some()
+    });
     for file in files.iter().filter(|file| is_inside(&file.path)) {
         let lacks_labels = match Format::described(&file.format) {
             Some(format) if format.table().is_none() => false,
@@ -75,10 +88,10 @@ pub(super) fn complete(
         if is_own && release.tied == 0 && shown.patients() > 0 {
             (release.patients, release.tied) =
                 (shown.patients(), shown.shared_with(&register.roll));
-            if release.tied == 0 {
+            if release.tied == 0 && is_complete(request) {
                 return Err(stop(request, nobody_found()));
             }
-            has_missed |= has_labels;
+            has_missed |= has_labels && release.tied > 0;
         }
         own.extend((is_own && has_records).then_some(shown));
     }
@@ -90,7 +103,8 @@ pub(super) fn complete(
     } else if let Some(extract) = request.study.extract()
         && own.len() == request.earlier.len()
     {
-        read_files(written, extract.schema(), job).join(&own, &mut compared.joined);
+        read_files(written, extract.schema(), Some(request.plan), job)
+            .join(&own, &mut compared.joined);
     } else if has_missed && compared.joined.required.is_some() {
         let reason = message!(
             "release.earlier",
@@ -135,10 +149,12 @@ fn read_table(
         let Some((numbers, labels)) = &places else {
             let find = |name: &str| cells.iter().position(|header| same_header(header, name));
             let column = |name: &String| {
-                Some((
-                    find(name)?,
-                    shown.add_column(LabelColumn::new(&file.path, name, kind(name))),
-                ))
+                let at = find(name)?;
+                let column = shown.add_column(LabelColumn::new(&file.path, name, kind(name)));
+                if kind(name) == Some(Kind::Age) {
+                    shown.mark_ages(column);
+                }
+                Some((at, column))
             };
             let numbers = keys.iter().copied().filter_map(find).collect();
             places = Some((numbers, labelled.clone().filter_map(column).collect()));

@@ -1,5 +1,6 @@
 //! The errors and warnings of a run that continues a study.
 
+use medveil_deid_core::delivery::DeliveryCounts;
 use medveil_errors::{Message, io_error, message, phrase};
 
 use crate::error::DatasetError;
@@ -79,4 +80,103 @@ pub(super) fn outdated(columns: &[String]) -> Option<Message> {
          若研究需要这些变化，请在 `medveil review` 中回答 `changing`"
     );
     (!columns.is_empty()).then_some(warning)
+}
+
+pub(super) fn respelt(columns: &[String]) -> Message {
+    let names = Message::from(crate::source_dictionary::list(columns, 6));
+    message!(
+        "study.columns",
+        "{names}: categories seem to be spelt or grouped differently than in earlier deliveries, \
+         whose labels must not change; export them as before or, if they really are new, together \
+         with the earlier patients",
+        "{names}：类别的写法或分组疑似与此前的交付不同，而已交付的标签不得改变；\
+         请按原有写法导出；若确为新类别，请连同此前的患者一并导出"
+    )
+}
+
+pub(super) fn exported_withdrawals(patients: usize) -> Message {
+    message!(
+        "study.withdrawn",
+        "the export has patients who have withdrawn, now or earlier ({patients}); leave them out, \
+         or list those who consent again as `+NUMBER` among the withdrawals",
+        "导出数据中有 {patients} 名患者已撤回同意（含此前登记的）；请将其排除；\
+         重新同意的患者，请在撤回清单中写作 `+编号`"
+    )
+}
+
+pub(super) fn unfollowed_withdrawals() -> Message {
+    message!(
+        "study.withdrawn",
+        "withdrawals cannot be passed on, because this study has no list of its patients; deliver \
+         all the others, and have the recipient replace the earlier deliveries",
+        "本研究没有患者名册，无法传达撤回；请交付其余全部患者，并让接收方整体替换此前的交付"
+    )
+}
+
+pub(super) fn unknown_withdrawals(lines: usize) -> Message {
+    phrase!(
+        "some withdrawals name nobody whom the recipient holds ({lines}); check their numbers",
+        "撤回清单中有 {lines} 条与接收方持有的患者均不对应；请核对编号"
+    )
+}
+
+/// For an export that is not known to be complete. It lacks `forgotten` patients who were waiting.
+pub(super) fn of_increment(
+    counts: DeliveryCounts,
+    is_stated: bool,
+    forgotten: usize,
+) -> impl Iterator<Item = Message> {
+    let DeliveryCounts { absent, waiting, .. } = counts;
+    let unstated = phrase!(
+        "the export lacks earlier patients ({absent}), and the recipient keeps them; if they have \
+         left the study, run again with `--exports complete`; if it has only new records under \
+         unchanged patient numbers, state `--exports increments`",
+        "此前的患者中有 {absent} 名不在本次导出中，接收方将继续保留其数据；若他们已退出研究，\
+         请加上 `--exports complete` 重新运行；若只导出了新记录且患者编号未变，\
+         请声明 `--exports increments`"
+    );
+    let unsent = phrase!(
+        "the records of waiting patients are not stored; let the next export cover this period too",
+        "暂缓患者的记录不会被保存；下次导出时请一并包含本期数据"
+    );
+    let lost = phrase!(
+        "the export lacks patients who were waiting ({forgotten}); the study gets them only if \
+         their records are exported again",
+        "上次暂缓的患者中有 {forgotten} 名不在本次导出中；须重新导出其记录，才能交付"
+    );
+    let all = [
+        (absent > 0 && !is_stated, unstated),
+        (absent > 0 && waiting > 0, unsent),
+        (forgotten > 0, lost),
+    ];
+    all.into_iter().filter_map(|(applies, message)| applies.then_some(message))
+}
+
+/// Tells the recipient how a later delivery relates to the earlier ones.
+pub(super) fn scope(is_complete: bool, is_afresh: bool, covers_all: bool) -> Message {
+    let records = match is_complete {
+        true => phrase!("this delivery replaces the earlier ones", "本次交付取代此前的交付"),
+        false => phrase!(
+            "this delivery adds to the earlier ones and may repeat records; only a deletion list \
+             removes patients",
+            "本次交付是对此前交付的补充，记录可能重复；应删除的患者以删除清单为准"
+        ),
+    };
+    let risk = match (covers_all, is_afresh) {
+        (false, _) => phrase!(
+            "the risk leaves out records that are only in deliveries whose figures the study's \
+             record lacks",
+            "研究记录中缺少部分交付的风险数据，所列风险未计入仅见于这些交付的记录"
+        ),
+        (true, true) => phrase!(
+            "the risk counts what each delivery shows, but not what their differing labels reveal",
+            "所列风险计入了各次交付的内容，但未计入比对其不同标签所能得知的信息"
+        ),
+        (true, false) => phrase!(
+            "the risk is estimated for all deliveries, with the month of joining as a fact of a \
+             visit; the figures of a single table count only its own patients",
+            "所列风险按全部交付估算，入组月份视为就诊信息；各表单独的指标只计该表中的患者"
+        ),
+    };
+    phrase!("{records}; {risk}", "{records}；{risk}")
 }

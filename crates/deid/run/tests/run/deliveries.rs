@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use medveil_deid_core::delivery::Labels;
+use medveil_deid_core::delivery::{Exports, Labels};
 use medveil_deid_core::detect::Language;
 use medveil_report::{Verdict, Warning};
 use medveil_run::{
@@ -19,15 +19,15 @@ use crate::study_record::{Hospital, Input, plan, warnings};
 const PLAN: &str = "research-cohort";
 const K: usize = 5;
 
-fn sex(patient: u32) -> &'static str {
+pub(crate) fn sex(patient: u32) -> &'static str {
     ["F", "M"][patient as usize % 2]
 }
 
-fn birth(patient: u32) -> u32 {
+pub(crate) fn birth(patient: u32) -> u32 {
     1950 + patient * patient % 47
 }
 
-fn table(
+pub(crate) fn table(
     name: &'static str,
     header: &str,
     patients: impl Iterator<Item = u32>,
@@ -37,11 +37,11 @@ fn table(
     (name, format!("patient_id,{header}\n{}", rows.concat()))
 }
 
-fn demographics(patient: u32) -> String {
+pub(crate) fn demographics(patient: u32) -> String {
     format!("{},{}-03-{:02}", sex(patient), birth(patient), 1 + patient % 28)
 }
 
-fn export(patients: impl Iterator<Item = u32> + Clone) -> [Input; 2] {
+pub(crate) fn export(patients: impl Iterator<Item = u32> + Clone) -> [Input; 2] {
     let visit = |at| format!("2024-{:02}-{:02}", 1 + at % 11, 1 + at % 27);
     [
         table("patients.csv", "sex,birth_date", patients.clone(), demographics),
@@ -50,15 +50,20 @@ fn export(patients: impl Iterator<Item = u32> + Clone) -> [Input; 2] {
 }
 
 impl Hospital {
+    pub(crate) fn complete(mut options: RunOptions) -> RunOptions {
+        options.exports = Some(Exports::Complete);
+        options
+    }
+
     fn deliver_with(&self, name: &str, files: &[Input], options: RunOptions) -> Released {
-        self.try_release(name, files, plan(PLAN), options).unwrap()
+        self.try_release(name, files, plan(PLAN), Hospital::complete(options)).unwrap()
     }
 
     fn deliver(&self, name: &str, files: &[Input]) -> Released {
         self.deliver_with(name, files, self.options())
     }
 
-    fn refusal(&self, files: &[Input]) -> String {
+    pub(crate) fn refusal(&self, files: &[Input]) -> String {
         let result = self.try_release("refused", files, plan(PLAN), self.options());
         assert!(!self.path("refused").exists());
         result.err().unwrap().to_string()
@@ -68,23 +73,22 @@ impl Hospital {
         StudyHistory::read(&self.path("key"), "heart").unwrap().unwrap()
     }
 
-    fn last(&self) -> Delivery {
+    pub(crate) fn last(&self) -> Delivery {
         self.history().deliveries.pop().unwrap()
     }
 
     /// Patients, added, waiting, gone and corrected.
-    fn counts(&self) -> [u64; 5] {
+    pub(crate) fn counts(&self) -> [u64; 5] {
         let counts = self.last().counts.unwrap();
         [counts.patients, counts.added, counts.waiting, counts.gone, counts.corrected]
     }
 
     /// Checks the overlay of these releases, and returns the share that a best guess finds in it.
-    fn overlay(&self, releases: &[&str]) -> f64 {
+    pub(crate) fn overlay(&self, releases: &[&str]) -> f64 {
         let mut first = BTreeMap::new();
         for release in releases {
             for row in self.rows(&format!("{release}/patients.csv"), &[0, 1, 2]) {
-                let (_, labels) =
-                    first.entry(row[0].clone()).or_insert((release, row[1..].to_vec()));
+                let labels = first.entry(row[0].clone()).or_insert(row[1..].to_vec());
                 assert_eq!(*labels, row[1..], "{release}");
             }
         }
@@ -106,17 +110,16 @@ impl Hospital {
 }
 
 #[test]
-fn labels_stay_while_patients_come_wait_leave_and_are_corrected() {
+fn labels_stay_while_patients_come_leave_and_are_corrected() {
     let hospital = Hospital::new();
     hospital.deliver("a", &export(0..60));
     hospital.deliver("b", &export(0..61));
-    assert_eq!(hospital.counts(), [60, 0, 1, 0, 0]);
-    assert_eq!(hospital.rows("b/visits.csv", &[0]), hospital.rows("a/visits.csv", &[0]));
+    assert_eq!(hospital.counts(), [61, 1, 0, 0, 0]);
 
     let mut files = export(3..85);
     files[0].1 = files[0].1.replace("P73010,F", "P73010,M");
     hospital.deliver("c", &files);
-    assert_eq!(hospital.counts(), [82, 25, 0, 3, 1]);
+    assert_eq!(hospital.counts(), [82, 24, 0, 3, 1]);
     let gone = &hospital.rows("b/patients.csv", &[0]) - &hospital.rows("c/patients.csv", &[0]);
     assert_eq!(hospital.last().deletions, Vec::from_iter(gone.into_iter().flatten()));
 
@@ -130,12 +133,27 @@ fn labels_stay_while_patients_come_wait_leave_and_are_corrected() {
     assert!(notices.contains("check that the export is complete"));
     let found = hospital.overlay(&["a", "b", "c", "d"]);
     let stated = few.measurement.assumed_risk().unwrap();
-    assert!((stated - found).abs() < 1e-9, "{stated} and {found}");
+    let classes =
+        &hospital.rows("b/patients.csv", &[1, 2]) | &hospital.rows("c/patients.csv", &[1, 2]);
+    let everybody = classes.len() as f64 / 85.0;
+    assert!((stated - found.max(everybody)).abs() < 1e-9, "{stated} and {found}");
     assert_eq!(hospital.last().counts.unwrap().labels, Labels::Frozen);
     hospital.prove_with_record("b");
     hospital.prove_with_record("c");
     hospital.forget();
     hospital.prove("c");
+}
+
+#[test]
+fn under_rules_5_a_single_newcomer_waits_in_every_table() {
+    let hospital = Hospital::new();
+    for (name, patients) in [("a", 60), ("b", 61)] {
+        hospital
+            .try_release(name, &export(0..patients), plan("research-cohort@5"), hospital.options())
+            .unwrap();
+    }
+    assert_eq!(hospital.counts(), [60, 0, 1, 0, 0]);
+    assert_eq!(hospital.rows("b/visits.csv", &[0]), hospital.rows("a/visits.csv", &[0]));
 }
 
 #[test]
@@ -329,11 +347,11 @@ fn resources_keep_their_labels_too() {
     let hospital = Hospital::new();
     hospital.deliver("a", &resources(0..40));
     hospital.deliver("early", &resources(0..41));
-    assert_eq!(hospital.counts(), [40, 0, 1, 0, 0]);
+    assert_eq!(hospital.counts(), [41, 1, 0, 0, 0]);
     hospital.deliver("b", &resources(12..52));
     let read = |name: &str| fs::read_to_string(hospital.path(name).join("Patient.ndjson")).unwrap();
     assert_eq!(read("b").lines().filter(|line| read("a").contains(line)).count(), 28);
-    assert_eq!(hospital.counts(), [40, 12, 0, 12, 0]);
+    assert_eq!(hospital.counts(), [40, 11, 0, 12, 0]);
 }
 
 #[test]

@@ -465,7 +465,7 @@ fn a_damaged_record_is_refused_until_it_is_rebuilt() {
     fs::write(&path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
     assert_eq!(hospital.release("saved-by-an-editor", &files), "");
     for damaged in
-        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v2", "-v3")]
+        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v3", "-v4")]
     {
         fs::write(&path, damaged).unwrap();
         let error =

@@ -9,10 +9,13 @@
 //! | `roll` | the patients of one delivery, with their pseudonyms |
 //! | `labels` | the frozen labels of everybody who was ever delivered |
 //! | `shown` | the same as a release shows it, to rebuild a register |
+//! | `memory`, `spellings` | what an increment does not repeat; the categories of each trait |
 
 mod labels;
+mod memory;
 mod roll;
 mod shown;
+mod spellings;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -22,14 +25,16 @@ use medveil_schema::meaning::ShiftOwners;
 
 pub(crate) use self::labels::{ClassMember, LabelClass, ValueDigests};
 pub use self::labels::{FrozenLabels, LabelColumn, SharedLabels};
+pub use self::memory::{EmptiedColumn, StudyMemory};
 pub(crate) use self::roll::pseudonym_column;
 pub use self::roll::{Roll, RollCall};
 pub use self::shown::Shown;
+pub use self::spellings::{CategoryColumn, Spellings};
 
 /// Ends the name of a column under which a journal has the labels of corrected patients.
 pub const FROZEN_LABEL: &str = " (frozen label)";
 
-#[derive(Default, BorshSerialize, BorshDeserialize)]
+#[derive(Default)]
 pub struct Register {
     /// The number of deliveries so far.
     pub deliveries: u32,
@@ -37,15 +42,14 @@ pub struct Register {
     pub has_other_labels: bool,
     /// Whether some patients come from a release, and are known only by their pseudonyms.
     pub has_unidentified: bool,
-    /// The patients of the last delivery.
+    /// The patients whom the recipient holds.
     pub roll: Roll,
     pub labels: SharedLabels,
     /// The names of the columns that some delivery has not emptied to meet its limit.
-    #[borsh(deserialize_with = "read_if_present")]
     pub kept_columns: BTreeSet<String>,
     /// Whose date shift each patient has who was ever in a group.
-    #[borsh(serialize_with = "write_if_any", deserialize_with = "read_if_present")]
     pub shifts: ShiftOwners,
+    pub memory: StudyMemory,
 }
 
 impl Register {
@@ -61,6 +65,39 @@ impl Register {
     }
 }
 
+/// Receipts name a register by its bytes, so one without the later fields keeps its older encoding.
+impl BorshSerialize for Register {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        (self.deliveries, self.has_other_labels, self.has_unidentified).serialize(writer)?;
+        (&self.roll, &self.labels, &self.kept_columns).serialize(writer)?;
+        let origins = &self.labels.age_origins;
+        match (self.shifts.is_empty(), self.memory.is_empty() && origins.is_empty()) {
+            (true, true) => Ok(()),
+            (false, true) => self.shifts.serialize(writer),
+            (_, false) => (&self.shifts, &self.memory, origins).serialize(writer),
+        }
+    }
+}
+
+impl BorshDeserialize for Register {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Register> {
+        let (deliveries, has_other_labels, has_unidentified, roll, labels) =
+            BorshDeserialize::deserialize_reader(reader)?;
+        let mut register = Register {
+            deliveries,
+            has_other_labels,
+            has_unidentified,
+            roll,
+            labels,
+            kept_columns: read_if_present(reader)?,
+            shifts: read_if_present(reader)?,
+            memory: read_if_present(reader)?,
+        };
+        register.labels.to_mut().age_origins = read_if_present(reader)?;
+        Ok(register)
+    }
+}
+
 /// Reads one of the last fields, which older registers lack.
 fn read_if_present<T: BorshDeserialize + Default>(reader: &mut impl io::Read) -> io::Result<T> {
     let mut first = [0];
@@ -68,11 +105,6 @@ fn read_if_present<T: BorshDeserialize + Default>(reader: &mut impl io::Read) ->
         0 => Ok(T::default()),
         _ => T::deserialize_reader(&mut io::Read::chain(first.as_slice(), reader)),
     }
-}
-
-/// Receipts name a register by its bytes, so one without groups keeps its older encoding.
-fn write_if_any(shifts: &ShiftOwners, writer: &mut impl io::Write) -> io::Result<()> {
-    if shifts.is_empty() { Ok(()) } else { shifts.serialize(writer) }
 }
 
 #[cfg(test)]

@@ -18,8 +18,12 @@ pub struct Shown {
     filled: BTreeSet<usize>,
     /// The columns in which a patient has several labels.
     varying: BTreeSet<usize>,
+    /// The columns in which a patient's later ages follow from the lowest, which is the label.
+    ages: BTreeSet<usize>,
     /// Whether the release has labels that could not be read.
     pub lacks_labels: bool,
+    /// Whether its newcomers may have joined earlier classes, and its patients may age.
+    pub joins_classes: bool,
 }
 
 impl Shown {
@@ -29,12 +33,22 @@ impl Shown {
         self.columns.len() - 1
     }
 
+    /// Notes that a column has ages.
+    pub fn mark_ages(&mut self, column: usize) {
+        self.ages.extend(self.joins_classes.then_some(column));
+    }
+
     pub fn add_row<'a>(&mut self, pseudonym: &str, cells: impl Iterator<Item = (usize, &'a str)>) {
         let labels = self.patients.entry(pseudonym.into()).or_default();
         for (column, text) in cells {
             self.filled.extend((!text.is_empty()).then_some(column));
-            match labels.iter().find(|(other, _)| *other == column) {
+            match labels.iter_mut().find(|(other, _)| *other == column) {
                 Some((_, label)) if label == text => {}
+                Some((_, label)) if self.ages.contains(&column) => {
+                    if number(text) < number(label) {
+                        text.clone_into(label);
+                    }
+                }
                 Some(_) => self.lacks_labels |= self.varying.insert(column),
                 None => labels.push((column, text.to_owned())),
             }
@@ -72,7 +86,7 @@ impl Shown {
                 .get(pseudonym)
                 .into_iter()
                 .flatten()
-                .filter(|(at, _)| self.filled.contains(at));
+                .filter(|(at, _)| self.filled.contains(at) && !self.ages.contains(at));
             shown.all(|(at, text)| {
                 let label = class.and_then(|class| class.label(columns[*at]));
                 label == Some(text) || label == Some("") && text == SUPPRESSED
@@ -100,7 +114,8 @@ impl Register {
                 let mut labels =
                     Vec::from_iter(cells.map(|(at, text)| (columns[*at], text.clone())));
                 labels.sort_unstable();
-                let class = LabelClass { intake, group: group(intake, &labels), labels };
+                let group = group(if shown.joins_classes { 0 } else { intake }, &labels);
+                let class = LabelClass { intake, group, labels };
                 let member = ClassMember { patient: patient(pseudonym), ..ClassMember::default() };
                 frozen.append(vec![class], std::iter::once(member));
             }
@@ -126,6 +141,10 @@ impl Register {
         pairs.iter_mut().for_each(|(patient, _)| identify(patient));
         self.roll = Roll::new(pairs);
     }
+}
+
+fn number(age: &str) -> f64 {
+    age.parse().unwrap_or(f64::INFINITY)
 }
 
 /// Stands for the patient with this pseudonym.

@@ -1,0 +1,25 @@
+//! `--exports` and `--withdrawn` decide whom a recipient must delete.
+
+use crate::home::Home;
+
+#[test]
+fn the_steward_says_who_is_gone() {
+    let home = Home::new();
+    let run = |line: &str| home.ok(&Vec::from_iter(line.split_whitespace()));
+    // A spreadsheet has saved this list without its leading zeros.
+    home.write("withdrawn.csv", "\u{feff}4001\r\n");
+    let months = [
+        (1, 0..20, "", 0),
+        (2, 20..30, "--withdrawn withdrawn.csv", 1),
+        (3, 3..30, "--exports complete", 2),
+    ];
+    for (month, patients, flags, gone) in months {
+        let rows = Vec::from_iter(patients.map(|at| format!("00040{at:02},F\n")));
+        home.write("patients.csv", format!("mrn,sex\n{}", rows.concat()));
+        let study = "--key k.key --study heart";
+        let plan = "--plan hipaa-limited-data-set";
+        run(&format!("deid patients.csv {plan} {study} --out {month} {flags}"));
+        let list = run(&format!("deliveries {study} --deletions {month}")).stdout;
+        assert_eq!(list.lines().count(), 1 + gone);
+    }
+}
