@@ -1,7 +1,7 @@
 //! What derived columns give back of a patient's age or birth. The recipient is told it.
 //!
 //! A number gives back its trait exactly. A shifted date gives back the birth as closely as the
-//! release narrows the shifts: to the day if many patients share a closing day.
+//! release narrows the shifts: to the day for the patients who share a closing day.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,7 +61,7 @@ pub(crate) fn disclosures(
     population: &Population<'_>,
     counted: &dyn Fn(ColumnId) -> bool,
 ) -> Vec<Disclosure> {
-    let blur = shift_uncertainty(population);
+    let blurs = shift_uncertainties(population);
     let gaps = common_gaps(population);
     let mut all = Vec::new();
     for (patient, history) in population.histories.iter().enumerate() {
@@ -74,7 +74,7 @@ pub(crate) fn disclosures(
             // A mother's admission is in the same column as her baby's, and tells no birth.
             (_, Some(gap)) if gap > NEWBORN_DAYS && !gaps.contains(&(*column, gap)) => None,
             (DerivedCell::Date(date), _) if date.is_shifted => {
-                Some(own.birth.unwrap_or(date.day).div_euclid(blur) as u64)
+                Some(own.birth.unwrap_or(date.day).div_euclid(blurs[patient]) as u64)
             }
             (DerivedCell::Date(date), _) => Some(date.label.into()),
         });
@@ -120,30 +120,39 @@ fn common_gaps(population: &Population<'_>) -> BTreeSet<(ColumnId, i32)> {
     counts.into_keys().collect()
 }
 
-/// The number of days within which a recipient can place a shifted date.
-fn shift_uncertainty(population: &Population<'_>) -> i32 {
+/// By patient: the number of days within which a recipient can place a shifted date.
+fn shift_uncertainties(population: &Population<'_>) -> Vec<i32> {
     let histories = &population.histories;
-    let mut last_days = Vec::new();
     let mut patients_by_day = BTreeMap::<i32, usize>::new();
-    for history in histories {
-        let last = history.person.derived.as_ref().and_then(|own| own.last_day);
-        let dates = history.events.iter().flat_map(|event| [event.start, event.end]).flatten();
-        let days = dates.filter(|date| date.is_shifted).map(|date| date.day).chain(last);
-        for day in BTreeSet::from_iter(days) {
-            *patients_by_day.entry(day).or_default() += 1;
-        }
-        last_days.extend(last);
+    for day in histories.iter().flat_map(shifted_days) {
+        *patients_by_day.entry(day).or_default() += 1;
     }
-    if patients_by_day.values().any(|patients| *patients >= (last_days.len() / 10).max(5)) {
-        return 1;
-    }
+    let many = (histories.iter().filter_map(last_day).count() / 10).max(5);
+    let is_revealed = Vec::from_iter(
+        histories
+            .iter()
+            .map(|own| shifted_days(own).iter().any(|day| patients_by_day[day] >= many)),
+    );
 
-    // Follow-up often ends within a few weeks for half of a cohort.
+    // Follow-up often ends within a few weeks for half of the others.
+    let others = histories.iter().zip(&is_revealed).filter(|(_, is_revealed)| !**is_revealed);
+    let mut last_days = Vec::from_iter(others.filter_map(|(own, _)| last_day(own)));
     last_days.sort_unstable();
     let half = last_days.len() / 2;
     let windows = last_days.windows(half + 1).map(|days| days[half] - days[0]);
     let longest_shift = histories.iter().filter_map(PatientHistory::shift).map(i32::abs).max();
-    windows.chain(longest_shift).min().unwrap_or(1).max(1)
+    let blur = windows.chain(longest_shift).min().unwrap_or(1).max(1);
+    is_revealed.into_iter().map(|is_revealed| if is_revealed { 1 } else { blur }).collect()
+}
+
+/// The true days of a patient's shifted dates.
+fn shifted_days(history: &PatientHistory<'_>) -> BTreeSet<i32> {
+    let dates = history.events.iter().flat_map(|event| [event.start, event.end]).flatten();
+    dates.filter(|date| date.is_shifted).map(|date| date.day).chain(last_day(history)).collect()
+}
+
+fn last_day(history: &PatientHistory<'_>) -> Option<i32> {
+    history.person.derived.as_ref()?.last_day
 }
 
 /// The neonatal period.

@@ -24,6 +24,8 @@ pub(super) struct Attribute {
     pub(super) kind: Option<Kind>,
     pub(super) scale: ValueScale,
     pub(super) weight: f64,
+    /// The weight that the plan gives it, whatever the study needs.
+    pub(super) stated_weight: f64,
     pub(super) is_needed: bool,
     /// Whether its owners are patients, with one value each. Otherwise they are events.
     pub(super) of_patient: bool,
@@ -106,6 +108,7 @@ pub(super) fn find(
     let has_age = attributes.iter().any(|a| a.of_patient && a.kind == Some(Kind::Age));
     let heaviest = attributes.iter().map(|attribute| attribute.weight).fold(1.0, f64::max);
     for attribute in &mut attributes {
+        attribute.stated_weight = attribute.weight;
         let repeats_age = has_age && attribute.kind == Some(Kind::BirthDate);
         attribute.is_needed |= attribute.is_strict() && !repeats_age;
         if attribute.is_needed {
@@ -246,6 +249,7 @@ impl AttributeInput<'_> {
             varies,
             entries,
             positions,
+            stated_weight: weight,
             need: None,
             banding: None,
             has_age_ranges: settings.keeps_values_true && of_patient && has_ranges,

@@ -126,8 +126,8 @@ impl<'a> RecodingProblem<'a> {
     /// the average risk, so the rarest patients may have smaller ones rather than lose their values.
     pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
         let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
-        let applies = self.settings.keeps_values_true && self.has_only_traits() && k < patients;
-        applies.then(|| Requirement::new(self.settings.least_class().max(k / 2)))
+        let applies = self.settings.keeps_values_true && self.protected.is_empty() && k < patients;
+        applies.then(|| Requirement::new(self.settings.least_class().max(k / 3)))
     }
 
     /// Takes the records of waiting patients out of the tables.
@@ -203,6 +203,8 @@ impl<'a> RecodingProblem<'a> {
             Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
         let mut by_event = Partitioner::new(&events, requirement);
         let (mut classes, least) = (Vec::new(), self.settings.least_class());
+        let relaxed = self.relaxed(requirement);
+        let of_rarest = relaxed.as_ref().unwrap_or(requirement);
         let grouper = Grouper {
             problem: self,
             requirement,
@@ -236,7 +238,7 @@ impl<'a> RecodingProblem<'a> {
                 sorts.entry((0..of_events.len()).find(has)).or_default().push(event);
             }
             classes.extend(sorts.remove(&None));
-            let sorts = sorts.into_values().filter(|sort| requirement.accepts(&events, sort));
+            let sorts = sorts.into_values().filter(|sort| of_rarest.accepts(&events, sort));
             for class in sorts.flat_map(|sort| by_event.classes(sort)) {
                 for (number, at) in of_events.iter().enumerate() {
                     let nodes = class.iter().map(|event| events.values(number)[*event as usize]);

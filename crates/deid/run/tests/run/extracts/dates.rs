@@ -161,7 +161,7 @@ fn births_are_pooled_by_the_age_at_the_last_date_but_not_under_safe_harbor() {
         format!("{}-03-{},{death}", if n % 3 == 0 { 1919 } else { 1930 }, 10 + n % 17)
     });
     folder.release(COHORT);
-    assert_eq!(folder.out("t.birth_date")[..3], ["1922", "1930", "<=1936"]);
+    assert_eq!(folder.out("t.birth_date")[..3], ["1922", "1930", "1933"]);
     folder.release("tele-consultation");
     assert_eq!(folder.out("t.birth_date")[..3], ["<=1925", "1930", "<=1936"]);
     folder.release(SAFE_HARBOR);

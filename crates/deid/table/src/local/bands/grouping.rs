@@ -77,8 +77,7 @@ impl Grouper<'_> {
         let mut units = Units::new(self.persons.to_vec(), problem.sensitive_by_patient());
         let age_weight = self.bounded().first().map(|age| age.weight);
         for (number, own) in self.all().enumerate() {
-            let is_heavy =
-                problem.has_only_traits() && age_weight.is_some_and(|age| own.weight >= age);
+            let is_heavy = age_weight.is_some_and(|age| own.weight >= age);
             let is_category = own.banding.is_none() && !own.is_bounded();
             if own.of_patient && is_category && (own.is_needed || is_heavy) {
                 units.add(&own.scale.domain, own.weight, self.units.values(number).to_vec());
@@ -154,8 +153,8 @@ impl Grouper<'_> {
 
     fn prices(&self, least_size: usize) -> Prices {
         let RecodingProblem { settings, lets_join, .. } = self.problem;
-        let weights = || self.all().map(|own| own.weight);
-        let heaviest = weights().fold(1.0, f64::max);
+        let heaviest = self.all().map(|own| own.weight).fold(1.0, f64::max);
+        let heaviest_stated = self.all().map(|own| own.stated_weight).fold(1.0, f64::max);
         let delivered = settings.frozen().map_or(0, |earlier| earlier.members.len());
         let most_waiting = match settings.max_waiting {
             _ if !lets_join || !settings.may_hold() => 0,
@@ -165,9 +164,9 @@ impl Grouper<'_> {
         Prices {
             size: self.requirement.k(),
             least_size,
-            class: 1.0,
-            vacancy: heaviest / 6.0,
-            wait: heaviest / 3.0,
+            class: CLASS * heaviest_stated,
+            vacancy: VACANCY * heaviest_stated,
+            wait: WAIT * heaviest,
             most_waiting,
         }
     }
@@ -195,6 +194,11 @@ impl CostedClass {
         self.cost / self.members.len() as f64
     }
 }
+
+/// The [`Prices`], relative to the loss of one value of the heaviest trait.
+const CLASS: f64 = 0.004;
+const VACANCY: f64 = 0.15;
+const WAIT: f64 = 0.3;
 
 /// Regrouping takes quadratic time in the patients and in the size of a class.
 const MOST_REGROUPED: usize = 200;

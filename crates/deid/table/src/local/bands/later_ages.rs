@@ -106,8 +106,10 @@ impl Ages<'_> {
         let top = self.banding.top.as_ref().map(|(top, _)| self.banding.ruler.year(*top) as i32);
         let mut rows = Vec::new();
         for (row, patient, age, day) in self.records(place) {
-            let Some([first_age, first_day]) = origins[patient].filter(|first| first[0] != age)
-            else {
+            // The oldest must age like the others of their class, or they would stand out.
+            let is_later =
+                |first: &Origin| first[0] != age || Some(age) == top && self.attribute.varies;
+            let Some([first_age, first_day]) = origins[patient].filter(is_later) else {
                 continue;
             };
             let days = day.filter(|_| first_day != NO_DAY).map(|day| day - first_day);
@@ -141,25 +143,23 @@ impl Ages<'_> {
             else {
                 continue;
             };
-            let is_pooled = self.banding.top.as_ref().is_some_and(|top| top.1 == column.text(row));
-            let code = *codes.entry((first.to_owned(), years, is_pooled)).or_insert_with_key(
-                |(first, ..)| {
-                    let later = years.and_then(|years| self.later(step, years, is_pooled));
-                    labels.add_later_age(
-                        first,
-                        later.or_else(|| column.filler.clone()).unwrap_or_default(),
-                    )
-                },
-            );
+
+            let code = *codes.entry((first.to_owned(), years)).or_insert_with_key(|(first, _)| {
+                let later = years.and_then(|years| self.later(step, years));
+                labels.add_later_age(
+                    first,
+                    later.or_else(|| column.filler.clone()).unwrap_or_default(),
+                )
+            });
             labels.codes[row] = code;
         }
     }
 
-    fn later(&self, first: Mark, years: i32, is_pooled: bool) -> Option<String> {
-        // Only those whom the plan pools may appear among the oldest.
+    fn later(&self, first: Mark, years: i32) -> Option<String> {
+        // Nobody ages into the class of the oldest, which may be false of them.
         let ruler = &self.banding.ruler;
-        let top = self.problem.settings.top_age.filter(|_| !is_pooled);
-        let highest = top.map_or(Mark::MAX, |top| ruler.start(top) - 1);
+        let top = self.problem.settings.top_age;
+        let highest = top.map_or(Mark::MAX, |top| first.max(ruler.start(top) - 1));
         self.banding.write((first + ruler.start(years.into())).min(highest).max(0))
     }
 }

@@ -28,6 +28,7 @@ pub(super) struct Trait<'a> {
     marks: HashMap<String, Mark>,
     /// The ranges of ages that a class may show, the narrowest first.
     ranges: Vec<(u8, u8)>,
+    hidden_minority: f64,
 }
 
 /// The labels that at least k patients have been delivered with, whether or not they have left.
@@ -68,7 +69,8 @@ impl<'a> Trait<'a> {
         let texts = attribute.scale.texts().map(str::to_owned);
         let texts = texts.chain(ranges.iter().copied().map(range_text));
         let marks = texts.zip(FIRST_CATEGORY..).collect();
-        Trait { at, attribute, marks, ranges }
+        let hidden_minority = HIDDEN_MINORITY * if open.is_empty() { 1.0 } else { NEWCOMER };
+        Trait { at, attribute, marks, ranges, hidden_minority }
     }
 
     pub(super) fn mark(&self, class: &OpenClass) -> Mark {
@@ -101,13 +103,14 @@ impl<'a> Trait<'a> {
                 categories: Vec::new(),
                 number: Some(value.tolerance),
                 step_loss: weight * NUMBER / banding.variance,
-                hidden_loss: weight * MISSING_NUMBER,
+                hidden_loss: (weight * MISSING_NUMBER)
+                    .max(self.attribute.stated_weight * MISSING_BIRTH),
             };
         }
 
         let hidden_loss = match scale.majority.filter(|_| !self.attribute.is_needed) {
             Some(majority) if majority == node => weight * HIDDEN_MAJORITY,
-            Some(_) => weight * HIDDEN_MINORITY,
+            Some(_) => weight * self.hidden_minority,
             None => *weight,
         };
         let is_minority = scale.majority.is_some() && !self.attribute.is_strict();
@@ -164,7 +167,13 @@ const FIRST_CATEGORY: Mark = NO_CELL + 2;
 const NUMBER: f64 = 0.2;
 const MISSING_NUMBER: f64 = 2.0;
 
+/// The loss of a missing birth beside an age, relative to the weight that the plan states.
+const MISSING_BIRTH: f64 = 0.25;
+
 /// Comparing ethnic groups needs every minority patient, and can spare some of the others.
-const HIDDEN_MINORITY: f64 = 8.0;
+const HIDDEN_MINORITY: f64 = 4.0;
 const HIDDEN_MAJORITY: f64 = 0.3;
 const MERGED_MINORITY: f64 = 0.05;
+
+/// Minorities that vanish only among newcomers confound ethnicity with the length of follow-up.
+const NEWCOMER: f64 = 2.0;
