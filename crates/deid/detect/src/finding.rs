@@ -28,7 +28,7 @@ pub struct ColumnFinding {
 }
 
 /// Figures about the values of a column.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Statistics {
     /// The number of cells.
     pub rows: u64,

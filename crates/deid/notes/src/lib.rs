@@ -37,6 +37,7 @@
 //! | [`model`], `token` | the trained model; the tokens that it reads |
 //! | `context`, `terms` | the rules of model 2; its lists of words, names and medical terms |
 //! | `informal`, `demographics`, `cues` | abbreviated dates and places; age, sex and the like |
+//! | `coordinates` | latitudes and longitudes |
 //! | `record`, `characters` | a patient's own details; pinyin and traditional characters |
 //! | `spelling` | whether an unlisted word is spelt like a term or like a name |
 //! | [`language`] | the optional language model |
@@ -50,6 +51,7 @@ mod characters;
 mod chinese;
 mod cleaner;
 mod context;
+mod coordinates;
 pub mod corpus;
 mod cues;
 mod demographics;
@@ -81,6 +83,8 @@ pub use cleaner::Cleaner;
 #[doc(hidden)]
 pub use cleaner::Note;
 pub use context::{heading_kind, is_everyday_label, named_in_label};
+#[doc(hidden)]
+pub use coordinates::has_coordinates;
 #[doc(hidden)]
 pub use demographics::{DEMOGRAPHICS, concerns_relative};
 pub use finding::{Finding, Layer};

@@ -122,7 +122,11 @@ impl Inference {
             let guesses = self.classifier >= Classifier::Dictionary && profile.dictionary.is_none();
             let mut clues = Clues::new(profiles, &fields, guesses);
             // A typed standard defines its own dates in parts, and its items are public concepts.
-            clues.proposes = drafts_variables && standard.is_none_or(|it| !it.keep_types);
+            if drafts_variables && standard.is_some_and(|it| it.keep_types) {
+                clues.follow_standard(profiles);
+            } else {
+                clues.proposes = drafts_variables;
+            }
             self.clues.insert(profile.file.clone(), clues);
         }
         let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();

@@ -62,6 +62,7 @@ pub mod drafting;
 mod evidence;
 mod forms;
 mod frozen;
+mod gendered;
 mod header;
 mod hosts;
 mod identifiers;
@@ -104,6 +105,8 @@ pub use constraints::Constraints;
 pub use evidence::{Assessment, Clue, Doubt, Topic};
 #[doc(hidden)]
 pub use forms::{Form, FormCounts};
+#[doc(hidden)]
+pub use gendered::has_gendered_word;
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};

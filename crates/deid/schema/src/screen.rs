@@ -6,6 +6,9 @@ use medveil_detect::{answers, header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, pattern};
 
+#[doc(hidden)]
+pub use medveil_notes::has_coordinates;
+
 use crate::model::{Column, ValueType};
 use crate::{dates, text};
 

@@ -19,6 +19,8 @@ pub struct TextRules {
     pub(crate) is_corrected: bool,
     /// Whether texts are cleaned with their patient's whole record, and of informal forms.
     pub(crate) reads_records: bool,
+    /// Whether geographic coordinates count as addresses.
+    pub(crate) finds_coordinates: bool,
     /// The demographics that become tags, because the tables may hide them.
     pub(crate) hidden: KindSet,
     /// The plan's [shift](Plan::common_shift), for surrogates of dates.
@@ -57,6 +59,7 @@ impl Plan {
             keeps_ages,
             is_corrected,
             reads_records,
+            finds_coordinates: rules.describes_variables,
             hidden,
             shift,
             shifts_in_columns,

@@ -33,6 +33,7 @@ pub struct Cleaner<'a> {
     kept: KindSet,
     is_corrected: bool,
     finds_informal_forms: bool,
+    finds_coordinates: bool,
     demographics: KindSet,
 }
 
@@ -72,6 +73,7 @@ impl<'a> Cleaner<'a> {
             kept: KindSet::EMPTY,
             is_corrected: false,
             finds_informal_forms: false,
+            finds_coordinates: false,
             demographics: KindSet::EMPTY,
         }
     }
@@ -100,6 +102,13 @@ impl<'a> Cleaner<'a> {
     #[must_use]
     pub fn with_informal_forms(self, finds_informal_forms: bool) -> Self {
         Cleaner { finds_informal_forms, ..self }
+    }
+
+    /// Finds geographic coordinates too, as addresses.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_coordinates(self, finds_coordinates: bool) -> Self {
+        Cleaner { finds_coordinates, ..self }
     }
 
     /// Finds these [demographics](crate::DEMOGRAPHICS) too.
@@ -171,7 +180,7 @@ impl<'a> Cleaner<'a> {
             && self.language.is_none()
             && self.has_rules()
             && std::ptr::eq(self.model, Model::built_in());
-        let rules = [self.is_corrected, self.finds_informal_forms];
+        let rules = [self.is_corrected, self.finds_informal_forms, self.finds_coordinates];
         let setting = (self.caution, [self.kept, self.demographics], rules);
         let earlier_terms = terms.len();
         if is_repeatable && harmless::contains(text, setting) {
@@ -248,6 +257,9 @@ impl<'a> Cleaner<'a> {
         let outline = LazyCell::new(|| Outline::new(text));
         if self.finds_informal_forms {
             informal::revise(&outline, &mut found);
+        }
+        if self.finds_coordinates {
+            found.extend(crate::coordinates::find(text));
         }
         if !self.demographics.is_empty() {
             demographics::add(&outline, self.demographics, &mut found);

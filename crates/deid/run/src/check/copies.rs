@@ -12,6 +12,7 @@ use super::concern::ColumnConcern;
 use super::disclosure::{ColumnDisclosure, ColumnRelation, KeptColumn, ProtectedColumn};
 use super::durations::StartDates;
 use super::sample::ColumnSample;
+use super::screening::LabelIndex;
 use super::treatment::{ActionBasis, class, is_clinical, is_impersonal};
 use super::{ColumnId, Inspection};
 
@@ -65,6 +66,7 @@ impl<'a> Inspection<'a> {
         let starts = StartDates::new(&sources, owners.map(|(owners, _)| owners), &common.places);
         let is_secret: Vec<bool> =
             sources.iter().map(|(at, ..)| self.is_secret_date(*at)).collect();
+        let labels = LabelIndex::new(sources.iter().map(|(_, sample, _)| *sample));
         let suspects = self.suspects(table, common, &starts);
         for place in self.varied_columns(table).collect::<Vec<_>>() {
             let (treatment, own) = (self.treatment(place), self.sample(place));
@@ -76,8 +78,10 @@ impl<'a> Inspection<'a> {
                 continue;
             }
             let kept = KeptColumn::new(own, treatment.basis);
-            let others = protected.iter().filter(|_| treatment.is_kept());
-            let found = others.filter_map(|of| Some((of, self.disclosure(place, &kept, &of.1)?)));
+            let others = protected.iter().zip(labels.shared_with(own));
+            let found = (others.filter(|_| treatment.is_kept())).filter_map(|(of, shared)| {
+                Some((of, self.disclosure(place, &kept, &of.1, shared)?))
+            });
             // A survivor's follow-up determines the day of entry, which counts as known anyway.
             let found = found.filter(|((source, _), found)| {
                 found.relation != ColumnRelation::Determines || self.is_secret_date(*source)
@@ -100,6 +104,8 @@ impl<'a> Inspection<'a> {
                     self.protect(place, (*source, of.sample), &found, evidence);
                 } else if found.is_firm && treatment.basis != ActionBasis::Name {
                     self.dispute(place, evidence);
+                } else if found.relation == ColumnRelation::NamesSex {
+                    self.warn_of_named_sex(place, &evidence);
                 }
             }
         }
@@ -111,15 +117,24 @@ impl<'a> Inspection<'a> {
         place: ColumnId,
         kept: &KeptColumn<'_>,
         protected: &ProtectedColumn<'_>,
+        shared_labels: usize,
     ) -> Option<ColumnDisclosure> {
-        let found = protected.disclosed_by(kept);
+        let found = protected.disclosed_by(kept, shared_labels);
         if !self.follows_dictionary {
             return found;
+        }
+        let is_finer = self.sample(place).labels.len() > protected.sample.labels.len();
+        if self.describes_variables
+            && (is_finer || found.is_none())
+            && let Some(named) = protected.sex_named_by(kept)
+        {
+            // The measured risk counts the words that a person has chosen to release.
+            let is_firm = !self.is_confirmed(place) && !is_clinical(self.column(place));
+            return Some(ColumnDisclosure { is_firm, ..named });
         }
         let found = found.or_else(|| protected.abbreviated_by(kept));
         let mut found = found.or_else(|| protected.respelt_by(kept))?;
         // A diagnosis may go with an age, or pregnancy with a sex, and still says more.
-        let is_finer = self.sample(place).labels.len() > protected.sample.labels.len();
         let says_more = found.relation == ColumnRelation::Determines
             || found.relation == ColumnRelation::Relabels
                 && is_finer
@@ -127,6 +142,16 @@ impl<'a> Inspection<'a> {
         let is_vouched_for = self.is_confirmed(place) || is_clinical(self.column(place));
         found.is_firm &= !(is_vouched_for && says_more);
         Some(found)
+    }
+
+    fn warn_of_named_sex(&mut self, place: ColumnId, Words { en, zh }: &Words) {
+        let words = words!(
+            "{en}, also where the sex is hidden; to protect it too, answer `demographic` or \
+             `remove` in `medveil review`",
+            "{zh}，性别被隐去的患者也不例外；如需一并保护，请在 `medveil review` 中回答 \
+             `demographic` 或 `remove`"
+        );
+        self.warn(place, crate::meaning::messages::DERIVED, &words);
     }
 
     fn check_births(&mut self, table: usize, protected: &[(ColumnId, ProtectedColumn<'_>)]) {
@@ -202,6 +227,9 @@ fn describe(found: &ColumnDisclosure, source: &str) -> Words {
         ColumnRelation::Abbreviates => Text::new("abbreviates", "缩写了"),
         ColumnRelation::IsLinear => Text::new("can be converted into", "可换算出"),
         ColumnRelation::Relabels => Text::new("is another coding of", "以另一种编码重复了"),
+        ColumnRelation::NamesSex => {
+            Text::new("has words for relatives or titles that tell", "可由其中的称谓推出")
+        }
         ColumnRelation::Determines => Text::new("determines", "可推出"),
         ColumnRelation::EndsOnCommonDay => Text::new(
             "ends on one day for many patients, which gives away",

@@ -19,7 +19,10 @@ pub(super) struct RowSupport {
 const EXPECTED_ERRORS: f64 = 12.0;
 
 /// The counterexamples after which a test gives up, unless as many rows agreed.
-const EARLY_ERRORS: usize = 4;
+pub(super) const EARLY_ERRORS: usize = 4;
+
+/// The number of points to which a line is fitted, and on which bands are tried first.
+pub(super) const FIRST_POINTS: usize = 32;
 
 /// Whether four in five rows pass a test, with `distinct` different first labels among them. The
 /// test returns `None` for a row that says nothing.
@@ -43,13 +46,11 @@ pub(super) fn mostly(
 
 /// Whether rows with the same first label have the same second one. It allows a tenth of the
 /// errors that independent columns would give (Goodman and Kruskal's tau is at least 0.9).
-pub(super) fn determines(pairs: impl Iterator<Item = LabelPair>) -> Option<RowSupport> {
-    // A wide table asks this of thousands of pairs, so the lists should seldom have to grow.
-    let (mut last, mut counts) = (vec![None::<u16>; 384], vec![0_u32; 128]);
-    let (mut predictions, mut errors, mut rows) = (Vec::<u16>::with_capacity(32), 0, 0.0_f64);
-    for (from, to) in pairs {
-        *slot(&mut counts, to) += 1;
-        rows += 1.0;
+pub(super) fn determines(pairs: impl Iterator<Item = LabelPair> + Clone) -> Option<RowSupport> {
+    // Nearly all pairs of columns fail within a few rows, so the rest is counted afterwards.
+    let mut last: Vec<Option<u16>> = Vec::with_capacity(64);
+    let (mut predictions, mut errors) = (Vec::<u16>::with_capacity(32), 0);
+    for (from, to) in pairs.clone() {
         if let Some(predicted) = Option::replace(slot(&mut last, from), to) {
             predictions.push(predicted);
             errors += usize::from(predicted != to);
@@ -58,6 +59,9 @@ pub(super) fn determines(pairs: impl Iterator<Item = LabelPair>) -> Option<RowSu
             }
         }
     }
+    let mut counts: Vec<u32> = Vec::new();
+    pairs.for_each(|(_, to)| *slot(&mut counts, to) += 1);
+    let rows = f64::from(counts.iter().sum::<u32>());
     let expected: f64 =
         predictions.iter().map(|to| 1.0 - f64::from(counts[usize::from(*to)]) / rows).sum();
     let support = RowSupport { agreeing: predictions.len() - errors, compared: predictions.len() };
@@ -82,7 +86,7 @@ pub(super) fn forms_bands(points: impl Iterator<Item = (f64, u16)> + Clone) -> O
         let errors = points.chunk_by(|a, b| a.1 == b.1).count() - labels;
         (points, labels, errors)
     };
-    if sorted(32).2 > EARLY_ERRORS {
+    if sorted(FIRST_POINTS).2 > EARLY_ERRORS {
         return None;
     }
     let (points, labels, errors) = sorted(usize::MAX);
@@ -106,8 +110,13 @@ pub(super) struct LinearFit {
 impl LinearFit {
     /// Fits by medians, so that codes such as 999 do not matter. `None` for too few points.
     pub(super) fn fit(points: impl Iterator<Item = (f64, f64)>) -> Option<LinearFit> {
-        let mut points: Vec<_> = points.take(32).collect();
+        let mut points: Vec<_> = points.take(FIRST_POINTS).collect();
         points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        LinearFit::through_sorted(&points)
+    }
+
+    /// The same for first points that are sorted by `x`.
+    pub(super) fn through_sorted(points: &[(f64, f64)]) -> Option<LinearFit> {
         let (low, high) = points.split_at(points.len() / 2);
         let steps = || low.iter().zip(high).map(|(a, b)| (b.0 - a.0, b.1 - a.1));
         let slope = median(steps().filter(|step| step.0 > 0.0).map(|(dx, dy)| dy / dx))?;

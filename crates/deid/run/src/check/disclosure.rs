@@ -9,12 +9,13 @@ use medveil_deid_core::action::{Change, Site};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::study::Study;
-use medveil_schema::{Column, dates};
+use medveil_schema::{Column, dates, has_gendered_word};
 
 use super::dependence::{
     LabelPair, LinearFit, RowSupport, count_distinct, determines, forms_bands, has_repeats, mostly,
 };
 use super::sample::{ColumnSample, number};
+use super::screening::SortedNumbers;
 use super::treatment::{ActionBasis, ColumnTreatment, class, released};
 
 /// How a kept column relates to a protected one, the closest relation first.
@@ -30,6 +31,8 @@ pub(super) enum ColumnRelation {
     IsLinear,
     /// Other labels for the same groups.
     Relabels,
+    /// Words such as `wife`, which follow the sex.
+    NamesSex,
     Determines,
     /// A [duration](super::durations) from the date to a day that many patients share.
     EndsOnCommonDay,
@@ -52,7 +55,14 @@ pub(super) struct KeptColumn<'a> {
     sample: &'a ColumnSample,
     basis: ActionBasis,
     has_repeats: bool,
+    /// By label.
     numbers: Vec<Option<f64>>,
+    numbers_by_row: Vec<Option<f64>>,
+    /// The labels that are numbers, and the rows that have none.
+    distinct_numbers: usize,
+    gaps: usize,
+    /// The length of the longest label.
+    longest: usize,
 }
 
 pub(super) struct ProtectedColumn<'a> {
@@ -72,6 +82,9 @@ pub(super) struct ProtectedColumn<'a> {
     date_parts: Vec<Option<[u16; 5]>>,
     /// By label: the number, or the day's number.
     numbers: Vec<Option<f64>>,
+    /// The numbers of `rows`, and the same without the commonest.
+    for_bands: SortedNumbers,
+    for_lines: SortedNumbers,
     /// By label, the class that the release shows.
     classes: Vec<u16>,
     /// Whether the action leaves all sampled values apart, as it does with states.
@@ -81,11 +94,18 @@ pub(super) struct ProtectedColumn<'a> {
 impl<'a> KeptColumn<'a> {
     pub(super) fn new(sample: &'a ColumnSample, basis: ActionBasis) -> Self {
         let has_repeats = has_repeats(sample.rows.iter().flatten().copied());
+        let numbers: Vec<_> = sample.labels.iter().map(number).collect();
+        let by_row = sample.rows.iter().map(|label| numbers[usize::from((*label)?)]);
+        let numbers_by_row: Vec<_> = by_row.collect();
         KeptColumn {
             sample,
             basis,
             has_repeats,
-            numbers: sample.labels.iter().map(number).collect(),
+            distinct_numbers: numbers.iter().flatten().count(),
+            gaps: numbers_by_row.iter().filter(|number| number.is_none()).count(),
+            longest: sample.labels.iter().map(str::len).max().unwrap_or(0),
+            numbers,
+            numbers_by_row,
         }
     }
 }
@@ -114,7 +134,9 @@ impl<'a> ProtectedColumn<'a> {
             false => days.iter().map(|day| Some(day.as_ref()?.day_number().into())).collect(),
         };
         let classes = released_classes(sample, &days, (column, treatment), study);
-        ProtectedColumn {
+        let mut protected = ProtectedColumn {
+            for_bands: SortedNumbers::default(),
+            for_lines: SortedNumbers::default(),
             has_repeats: has_repeats(rows.iter().filter_map(|row| sample.rows[*row])),
             date_parts: days.iter().map(|day| day.map(date_parts)).collect(),
             keeps_labels: count_distinct(classes.clone()) == classes.len(),
@@ -128,6 +150,26 @@ impl<'a> ProtectedColumn<'a> {
             rows,
             days,
             numbers,
+        };
+        protected.for_bands = protected.sorted_numbers(None);
+        protected.for_lines = protected.sorted_numbers(Some(protected.commonest));
+        protected
+    }
+
+    fn sorted_numbers(&self, except: Option<u16>) -> SortedNumbers {
+        let rows = self.rows.iter().filter(|row| self.sample.rows[**row] != except);
+        let points = rows
+            .filter_map(|row| Some((self.numbers[usize::from(self.sample.rows[*row]?)]?, *row)));
+        SortedNumbers::new(points.collect(), |spread| self.tolerance(spread))
+    }
+
+    /// How far a number may be from a line. It never shrinks as the numbers spread.
+    fn tolerance(&self, spread: f64) -> f64 {
+        match self.days.is_empty() {
+            false if spread > 1000.0 => 16.0,
+            false => 1.5,
+            true if self.is_age() => 1.25,
+            true => 0.01,
         }
     }
 
@@ -149,10 +191,13 @@ impl<'a> ProtectedColumn<'a> {
             && 2 * count_distinct(self.classes.clone()) > self.classes.len()
     }
 
-    pub(super) fn disclosed_by(&self, kept: &KeptColumn<'_>) -> Option<ColumnDisclosure> {
-        let pair = |row: &usize| self.sample.rows[*row].zip(kept.sample.rows[*row]);
-        let mut pairs: Vec<LabelPair> = Vec::with_capacity(self.rows.len());
-        pairs.extend(self.rows.iter().filter_map(pair));
+    /// `shared_labels` is the number of texts that both columns have.
+    pub(super) fn disclosed_by(
+        &self,
+        kept: &KeptColumn<'_>,
+        shared_labels: usize,
+    ) -> Option<ColumnDisclosure> {
+        let pairs = self.pairs(kept);
         let literal = self.copied(kept, &pairs).or_else(|| self.contained(kept, &pairs));
         // A plan that keeps ages or places accepts what they imply about dates and addresses.
         let is_accepted =
@@ -162,7 +207,32 @@ impl<'a> ProtectedColumn<'a> {
         }
         let found = self.linear(kept, &pairs).or_else(|| self.excerpted(kept, &pairs));
         let found = found.or_else(|| self.date_part(kept, &pairs));
-        found.or_else(|| self.dependent(kept, &pairs)).or_else(|| self.copied_in_a_stretch(kept))
+        found
+            .or_else(|| self.dependent(kept, &pairs))
+            .or_else(|| self.copied_in_a_stretch(kept, shared_labels))
+    }
+
+    /// `wife` and `son` tell the sex, even if `colleague` in other rows does not.
+    pub(super) fn sex_named_by(&self, kept: &KeptColumn<'_>) -> Option<ColumnDisclosure> {
+        if self.column.kind != Some(Kind::Sex) || !self.is_hidden() {
+            return None;
+        }
+        let is_gendered = Vec::from_iter(kept.sample.labels.iter().map(has_gendered_word));
+        let pairs = self.pairs(kept).into_iter().map(swap);
+        let support = determines(pairs.filter(|(word, _)| is_gendered[usize::from(*word)]))?;
+        Some(ColumnDisclosure { relation: ColumnRelation::NamesSex, support, is_firm: true })
+    }
+
+    /// The labels of the rows in which both columns have one.
+    fn pairs(&self, kept: &KeptColumn<'_>) -> Vec<LabelPair> {
+        let (own, other) = (&self.sample.rows[..], &kept.sample.rows[..]);
+        let mut pairs = Vec::with_capacity(self.rows.len());
+        for &row in &self.rows {
+            if let (Some(own), Some(other)) = (own[row], other[row]) {
+                pairs.push((own, other));
+            }
+        }
+        pairs
     }
 
     /// Initials, Soundex codes and pinyin codes all begin with a letter that follows from the
@@ -207,10 +277,14 @@ impl<'a> ProtectedColumn<'a> {
     }
 
     /// A copy in consecutive rows only, as when a later export has filled the column differently.
-    fn copied_in_a_stretch(&self, kept: &KeptColumn<'_>) -> Option<ColumnDisclosure> {
+    fn copied_in_a_stretch(
+        &self,
+        kept: &KeptColumn<'_>,
+        shared_labels: usize,
+    ) -> Option<ColumnDisclosure> {
         const DISTINCT: usize = 9;
         // Any two counters agree for a while.
-        if self.sample.is_sorted || self.sample.labels.len().min(kept.numbers.len()) < DISTINCT {
+        if self.sample.is_sorted || shared_labels < DISTINCT {
             return None;
         }
         let rows = kept.sample.file_order.iter().map(|row| usize::from(*row));
@@ -291,8 +365,9 @@ impl<'a> ProtectedColumn<'a> {
             day.map(|day| other.len() >= 6 && spells(other, day))
         };
         let is_secret = self.is_identifier() || self.is_attribute();
-        let support =
-            is_secret.then(|| mostly(pairs, if is_long { 4 } else { 10 }, contains))??;
+        let has_room = self.days.is_empty() || kept.longest >= 6;
+        let support = (is_secret && has_room)
+            .then(|| mostly(pairs, if is_long { 4 } else { 10 }, contains))??;
         Some(ColumnDisclosure { relation: ColumnRelation::Contains, support, is_firm: true })
     }
 
@@ -315,14 +390,14 @@ impl<'a> ProtectedColumn<'a> {
 
     fn linear(&self, kept: &KeptColumn<'_>, pairs: &[LabelPair]) -> Option<ColumnDisclosure> {
         // Within one patient, every study day is linear in its date.
-        let points = pairs.iter().filter_map(|pair| self.numbers(kept, *pair));
-        let line = (self.patients >= 10).then(|| LinearFit::fit(points))??;
-        let tolerance = match self.days.is_empty() {
-            false if line.spread > 1000.0 => 16.0,
-            false => 1.5,
-            true if self.is_age() => 1.25,
-            true => 0.01,
-        };
+        if self.patients < 10 || !self.for_lines.may_be_linear(kept.distinct_numbers, kept.gaps) {
+            return None;
+        }
+        let line = match self.for_lines.beside(&kept.numbers_by_row) {
+            Some(points) => LinearFit::through_sorted(&points),
+            None => LinearFit::fit(pairs.iter().filter_map(|pair| self.numbers(kept, *pair))),
+        }?;
+        let tolerance = self.tolerance(line.spread);
         let is_on_line =
             |pair| self.numbers(kept, pair).map(|(x, y)| (line.invert(y) - x).abs() <= tolerance);
         let support = (line.spread >= 8.0 * tolerance).then(|| mostly(pairs, 10, is_on_line))??;
@@ -344,7 +419,7 @@ impl<'a> ProtectedColumn<'a> {
 
     /// The month, day, day of the year, quarter or weekday of a date, in any spelling.
     fn date_part(&self, kept: &KeptColumn<'_>, pairs: &[LabelPair]) -> Option<ColumnDisclosure> {
-        let has_numbers = kept.numbers.iter().any(Option::is_some);
+        let has_numbers = kept.distinct_numbers > 0;
         let found = |part: usize| {
             let part = |own: u16| Some(self.date_parts[usize::from(own)]?[part]);
             let parts = || pairs.iter().filter_map(|(own, other)| Some((part(*own)?, *other)));
@@ -376,7 +451,9 @@ impl<'a> ProtectedColumn<'a> {
         // Without a patient column, small groups may be the repeated rows of one person.
         let are_many = |groups: usize| self.has_patients || pairs.len() >= 12 * groups;
         let follows = self.has_repeats.then(|| determines(pairs.iter().copied())).flatten();
-        if let Some(support) = determines(pairs.iter().copied().map(swap)) {
+        if kept.has_repeats
+            && let Some(support) = determines(pairs.iter().copied().map(swap))
+        {
             let (relation, is_close) = match follows {
                 // With a few dates, any timetable or quota is another coding of them.
                 Some(_) => (ColumnRelation::Relabels, self.days.is_empty() || own() >= 5),
@@ -392,13 +469,15 @@ impl<'a> ProtectedColumn<'a> {
                 is_firm: is_close,
             });
         }
-        if self.treatment.change == Change::Removed || !self.splits_classes(pairs) {
+        if self.treatment.change == Change::Removed {
             return None;
         }
         let point = |(own, other): &LabelPair| Some((self.numbers[usize::from(*own)]?, *other));
         let is_ordered = self.is_age() || !self.days.is_empty();
-        let bands = is_ordered.then(|| forms_bands(pairs.iter().filter_map(point))).flatten();
-        let support = bands.or(follows.filter(|_| are_many(own())))?;
+        let may_form_bands = is_ordered && self.for_bands.may_form_bands(&kept.sample.rows);
+        let bands = may_form_bands.then(|| forms_bands(pairs.iter().filter_map(point))).flatten();
+        let support =
+            bands.or(follows.filter(|_| are_many(own()))).filter(|_| self.splits_classes(pairs))?;
         let is_firm = if self.days.is_empty() {
             self.treatment.is_modelled || bands.is_some() || other() * 2 >= own()
         } else {

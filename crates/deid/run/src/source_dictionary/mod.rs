@@ -7,6 +7,7 @@
 //! The confirmation sheet lists every column that it has shown, the unconfirmed ones by name alone.
 //! So a column that a confirmed table does not list is new.
 
+mod delivered_items;
 mod entries;
 mod matching;
 mod standards;
@@ -61,6 +62,7 @@ impl FittedDictionary {
         sources: &[Source],
         samples: &TableSamples,
     ) -> FittedDictionary {
+        let remembered = &delivered_items::strip(remembered)[..];
         let is_confirmed = given.iter().any(has_confirmations);
         if !is_confirmed
             && remembered.is_empty()
@@ -121,8 +123,9 @@ impl FittedDictionary {
             Some(table)
         });
         let is_confirmed = self.tables.values().any(has_confirmations);
-        let present = Schema::new(present.filter(|_| is_confirmed).collect());
-        rename_in_schema(&present, sources.iter()).tables().to_vec()
+        let mut present = present.filter(|_| is_confirmed).collect();
+        delivered_items::add(&mut present, sources);
+        rename_in_schema(&Schema::new(present), sources.iter()).tables().to_vec()
     }
 
     fn from_entries(
@@ -191,7 +194,7 @@ impl FittedDictionary {
                     < rule(released, header).unwrap_or(usize::MAX);
             let has_other_values = !column.forms.is_empty()
                 && column.kind.map(Kind::class) != Some(Class::DirectIdentifier)
-                && samples.forms(released, *at).departs_from(&expected_forms(&column));
+                && samples.forms(released, *at).departs_from(&expected_forms(&column, located));
             // Without the column that names their items, results cannot be screened.
             let loses_items = column.of.take_if(is_gone).is_some() && !column.is_date();
             let is_stranded = located.is_some_and(|it| it.stranded.contains(*header));
@@ -285,9 +288,10 @@ impl FittedDictionary {
 
 /// The forms that a confirmed column may have. New items are withheld one by one, so the spelling
 /// of their codes is no reason to withhold all.
-fn expected_forms(column: &Column) -> BTreeSet<Form> {
+fn expected_forms(column: &Column, located: Option<&Located>) -> BTreeSet<Form> {
     let mut forms = column.forms.clone();
-    if matches!(column.notation, Some(Notation::Items(_))) {
+    let remembered = located.and_then(|it| it.delivered.as_ref()?.item_column());
+    if matches!(column.notation, Some(Notation::Items(_))) || remembered == Some(&column.name) {
         forms.extend([Form::Number, Form::Code, Form::Term]);
     }
     forms

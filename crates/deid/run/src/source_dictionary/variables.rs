@@ -10,6 +10,7 @@ use medveil_schema::locator::{Clues, Located, Locator, Purpose};
 use medveil_schema::variables::{AgeReading, Place, Shape};
 use medveil_schema::{Column, Inference, Schema, Table, table_name};
 
+use super::delivered_items;
 use super::entries::{has_confirmations, is_closed};
 use super::matching::{ExportedTable, folder, match_tables, respell};
 use crate::check::TableSamples;
@@ -43,7 +44,7 @@ impl VariableSearch<'_> {
             Purpose::Review => parents_of_file_names(&tables, &clues, samples),
             _ => BTreeMap::new(),
         };
-        for (source, entry) in tables.iter_mut().zip(&entries) {
+        for (source, (entry, delivered)) in tables.iter_mut().zip(&entries) {
             let mut clues = clues.remove(&source.name).unwrap_or_default();
             if let Some(plan) = self.plan {
                 clues.leave_alone(&|header| {
@@ -51,6 +52,7 @@ impl VariableSearch<'_> {
                 });
             }
             let mut locator = Locator::new(&clues, entry, is_closed(entry), self.purpose);
+            locator.recall(delivered.as_ref());
             if let Some(parent) = parents.get(&source.name) {
                 locator.propose_file_name(parent);
             }
@@ -70,22 +72,31 @@ impl VariableSearch<'_> {
     }
 
     /// The entry of each table, with the export's headers. As for all settings, the remembered
-    /// dictionary stands in for one in which nothing is confirmed.
-    fn entries(&self, tables: &[&mut Source], clues: &BTreeMap<String, Clues>) -> Vec<Table> {
+    /// dictionary stands in for one in which nothing is confirmed. The second part has the
+    /// items that were delivered without a list.
+    fn entries(
+        &self,
+        tables: &[&mut Source],
+        clues: &BTreeMap<String, Clues>,
+    ) -> Vec<(Table, Option<Place>)> {
         let export = tables.iter().map(|source| ExportedTable {
             files: [source.input_name(), &source.name],
             headers: clues[&source.name].headers.iter().map(String::as_str).collect(),
         });
         let export: Vec<_> = export.collect();
         let is_confirmed = self.given.iter().any(has_confirmations);
-        let remembered = if is_confirmed { &[] } else { self.remembered };
+        let remembered = &delivered_items::strip(if is_confirmed { &[] } else { self.remembered });
         let matches =
             match_tables(remembered, &export).into_iter().zip(match_tables(self.given, &export));
         let entries = matches.zip(&export).map(|((old, new), exported)| {
             let entry = old.map(|at| &remembered[at]).or(new.map(|at| &self.given[at]));
             entry.map(|entry| respell(entry, exported)).unwrap_or_default()
         });
-        entries.collect()
+        let recorded = match_tables(self.remembered, &export).into_iter().zip(&export);
+        let delivered = recorded.map(|(at, exported)| {
+            delivered_items::find(&respell(&self.remembered[at?], exported)).cloned()
+        });
+        entries.zip(delivered).collect()
     }
 }
 

@@ -1,7 +1,9 @@
-//! Finds days without a year, and coordinates among words. Both look like terms or text.
+//! Finds days without a year, coordinates and the names of buildings. All look like terms or text.
 
 use medveil_identifiers::kind::Kind;
+use medveil_notes::has_coordinates;
 
+use super::words::{lists, words};
 use crate::draft::Verdict;
 use crate::evidence::Clue;
 use crate::model::ValueType;
@@ -16,6 +18,9 @@ pub(super) fn revise(profiles: &[ColumnProfile], verdicts: &mut [Verdict]) {
         if profile.rough_percent(is_day_without_year) >= 50 {
             verdict.revise(ValueType::DatePart, Some(Kind::EventDate), &[Clue::Form]);
         } else if profile.rough_percent(has_coordinates) >= 30 {
+            verdict.revise(ValueType::Text, Some(Kind::Address), &[Clue::Form]);
+        } else if profile.values.distinct() >= 20 && profile.rough_percent(is_building) >= 50 {
+            // A hospital's own buildings are fewer.
             verdict.revise(ValueType::Text, Some(Kind::Address), &[Clue::Form]);
         }
     }
@@ -37,17 +42,16 @@ fn is_day_without_year(value: &str) -> bool {
     })
 }
 
-/// Two degrees with at least four decimals, and a comma between them.
-fn has_coordinates(value: &str) -> bool {
-    let is_other = |c: char| !c.is_ascii_digit() && c != '.' && c != '-';
-    let is_degree = |part: &str| {
-        part.split_once('.').is_some_and(|(_, decimals)| decimals.len() >= 4)
-            && text::number(part).is_some_and(|degrees| degrees.abs() <= 180.0)
-    };
-    value.match_indices(',').any(|(at, _)| {
-        value[..at].rsplit(is_other).next().is_some_and(is_degree)
-            && value[at + 1..].trim_start().split(is_other).next().is_some_and(is_degree)
-    })
+/// `Maple Court`, or 翠竹花园3栋. The text cleaner misses many such names outside a sentence.
+fn is_building(value: &str) -> bool {
+    let name = value.split(['(', '（']).next().unwrap_or(value).trim();
+    let listed = &words().building;
+    if text::is_prose(name) {
+        return false;
+    }
+    text::words(name).any(|word| lists(listed, &word.to_lowercase()))
+        || (listed.split_whitespace().filter(|word| !word.is_ascii()))
+            .any(|word| name.ends_with(word) || word.chars().count() > 1 && name.contains(word))
 }
 
 #[cfg(test)]
@@ -60,11 +64,5 @@ mod tests {
             ["3月9日", "12月1号 08:30", "9-Mar", "March 9"].into_iter().all(is_day_without_year)
         );
         assert!(!["3/9", "3月", "3月9天", "9 mg"].into_iter().any(is_day_without_year));
-    }
-
-    #[test]
-    fn coordinates_are_told_from_other_pairs_of_numbers() {
-        assert!(has_coordinates("market (51.50722, -0.12750)"));
-        assert!(!has_coordinates("5.4, 6.1") && !has_coordinates("200.1234,7.1234"));
     }
 }

@@ -22,7 +22,7 @@ word_lists! {
     age age_compounds age_lookalikes gestation unit age_unit days weeks months
     day_of_year calendar day week month quarter dated_event not_a_part late_date housekeeping
     stay_start stay_end not_a_stay
-    area_code area place_endings ward_endings vague_place any_place town
+    area_code area place_endings ward_endings vague_place any_place town building
     relative beside_relative episode credential clinical_code
     table_filler code_list template diagnosis_table
     lifetime not_a_lifetime site staff in_charge name_part maker remark clinical_text

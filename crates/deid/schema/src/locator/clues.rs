@@ -30,6 +30,8 @@ pub struct Clues {
     guesses: bool,
     /// Whether places are proposed. Rules 5 only withhold the items that would identify.
     pub(crate) proposes: bool,
+    /// Whether a standard confirms the table, so that nobody is asked for its items.
+    pub(super) is_standard: bool,
 }
 
 impl Clues {
@@ -84,14 +86,37 @@ impl Clues {
         }
     }
 
+    /// OMOP gives all unmapped items the concept 0, and only their source values tell them apart.
+    pub(crate) fn follow_standard(&mut self, profiles: &[ColumnProfile]) {
+        self.is_standard = true;
+        let Some(&concepts) = self.item_columns.first() else { return };
+        let name = self.headers[concepts].to_lowercase().replace("_concept_id", "_source_value");
+        let codes = self.headers.iter().position(|header| header.eq_ignore_ascii_case(&name));
+        if let Some(codes) = codes.filter(|codes| *codes != concepts)
+            && profiles[codes].values.distinct() >= profiles[concepts].values.distinct()
+        {
+            self.item_columns.insert(0, codes);
+        }
+        // The other source values name the row's item, unit or diagnosis, and are no results.
+        self.value_columns.retain(|at| {
+            let name = self.headers[*at].to_lowercase();
+            name.starts_with("value_") || !name.ends_with("_source_value")
+        });
+    }
+
     /// Proposes nothing within the columns for which the plan has a rule of its own.
     pub fn leave_alone(&mut self, has_rule: &dyn Fn(&str) -> bool) {
         self.dates.retain(|(_, parts)| !parts.iter().any(|at| has_rule(&self.headers[*at])));
         self.json.retain(|at| !has_rule(&self.headers[*at]));
     }
 
-    /// The column of items and those of values. The dictionary's roles beat the headers.
-    pub(super) fn long_columns(&self, declared: &Table) -> Option<(usize, Vec<usize>)> {
+    /// The column of items and those of values. The dictionary's roles beat the headers, and the
+    /// column that is `known` from an earlier delivery beats both.
+    pub(super) fn long_columns(
+        &self,
+        declared: &Table,
+        known: Option<usize>,
+    ) -> Option<(usize, Vec<usize>)> {
         let with_role = |role| {
             let columns = declared.columns.iter().filter(move |it| it.roles.contains(&role));
             columns.filter_map(|column| self.position(&column.name))
@@ -105,7 +130,7 @@ impl Clues {
             confirmed(at).is_none_or(|it| it.may_hold_results() || it.kind == Some(Kind::UniqueId))
         };
         let likely = self.item_columns.iter().copied().filter(may_be_items);
-        let item = with_role(Role::TestName).chain(likely).next()?;
+        let item = known.or_else(|| with_role(Role::TestName).chain(likely).next())?;
         let mut values: Vec<usize> =
             self.value_columns.iter().copied().filter(may_be_content).collect();
         if values.is_empty() {

@@ -34,6 +34,11 @@ pub(super) struct NewItem {
 }
 
 impl NewItem {
+    /// Whether it has values, and none of these codes.
+    pub(super) fn is_outside(&self, codes: &ItemCodes) -> bool {
+        !self.is_family && !codes.contains(&cell::identity(&self.code))
+    }
+
     /// Whether it identifies, although the screening of single cells would let it pass.
     pub(super) fn escapes_screening(&self, screens_names: bool) -> bool {
         self.meaning.1.is_some_and(|kind| {

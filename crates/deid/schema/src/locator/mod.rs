@@ -27,7 +27,7 @@ pub use self::clues::Clues;
 pub use self::survey::Survey;
 use self::survey::{LongColumns, MOST_FIELDS, MOST_ITEMS};
 use crate::model::{Column, Table, ValueType};
-use crate::variables::{Notation, Place};
+use crate::variables::{ItemCodes, Notation, Place};
 use crate::{classifier, header_key};
 
 /// What the variables are needed for.
@@ -52,6 +52,10 @@ pub struct Located {
     pub withheld: BTreeSet<String>,
     /// The columns that cannot be read, because one that they need is gone.
     pub stranded: BTreeSet<String>,
+    /// For a long table that is confirmed without a list: the items of its first delivery.
+    pub delivered: Option<Place>,
+    /// The columns of its values, if it has other items now.
+    pub outgrown: Vec<String>,
 }
 
 /// One table while its variables are found.
@@ -80,6 +84,11 @@ impl<'a> Locator<'a> {
             locator.propose_dates();
         }
         locator
+    }
+
+    /// Gives the items of the study's first delivery. Without a list, any other item is new.
+    pub fn recall(&mut self, delivered: Option<&Place>) {
+        self.located.delivered = delivered.cloned();
     }
 
     /// Proposes that the file's name is a value of this column of another table.
@@ -203,21 +212,27 @@ impl<'a> Locator<'a> {
         if survey.items.len() > MOST_ITEMS {
             return if is_listed { Err(too_many(&headers[long.item], MOST_ITEMS)) } else { Ok(()) };
         }
+        let delivered = if is_listed { None } else { self.delivered_codes(survey, long) };
         let items = items::ItemProposer { survey, long, headers };
         self.located.table.columns.iter_mut().for_each(|entry| items.complete(entry));
 
         // A dictionary that was confirmed without its items stays confirmed. It gets their list
-        // once a person has to look at one that identifies.
+        // once a person has to look at one that identifies, or that is new to the study.
         let new = items.missing_from(self.declared);
         let is_screened = self.clues.has_screened_items;
-        let escapes = |item: &items::NewItem| item.escapes_screening(is_screened);
+        let escapes = |item: &items::NewItem| {
+            item.escapes_screening(is_screened)
+                || delivered.as_ref().is_some_and(|codes| item.is_outside(codes))
+        };
         let begins_list = self.purpose == Purpose::Review
             && !new.is_empty()
             && (self.proposes() || new.iter().any(escapes));
         let lists = is_listed || begins_list;
+        let values = long.values.iter().map(|at| headers[*at].clone()).collect();
         if lists {
-            let values = long.values.iter().map(|at| headers[*at].clone()).collect();
             self.located.table.columns[long.item].notation = Some(Notation::Items(values));
+        } else if delivered.iter().any(|codes| new.iter().any(|item| item.is_outside(codes))) {
+            self.located.outgrown = values;
         }
         let withholds = self.purpose != Purpose::Review && (self.is_closed || !lists);
         for entry in items.grouped(new.into_iter().filter(|item| lists || escapes(item))) {
@@ -225,6 +240,21 @@ impl<'a> Locator<'a> {
             self.located.withheld.extend(withholds.then_some(name));
         }
         Ok(())
+    }
+
+    /// The items of the first delivery, which may be this one. `None` for a draft or older rules.
+    fn delivered_codes(&mut self, survey: &Survey, long: &LongColumns) -> Option<ItemCodes> {
+        let is_confirmed = self.clues.is_standard || self.clues.proposes && self.is_closed;
+        let value = self.clues.headers[*long.values.first().filter(|_| is_confirmed)?].clone();
+        let item = self.clues.headers[long.item].clone();
+        let codes = match self.located.delivered.take() {
+            Some(Place::Item { codes, .. }) => codes,
+            _ => {
+                ItemCodes { exact: survey.items.keys().cloned().collect(), ..ItemCodes::default() }
+            }
+        };
+        self.located.delivered = Some(Place::Item { value, item, codes: codes.clone() });
+        Some(codes)
     }
 
     /// The columns of a long table, as declared or else as they seem.
@@ -235,7 +265,9 @@ impl<'a> Locator<'a> {
             Some((item, values.iter().filter_map(|name| self.clues.position(name)).collect()))
         });
         let (item, mut values): (usize, Vec<usize>) = listed.or_else(|| {
-            let (item, values) = self.clues.long_columns(self.declared)?;
+            let known = self.located.delivered.as_ref().and_then(Place::item_column);
+            let known = known.and_then(|name| self.clues.position(name));
+            let (item, values) = self.clues.long_columns(self.declared, known)?;
             table.columns[item].notation.is_none().then_some((item, values))
         })?;
         if self.purpose == Purpose::Review && self.is_closed {

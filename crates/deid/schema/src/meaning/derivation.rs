@@ -121,6 +121,23 @@ impl Predictor {
     }
 }
 
+/// A regression of the age on the sex, and on two terms of each predictor.
+#[derive(Clone)]
+struct SmoothFit {
+    fit: LinearFit,
+    cases: Vec<usize>,
+    predictors: usize,
+    /// The squared error with the sex alone.
+    total: f64,
+}
+
+impl SmoothFit {
+    fn explained(&self) -> f64 {
+        let penalty = self.cases.len() as f64 / (self.cases.len() - 2 * self.predictors) as f64;
+        if self.total > 1e-6 { 1.0 - penalty * self.fit.squared_error() / self.total } else { 0.0 }
+    }
+}
+
 struct FormulaSearch {
     predictors: Vec<Predictor>,
     /// By patient: 0 or 1.
@@ -131,7 +148,7 @@ impl FormulaSearch {
     /// The predictor that is the result of a formula, if there is one.
     fn next_result(&self) -> Option<usize> {
         let all = 0..self.predictors.len();
-        let mut sets: BTreeSet<Vec<usize>> = all.clone().map(|at| vec![at]).collect();
+        let mut sets = BTreeMap::from_iter(all.clone().map(|at| (vec![at], self.explained(&[at]))));
         // In kidney patients eGFR alone says little of the age, but it follows creatinine.
         let pairs =
             BTreeSet::from_iter(all.clone().filter_map(|at| Some(with(&[at], self.partner(at)?))));
@@ -139,7 +156,7 @@ impl FormulaSearch {
         // The best of many unrelated columns explains about this share of a small cohort's ages.
         let chance = 2.0 * (all.len().max(1) as f64).portable_ln() / self.sexes.len().max(1) as f64;
         for size in 1..=LARGEST_FORMULA {
-            let mut rated = Vec::from_iter(sets.iter().map(|set| (self.explained(set), set)));
+            let mut rated = Vec::from_iter(sets.iter().map(|(set, explained)| (*explained, set)));
             rated.retain(|(explained, _)| *explained > 0.04 * size as f64);
             rated.sort_by(|a, b| b.0.total_cmp(&a.0));
             rated.truncate(BEAM);
@@ -149,13 +166,15 @@ impl FormulaSearch {
                 return self.result_among(set);
             }
 
-            let mut larger = BTreeSet::new();
+            let mut larger = BTreeMap::new();
             for (_, set) in rated {
                 tried.push(set.clone());
-                larger.extend(all.clone().filter(|at| !set.contains(at)).map(|at| with(set, at)));
+                if size < LARGEST_FORMULA {
+                    larger.extend(self.extensions(set));
+                }
             }
             if size == 1 {
-                larger.extend(pairs.iter().cloned());
+                larger.extend(pairs.iter().map(|pair| (pair.clone(), self.explained(pair))));
             }
             sets = larger;
         }
@@ -205,16 +224,38 @@ impl FormulaSearch {
 
     /// The adjusted share of the age's variance that a quick, smooth fit explains.
     fn explained(&self, set: &[usize]) -> f64 {
-        let Some(cases) = self.cases(set, MOST_CASES / 2) else { return 0.0 };
+        self.smooth_fit(set).map_or(0.0, |fit| fit.explained())
+    }
+
+    /// The sets that have one predictor more, with what they explain. Most share the fit of `set`.
+    fn extensions(&self, set: &[usize]) -> Vec<(Vec<usize>, f64)> {
+        let Some(base) = self.smooth_fit(set) else { return Vec::new() };
+        let ages = self.term(set[0], &base.cases, |own| own.age);
+        let mut all = Vec::new();
+        for at in (0..self.predictors.len()).filter(|at| !set.contains(at)) {
+            let larger = with(set, at);
+            let explained = match self.term(at, &base.cases, |own| own.age) == ages {
+                true => self.extend(base.clone(), at).explained(),
+                false => self.explained(&larger),
+            };
+            all.push((larger, explained));
+        }
+        all
+    }
+
+    fn smooth_fit(&self, set: &[usize]) -> Option<SmoothFit> {
+        let cases = self.cases(set, MOST_CASES / 2)?;
         let mut fit = LinearFit::new(&self.term(set[0], &cases, |own| own.age), |_| true);
         fit.add(&self.sex_term(&cases));
-        let total = fit.squared_error();
-        for &at in set {
-            fit.add(&self.term(at, &cases, |own| own.log));
-            fit.add(&self.term(at, &cases, |own| own.log * own.log));
-        }
-        let penalty = cases.len() as f64 / (cases.len() - 2 * set.len()) as f64;
-        if total > 1e-6 { 1.0 - penalty * fit.squared_error() / total } else { 0.0 }
+        let empty = SmoothFit { total: fit.squared_error(), fit, cases, predictors: 0 };
+        Some(set.iter().fold(empty, |fit, at| self.extend(fit, *at)))
+    }
+
+    fn extend(&self, mut smooth: SmoothFit, at: usize) -> SmoothFit {
+        smooth.fit.add(&self.term(at, &smooth.cases, |own| own.log));
+        smooth.fit.add(&self.term(at, &smooth.cases, |own| own.log * own.log));
+        smooth.predictors += 1;
+        smooth
     }
 
     fn gives_age(&self, set: &[usize]) -> bool {

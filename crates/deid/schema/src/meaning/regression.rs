@@ -1,6 +1,7 @@
 //! Least squares, one term at a time, by modified Gram-Schmidt.
 
 /// A linear model with an intercept. It is fitted to some cases, and predicts all of them.
+#[derive(Clone)]
 pub(super) struct LinearFit {
     /// 1 for the cases to which it is fitted, and 0 for the others.
     weights: Vec<f64>,

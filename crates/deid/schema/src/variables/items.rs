@@ -20,6 +20,8 @@ pub(super) struct ItemVariables {
     suffixes: Selector,
     /// The columns that say what was found in a row: its item, values, unit, flag and the like.
     descriptions: Vec<usize>,
+    /// Those of them that must not become empty. OMOP has 0 for "no concept".
+    concepts: Vec<usize>,
 }
 
 /// Finds the variable of a code. An exact code beats a prefix, and a long prefix a short one.
@@ -45,6 +47,7 @@ impl ItemVariables {
             values: BTreeMap::new(),
             suffixes: Selector::default(),
             descriptions: Vec::new(),
+            concepts: Vec::new(),
         };
         let mut hides_rows = false;
         for (at, column) in table.columns.iter().enumerate() {
@@ -64,6 +67,9 @@ impl ItemVariables {
             let columns = table.columns.iter().enumerate();
             let describing = columns.filter(|(_, column)| describes_finding(table, column));
             all.descriptions = describing.map(|(at, _)| at).chain([all.item]).collect();
+            all.concepts.extend(all.descriptions.iter().filter(|at| {
+                table.keep_types && table.columns[**at].name.to_lowercase().ends_with("_concept_id")
+            }));
         }
         Some(all)
     }
@@ -112,6 +118,7 @@ impl ItemVariables {
         }
         if is_hidden {
             self.descriptions.iter().for_each(|at| out[*at] = Cow::Borrowed(""));
+            self.concepts.iter().for_each(|at| out[*at] = Cow::Borrowed("0"));
         }
     }
 

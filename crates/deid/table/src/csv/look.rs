@@ -18,6 +18,7 @@ use super::cached::CsvContent;
 use super::open::{OpenCsv, open};
 use super::run::leaves_of;
 use crate::bind::{SUBJECT_KINDS, find_subject};
+use crate::column_kinds::TableHead;
 use crate::memo::memoised;
 
 /// The number of records from which kinds are detected before a run starts.
@@ -229,4 +230,14 @@ pub(super) fn detect_columns<R: Read>(
         }
         Ok(scanner.finish())
     })
+}
+
+impl<R: Read> TableHead for OpenCsv<R> {
+    fn headers(&self) -> Result<Vec<String>, TableError> {
+        Ok(self.names.clone())
+    }
+
+    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError> {
+        detect_columns(self, &|_| true)
+    }
 }

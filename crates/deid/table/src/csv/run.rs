@@ -7,7 +7,6 @@ use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::write::write_field;
-use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
@@ -19,7 +18,6 @@ use medveil_deid_core::study::{Prf, Study};
 
 use super::cached::CsvContent;
 use super::formulas;
-use super::look::detect_columns;
 use super::open::{OpenCsv, open};
 use super::reader::CsvReader;
 use super::records::RecordWriter;
@@ -32,7 +30,7 @@ use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
 use crate::shared_facts::{TableContext, Terms};
 use crate::summary::TableSummary;
 use crate::survey::survey_release;
-use crate::{generalise, local};
+use crate::{column_kinds, generalise, local};
 
 /// Makes the first pass over a CSV file whose plan asks for a search. The result says how to
 /// generalise the file after its rules. It is `None` if the plan asks for no search. `folder` has
@@ -76,8 +74,7 @@ pub(super) fn bind<R: Read>(
     opened: &mut OpenCsv<R>,
     terms: &Terms<'_>,
 ) -> Result<Binding, TableError> {
-    let findings = detect_first(opened, terms.keys)?;
-    let mut binding = terms.bind(findings)?;
+    let mut binding = column_kinds::bind(&*opened, terms)?;
     let delimiter = opened.dialect.delimiter;
     opened.reading()?.following(&binding, delimiter).wrap_actions(&mut binding, terms)?;
     Ok(binding)
@@ -174,16 +171,6 @@ pub(super) fn deidentify_in(
     let head = dialect.mark_len() + opened.header.as_ref().map_or(0, Vec::len);
     let input = (opened.describe(), head as u64 + totals.bytes);
     Ok(totals.into_outcome(input, written, binding, generalisation))
-}
-
-/// Detects the kinds of the columns from the first records, unless they are known.
-fn detect_first<R: Read>(
-    opened: &OpenCsv<R>,
-    keys: &FileKeys,
-) -> Result<Vec<ColumnFinding>, TableError> {
-    let mut findings = detect_columns(opened, &|_| true)?;
-    keys.use_known_kinds(&mut findings);
-    Ok(findings)
 }
 
 /// The stride of the rows that feed the utility figures: 1 for small tables.

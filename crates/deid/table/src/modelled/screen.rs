@@ -18,9 +18,9 @@ use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
 use medveil_schema::screen::{
-    announced, can_be, certainly_stray, is_false_address, is_range, stray,
+    announced, can_be, certainly_stray, has_coordinates, is_false_address, is_range, stray,
 };
-use medveil_schema::{Hit, ValueType};
+use medveil_schema::{Column, Hit, ValueType};
 
 use super::{FILLER, TableModel};
 use crate::block::ColumnBlock;
@@ -39,6 +39,7 @@ pub(crate) struct CellScreen {
     /// Whether `600-1200` is a range, and no serial number.
     keeps_ranges: bool,
     follows_dictionary: bool,
+    finds_coordinates: bool,
     /// Fingerprints of recent cells that are harmless with any patient.
     harmless: Vec<AtomicU64>,
     /// What recent item names announce.
@@ -74,6 +75,7 @@ impl CellScreen {
             named: columns.iter().map(is_named).collect(),
             keeps_ranges: rules.tables.recognises_notation,
             follows_dictionary: rules.follows_dictionary,
+            finds_coordinates: rules.describes_variables,
             harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),
             items: Mutex::default(),
         }
@@ -116,9 +118,7 @@ impl CellScreen {
             model.extract.notice(&model.table.file, &column.name, notice, records[row].origin().1);
         };
         let (seed, mut changes) = (push(SEED, &column.name), Vec::new());
-        let resembled = |text: &str| {
-            stray(column, text, matters).filter(|_| !(self.keeps_ranges && is_range(text)))
-        };
+        let resembled = |text: &str| self.resembled(column, text, matters);
         // Each distinct value is judged once. Most are harmless whoever the patient is.
         let doubtful = rows.columns[at].rows_where(&mut |text| {
             let fingerprint = push(seed, text);
@@ -156,7 +156,7 @@ impl CellScreen {
             let (patient, record) =
                 (patients.get(row).map_or("", |patient| patient), &records[row]);
             if is_tested && item.is_none() {
-                let notice = test_cell(model, at, (text, patient), kind, matters);
+                let notice = self.test_cell(model, at, (text, patient), kind, matters);
                 notice.into_iter().for_each(|notice| note(notice, row));
                 // What stops a release must not show in a preview or a query either.
                 if matches!(notice, Some(Notice::Stray(_) | Notice::Contradiction(_)))
@@ -178,6 +178,28 @@ impl CellScreen {
             }
         }
         changes
+    }
+
+    /// The kind that a draft takes a cell for, if that is not the kind of its column.
+    fn resembled(
+        &self,
+        column: &Column,
+        text: &str,
+        matters: impl Fn(&Kind) -> bool,
+    ) -> Option<Kind> {
+        let kind = stray(column, text, &matters).filter(|_| !(self.keeps_ranges && is_range(text)));
+        let is_cleaned = column.value_type == ValueType::Narrative && matters(&Kind::FreeText);
+        kind.or_else(|| {
+            self.coordinates(column, text)
+                .map(|kind| if is_cleaned { Kind::FreeText } else { kind })
+        })
+    }
+
+    fn coordinates(&self, column: &Column, text: &str) -> Option<Kind> {
+        let is_sought = self.finds_coordinates
+            && column.value_type != ValueType::Public
+            && column.kind != Some(Kind::Procedure);
+        (is_sought && has_coordinates(text)).then_some(Kind::Address)
     }
 
     /// The rows in which a column has a demographic that must go.
@@ -211,32 +233,36 @@ impl CellScreen {
         let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| read(item));
         rows.columns[column].map(kind)
     }
-}
 
-/// Tests a cell of a confirmed column. `resembled` is the kind that a draft would take it for.
-fn test_cell(
-    model: &TableModel,
-    at: usize,
-    (text, patient): (&str, &str),
-    resembled: Option<Kind>,
-    matters: impl Fn(&Kind) -> bool,
-) -> Option<Notice> {
-    let column = &model.table.columns[at];
-    // The names and dates in a code list are those of its terms.
-    let is_personal = |kind: &Kind| {
-        matters(kind)
-            && !(model.table.reference && matches!(kind, Kind::PersonName | Kind::EventDate))
-    };
-    // Among many rows, some code or amount equals its patient's short number.
-    let is_chance = |hit: &Hit| hit.span.len() <= 6 && text.parse::<f64>().is_ok();
-    let hit = model.extract.index().identifiers().find(text, patient);
-    let known = hit.as_ref().filter(|hit| !is_chance(hit)).map(|hit| hit.kind);
-    match known.or_else(|| resembled.and_then(|_| certainly_stray(column, text, is_personal))) {
-        Some(kind) if column.is_screened_by_cell() && !column.is_overruled() => {
-            Some(Notice::Stray(kind))
+    /// Tests a cell of a confirmed column. `resembled` is the kind that a draft would take it for.
+    fn test_cell(
+        &self,
+        model: &TableModel,
+        at: usize,
+        (text, patient): (&str, &str),
+        resembled: Option<Kind>,
+        matters: impl Fn(&Kind) -> bool,
+    ) -> Option<Notice> {
+        let column = &model.table.columns[at];
+        // The names and dates in a code list are those of its terms.
+        let is_personal = |kind: &Kind| {
+            matters(kind)
+                && !(model.table.reference && matches!(kind, Kind::PersonName | Kind::EventDate))
+        };
+        // Among many rows, some code or amount equals its patient's short number.
+        let is_chance = |hit: &Hit| hit.span.len() <= 6 && text.parse::<f64>().is_ok();
+        let hit = model.extract.index().identifiers().find(text, patient);
+        let known = hit.as_ref().filter(|hit| !is_chance(hit)).map(|hit| hit.kind);
+        let certain = resembled.and_then(|_| {
+            certainly_stray(column, text, is_personal).or_else(|| self.coordinates(column, text))
+        });
+        match known.or(certain) {
+            Some(kind) if column.is_screened_by_cell() && !column.is_overruled() => {
+                Some(Notice::Stray(kind))
+            }
+            Some(kind) => Some(Notice::Contradiction(kind)),
+            None => hit.map(|hit| hit.kind).or(resembled).map(Notice::Resemblance),
         }
-        Some(kind) => Some(Notice::Contradiction(kind)),
-        None => hit.map(|hit| hit.kind).or(resembled).map(Notice::Resemblance),
     }
 }
 

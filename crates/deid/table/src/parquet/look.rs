@@ -1,6 +1,7 @@
 //! Reads a Parquet file without releasing it: the kinds of its columns and its Merkle root.
 
 use std::fs::File;
+use std::sync::OnceLock;
 
 use medveil_deid_core::detect::{ColumnFinding, TableScanner};
 use medveil_deid_core::error::TableError;
@@ -8,9 +9,13 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
 
-use super::file::ParquetSource;
+use super::file::{BatchSizes, ParquetSource};
+use super::layout::HeadFindings;
 use super::parts::hash_parts;
-use super::run::{BatchText, detect_first, format, next, width};
+use super::run::{BatchText, format, next, width};
+use crate::bind::find_subject;
+use crate::column_kinds::TableHead;
+use crate::memo::memoised;
 
 /// Scans one Parquet file. Returns the description of its format and the findings for its columns.
 ///
@@ -36,7 +41,7 @@ pub fn scan(
                 0 => TableScanner::new(&names, options),
                 _ => TableScanner::continuing(&names, options),
             };
-            text.scan(&mut part);
+            scan_batch(&text, &mut part);
             Ok((part, batch.bytes))
         },
         |(part, bytes)| {
@@ -69,6 +74,77 @@ pub fn kinds(
     if !source.names()?.iter().any(|name| wanted(name)) {
         return Ok(Vec::new());
     }
-    let (findings, _) = detect_first(&source, None, job)?;
+    let findings = ParquetHead::new(&source, job).detect_first()?;
     Ok(findings.into_iter().filter(|finding| wanted(&finding.name)).collect())
+}
+
+/// The first records of a Parquet file.
+pub(super) struct ParquetHead<'a> {
+    source: &'a ParquetSource,
+    job: &'a Job<'a>,
+    /// For a source that has no cache of its own.
+    findings: OnceLock<HeadFindings>,
+}
+
+impl<'a> ParquetHead<'a> {
+    pub(super) fn new(source: &'a ParquetSource, job: &'a Job<'a>) -> Self {
+        ParquetHead { source, job, findings: OnceLock::new() }
+    }
+
+    /// The size of the first records decides that of batches.
+    pub(super) fn batch_sizes(&self) -> Result<BatchSizes, TableError> {
+        let record_size = match self.cache().get() {
+            Some(head) => head.record_size,
+            None => self.read(|_| ())?,
+        };
+        Ok(self.source.cut(record_size))
+    }
+
+    /// The column that seems to name the patient.
+    pub(super) fn subject(&self) -> Result<Option<usize>, TableError> {
+        Ok(find_subject(&self.detect_first()?))
+    }
+
+    fn cache(&self) -> &OnceLock<HeadFindings> {
+        self.source.head_cache().unwrap_or(&self.findings)
+    }
+
+    fn examine(&self) -> Result<HeadFindings, TableError> {
+        let names = self.headers()?;
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let mut scanner = TableScanner::new(&names, detect::Options::default());
+        let record_size = self.read(|text| scan_batch(text, &mut scanner))?;
+        Ok(HeadFindings { columns: scanner.finish(), record_size })
+    }
+
+    /// Returns the mean size of a record.
+    fn read(&self, mut each: impl FnMut(&BatchText)) -> Result<u64, TableError> {
+        let mut batches = self.source.head()?;
+        let (mut rows, mut bytes) = (0, 0);
+        while let Some(batch) = next(&mut batches, self.job)? {
+            let text = BatchText::of_readable(&batch, self.job.max_record)?;
+            each(&text);
+            rows += text.rows as u64;
+            bytes += text.bytes() as u64;
+        }
+        Ok(bytes / rows.max(1))
+    }
+}
+
+impl TableHead for ParquetHead<'_> {
+    fn headers(&self) -> Result<Vec<String>, TableError> {
+        self.source.names()
+    }
+
+    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError> {
+        Ok(memoised(Some(self.cache()), || self.examine())?.columns)
+    }
+}
+
+fn scan_batch(text: &BatchText, scanner: &mut TableScanner) {
+    for (at, column) in text.columns.iter().enumerate() {
+        if let Some(column) = column {
+            scanner.cells(at, (0..text.rows).map(|row| column.text(row).as_bytes()));
+        }
+    }
 }

@@ -8,9 +8,10 @@ use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Prf;
 
 use super::file::{BatchSizes, ParquetSource};
-use super::run::{BatchText, bind, detect_first, next, origin, width};
+use super::look::ParquetHead;
+use super::run::{BatchText, bind, next, origin, width};
 use super::values::is_readable;
-use crate::bind::{Binding, find_subject};
+use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;
@@ -43,7 +44,7 @@ impl TableReader for ParquetReader {
     }
 
     fn subject(&self, job: &Job<'_>) -> Result<Option<usize>, TableError> {
-        Ok(find_subject(&detect_first(&self.source, None, job)?.0))
+        ParquetHead::new(&self.source, job).subject()
     }
 
     fn rounded(&mut self) -> Result<Vec<usize>, TableError> {
@@ -90,7 +91,7 @@ impl TableReader for ParquetReader {
     ) -> Result<(), TableError> {
         let sizes = match self.sizes {
             Some(sizes) => sizes,
-            None => detect_first(&self.source, None, job)?.1,
+            None => ParquetHead::new(&self.source, job).batch_sizes()?,
         };
         let mut batches = self.source.batches(sizes.batch_rows)?.counted_from(self.first);
         pipeline::run(

@@ -21,16 +21,15 @@ use arrow_select::filter::filter_record_batch;
 use arrow_select::zip::zip;
 use medveil_deid_core::action::Output;
 use medveil_deid_core::assess::Spec;
-use medveil_deid_core::detect::{ColumnFinding, TableScanner};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::merkle;
 use medveil_deid_core::merkle::{Builder, Hash, leaf};
 use medveil_deid_core::order::Order;
 use medveil_deid_core::pipeline::Width;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
-use medveil_deid_core::{detect, merkle};
 use medveil_errors::term;
 use sha2::{Digest as _, Sha256};
 
@@ -38,16 +37,16 @@ pub(super) use super::description::receipt_format;
 use super::file::{
     BatchReader, BatchSizes, NumberedBatch, ParquetSink, ParquetSource, compression_name, schema,
 };
-use super::layout::HeadFindings;
+use super::look::ParquetHead;
 use super::order::OutgoingBatches;
 use super::reader::ParquetReader;
 use super::record::{TypedColumn, header};
 use super::{text, values};
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, NewColumn, NewValue, StoredTable, TextRows};
+use crate::column_kinds;
 use crate::fate::Fate;
 use crate::generalise::Generalisation;
-use crate::memo::memoised;
 use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
 use crate::reading::TableSpelling;
@@ -118,14 +117,14 @@ pub(super) fn bind(
     terms: &Terms<'_>,
     job: &Job<'_>,
 ) -> Result<(Binding, BatchSizes), TableError> {
-    let (findings, cut) = detect_first(source, Some(terms.keys), job)?;
-    let mut binding = terms.bind(findings)?;
+    let head = ParquetHead::new(source, job);
+    let mut binding = column_kinds::bind(&head, terms)?;
     let dates = job.hints.with(terms.plan).dates;
     TableSpelling::of_types(binding.columns.len(), dates)
         .with_rounded(&source.rounded()?)
         .following(&binding, b',')
         .wrap_actions(&mut binding, terms)?;
-    Ok((binding, cut))
+    Ok((binding, head.batch_sizes()?))
 }
 
 /// Describes a table by its first records.
@@ -265,33 +264,6 @@ pub(super) fn width(job: &Job<'_>, cut: BatchSizes) -> Width {
     Width { threads: width.threads.min(room), in_flight: width.in_flight.min(room) }
 }
 
-/// Detects the kinds of the columns from the first records, unless they are known. The size of
-/// these records decides the size of batches.
-pub(super) fn detect_first(
-    source: &ParquetSource,
-    keys: Option<&FileKeys>,
-    job: &Job<'_>,
-) -> Result<(Vec<ColumnFinding>, BatchSizes), TableError> {
-    let mut head = memoised(source.head_cache(), || examine_head(source, job))?;
-    keys.into_iter().for_each(|keys| keys.use_known_kinds(&mut head.columns));
-    Ok((head.columns, source.cut(head.record_size)))
-}
-
-fn examine_head(source: &ParquetSource, job: &Job<'_>) -> Result<HeadFindings, TableError> {
-    let names = source.names()?;
-    let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let mut scanner = TableScanner::new(&names, detect::Options::default());
-    let mut batches = source.head()?;
-    let (mut rows, mut bytes) = (0, 0);
-    while let Some(batch) = next(&mut batches, job)? {
-        let text = BatchText::of_readable(&batch, job.max_record)?;
-        text.scan(&mut scanner);
-        rows += text.rows as u64;
-        bytes += text.bytes() as u64;
-    }
-    Ok(HeadFindings { columns: scanner.finish(), record_size: bytes / rows.max(1) })
-}
-
 /// The released columns, with their types after the actions.
 pub(super) fn released_schema(
     input: &SchemaRef,
@@ -337,8 +309,8 @@ pub(super) fn released_schema(
 
 /// A batch as text.
 pub(crate) struct BatchText {
-    columns: Vec<Option<TypedColumn>>,
-    rows: usize,
+    pub(super) columns: Vec<Option<TypedColumn>>,
+    pub(super) rows: usize,
 }
 
 impl BatchText {
@@ -377,15 +349,7 @@ impl BatchText {
         Ok(BatchText { columns, rows: batch.records.num_rows() })
     }
 
-    pub(super) fn scan(&self, scanner: &mut TableScanner) {
-        for (c, column) in
-            self.columns.iter().enumerate().filter_map(|(c, column)| Some((c, column.as_ref()?)))
-        {
-            scanner.cells(c, (0..self.rows).map(|row| column.text(row).as_bytes()));
-        }
-    }
-
-    fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         let columns = self.columns.iter().flatten();
         columns
             .map(|column| (0..self.rows).map(|row| column.text(row).len() + 4).sum::<usize>())

@@ -2,7 +2,7 @@
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
-use medveil_schema::{Column, ValueType};
+use medveil_schema::{Column, KnownAs, ValueType};
 use medveil_words::Words;
 
 use super::joins::referencing;
@@ -80,6 +80,9 @@ impl Inspection<'_> {
                 (column.kind, column.value_type) = (other.kind, ValueType::Number);
                 column.unit = Some(unit.to_owned());
             })),
+            ColumnRelation::NamesSex => {
+                Some(edited(bare, |column| column.known_as = Some(KnownAs::Demographic)))
+            }
             ColumnRelation::Relabels if treatment.change == Change::Kept => {
                 Some(edited(bare, |column| column.kind = other.kind))
             }

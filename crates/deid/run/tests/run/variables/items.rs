@@ -207,3 +207,44 @@ fn the_supplemental_qualifiers_of_a_trial_are_items() {
     let rows = export.rows("suppdm.csv");
     assert_eq!([&rows[0]["QVAL"], &rows[1]["QVAL"]], ["1950", "Y"]);
 }
+
+#[test]
+fn without_a_list_an_item_that_the_first_delivery_lacked_is_withheld() {
+    let older = confirmed("hipaa-safe-harbor@5", &["weight", "pulse"]).dictionary;
+    let mut export = Export::new(HARBOR);
+    export.dictionary = older.clone();
+    write(&export, &["weight", "pulse"]);
+    assert!(export.sheet().is_confirmed() && !export.release().contains("withheld"));
+
+    write(&export, &["weight", "pulse", "Q7"]);
+    for dictionary in [Schema::default(), older] {
+        export.dictionary = dictionary;
+        assert!(export.release().contains("--where 'facts.concept=items(nval)'"));
+        assert!(released(&export, "Q7").is_empty());
+        assert_eq!(released(&export, "pulse"), source("pulse"));
+    }
+    export.confirm(&[]);
+    export.release();
+    assert_eq!(released(&export, "Q7"), source("Q7"));
+}
+
+#[test]
+fn a_new_unmapped_item_of_omop_is_withheld_until_it_is_confirmed() {
+    fn deliver(export: &Export, items: usize) -> usize {
+        let rows = (0..items * PATIENTS).map(|row| {
+            let (concept, code) = [(3_025_315, "wt"), (0, "q1"), (0, "q2")][row / PATIENTS];
+            format!("{},{},{concept},{},{code}", 5000 + row, 700 + row % PATIENTS, value(code, row))
+        });
+        let header = "observation_id,person_id,observation_concept_id,value_as_number,\
+                      observation_source_value";
+        export.write("observation", header, rows);
+        export.release();
+        let rows = export.rows("observation.csv");
+        assert!(!distinct(&rows, "observation_concept_id").contains(""));
+        rows.iter().filter(|row| !row["value_as_number"].is_empty()).count() / PATIENTS
+    }
+    let mut export = Export::new(LIMITED);
+    assert_eq!([deliver(&export, 2), deliver(&export, 3)], [2, 2]);
+    export.confirm(&[("observation.value_as_number[q2]", "keep")]);
+    assert_eq!(deliver(&export, 3), 3);
+}

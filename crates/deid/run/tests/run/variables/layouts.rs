@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
 use medveil_run::sheet::Patient;
-use proptest::prelude::*;
 
 use super::{BLOCK_SIZE, COHORT, Export, HARBOR, patient};
 
@@ -30,22 +29,32 @@ struct Layout {
 /// Each released value with its patient, day and variable; and the stated figures.
 type Outcome = (BTreeSet<(String, String, usize, String)>, Vec<f64>);
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 1, max_shrink_iters: 0, ..Default::default() })]
+#[test]
+fn a_population_has_the_same_facts_and_figures_in_any_layout() {
+    // Each seed has other layouts. With the plain one, any two choices occur in all combinations.
+    assert_same_outcomes(COHORT, 0x51ed_270b, &[0b0111, 0b1011]);
+    assert_same_outcomes(COHORT, 0x2545_f491_4f6c, &[0b1101, 0b1110]);
+    assert_same_outcomes(HARBOR, 0x0bad_5eed_0000_0001, &[0b0111, 0b1110]);
+    assert_same_outcomes(HARBOR, 0x7a3c_9d11, &[0b1011, 0b1101]);
+}
 
-    #[test]
-    fn a_population_has_the_same_facts_and_figures_in_any_layout(seed: u64) {
+#[test]
+#[ignore = "slow: 60 releases"]
+fn every_layout_agrees_on_a_population_of_its_own() {
+    for bits in 1..16 {
         for plan in [COHORT, HARBOR] {
-            let (facts, figures) = Layout::new(0).release(plan, seed);
-            prop_assert_eq!(facts.len(), PATIENTS * VISITS * VARIABLES.len());
-            // Any two of the four choices occur in all of their combinations.
-            for layout in [0b0111, 0b1011, 0b1101, 0b1110].map(Layout::new) {
-                let (own_facts, own_figures) = layout.release(plan, seed);
-                let differences = own_facts.symmetric_difference(&facts).count();
-                prop_assert_eq!(differences, 0, "{} {:?}", plan, layout);
-                prop_assert_eq!(&own_figures, &figures, "{} {:?}", plan, layout);
-            }
+            assert_same_outcomes(plan, u64::from(bits) << 40, &[bits]);
         }
+    }
+}
+
+fn assert_same_outcomes(plan: &str, seed: u64, layouts: &[u8]) {
+    let (facts, figures) = Layout::new(0).release(plan, seed);
+    assert_eq!(facts.len(), PATIENTS * VISITS * VARIABLES.len());
+    for layout in layouts.iter().copied().map(Layout::new) {
+        let (own_facts, own_figures) = layout.release(plan, seed);
+        assert_eq!(own_facts.symmetric_difference(&facts).count(), 0, "{plan} {seed} {layout:?}");
+        assert_eq!(own_figures, figures, "{plan} {seed} {layout:?}");
     }
 }
 

@@ -3,6 +3,7 @@
 mod items;
 mod layouts;
 mod places;
+mod telling_values;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
