@@ -46,7 +46,9 @@ impl Plan {
         };
         let rule = own.map(|own| &self.rules[own]);
         let is_kept = match rule {
-            Some(rule) => keeps(&*rule.action),
+            Some(rule) => {
+                keeps(&*rule.action) || rule.action.parameters() == json!({ "as-needed": true })
+            }
             None if self.head.unmatched == Unmatched::Keep => true,
             None => kind.is_none() && self.content_rule(column).is_some(),
         };
