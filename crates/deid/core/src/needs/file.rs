@@ -39,7 +39,7 @@ impl Needs {
                 "needs.syntax",
                 "no variable is listed; name them under `[variables]`, or write \
                  `others = \"keep\"` to release all",
-                "未列出任何变量；请在 `[variables]` 下列出，或写明 `others = \"keep\"` 以发布全部变量"
+                "未列出变量；请在 `[variables]` 下列出，或写明 `others = \"keep\"` 以发布全部变量"
             ));
         }
         written.parse()
