@@ -258,8 +258,16 @@ impl Binding {
         if is_local && !is_reference && rules.limits_measured_risk {
             binding.add_known_columns(Knowledge::assumed_by(plan));
             binding.bind_categories(plan, file);
+            binding.keep_first_ages(plan);
         }
         Ok(binding)
+    }
+
+    /// A band must contain the first age, even of a patient who later joins the oldest.
+    fn keep_first_ages(&mut self, plan: &Plan) {
+        if self.rules.keeps_values_true && Knowledge::assumed_by(plan) == Knowledge::Demographics {
+            self.oldest.retain(|(at, _)| !self.known_columns.contains(at));
+        }
     }
 
     /// Lets the places and occupations that count towards k pass as categories.

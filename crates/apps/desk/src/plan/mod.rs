@@ -220,6 +220,9 @@ impl Plan {
     /// The rules that match a column of this kind.
     fn rules(&self, column: &Column, kind: Option<Kind>) -> impl Iterator<Item = &Value> {
         parts::items(&self.parsed["rule"]).iter().filter(move |rule| {
+            if self.skips(rule, column, kind) {
+                return false;
+            }
             let pattern = rule["match"]["column"].as_str();
             let own = || pattern?.strip_prefix(&column.model.as_ref()?.table)?.strip_prefix('.');
             pattern.into_iter().chain(own()).any(|pattern| fits(pattern, &column.name))

@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{LOCAL, Plan as Rules, Privacy};
+use medveil_identifiers::kind::Kind;
 use serde::Deserialize as _;
+use serde_json::Value;
 
-use super::{Plan, max_risk};
+use super::{Column, Plan, max_risk};
 use crate::tools::Failed;
 
 impl Plan {
@@ -25,6 +27,17 @@ impl Plan {
 
     pub(crate) fn needed(&self) -> BTreeSet<String> {
         self.requirements().need().map(str::to_owned).collect()
+    }
+
+    /// Whether a rule is only for needed variables, and this column is none.
+    pub(super) fn skips(&self, rule: &Value, column: &Column, kind: Option<Kind>) -> bool {
+        let settings = &rule["action"]["generalize"];
+        let table = column.model.as_ref().map_or("", |model| &model.table);
+        settings["as-needed"] == true
+            && settings["to"].is_null()
+            && kind.is_some_and(|kind| rule["match"]["kind"] == kind.name())
+            && Rules::from_toml(&self.text)
+                .is_ok_and(|rules| rules.recoded_category(table, &column.name, kind).is_none())
     }
 
     /// Sets k. A plan without privacy models also gets local recoding.
