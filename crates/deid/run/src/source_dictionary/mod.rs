@@ -178,6 +178,7 @@ impl FittedDictionary {
             self.tables.insert(file.to_owned(), table);
             return;
         }
+        let items = Vec::from_iter(table.columns.iter().filter(|it| it.follows_host()).cloned());
         let mut unseen: BTreeMap<&str, _> =
             present.keys().map(|it| (*it, DictionaryGap::New)).collect();
         for (mut column, old) in std::mem::take(&mut table.columns).into_iter().zip(&entry.columns)
@@ -194,7 +195,9 @@ impl FittedDictionary {
                     < rule(released, header).unwrap_or(usize::MAX);
             let has_other_values = !column.forms.is_empty()
                 && column.kind.map(Kind::class) != Some(Class::DirectIdentifier)
-                && samples.forms(released, *at).departs_from(&expected_forms(&column, located));
+                && samples
+                    .forms(released, *at)
+                    .departs_from(&expected_forms(&column, &items, located));
             // Without the column that names their items, results cannot be screened.
             let loses_items = column.of.take_if(is_gone).is_some() && !column.is_date();
             let is_stranded = located.is_some_and(|it| it.stranded.contains(*header));
@@ -288,11 +291,18 @@ impl FittedDictionary {
 
 /// The forms that a confirmed column may have. New items are withheld one by one, so the spelling
 /// of their codes is no reason to withhold all.
-fn expected_forms(column: &Column, located: Option<&Located>) -> BTreeSet<Form> {
+fn expected_forms(column: &Column, items: &[Column], located: Option<&Located>) -> BTreeSet<Form> {
     let mut forms = column.forms.clone();
     let remembered = located.and_then(|it| it.delivered.as_ref()?.item_column());
     if matches!(column.notation, Some(Notation::Items(_))) || remembered == Some(&column.name) {
         forms.extend([Form::Number, Form::Code, Form::Term]);
+    }
+
+    // The sample of a column of values may have missed some of its confirmed items.
+    for item in items.iter().filter(|item| item.is_confirmed()) {
+        if item.place.as_ref().is_some_and(|place| place.hosts().contains(&column.name)) {
+            forms.extend(&item.forms);
+        }
     }
     forms
 }

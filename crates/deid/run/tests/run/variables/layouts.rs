@@ -35,7 +35,7 @@ fn a_population_has_the_same_facts_and_figures_in_any_layout() {
     assert_same_outcomes(COHORT, 0x51ed_270b, &[0b0111, 0b1011]);
     assert_same_outcomes(COHORT, 0x2545_f491_4f6c, &[0b1101, 0b1110]);
     assert_same_outcomes(HARBOR, 0x0bad_5eed_0000_0001, &[0b0111, 0b1110]);
-    assert_same_outcomes(HARBOR, 0x7a3c_9d11, &[0b1011, 0b1101]);
+    assert_same_outcomes(HARBOR, 0x7a3c_9d11, &[0b1011, 0b1101, 0b1001]);
 }
 
 #[test]
