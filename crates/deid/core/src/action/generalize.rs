@@ -54,6 +54,7 @@ pub struct Generalize {
     map: BTreeMap<String, String>,
     other: Option<String>,
     as_needed: bool,
+    life_stages: bool,
 }
 
 impl Default for Generalize {
@@ -68,6 +69,7 @@ impl Default for Generalize {
             map: BTreeMap::new(),
             other: None,
             as_needed: false,
+            life_stages: false,
         }
     }
 }
@@ -173,6 +175,15 @@ pub(super) const METHOD: Method = Method {
             doc: Text {
                 en: "the class of values that `map` does not have; without it they are refused",
                 zh: "`map` 之外的值所归类别；未设则拒绝",
+            },
+        },
+        Parameter {
+            name: "life-stages",
+            shape: Shape::Boolean,
+            default: Some("false"),
+            doc: Text {
+                en: "if `to` is a width, intervals of ages also begin at 1 and 18",
+                zh: "`to` 为区间宽度时，年龄段另在 1 岁和 18 岁处分开",
             },
         },
         Parameter {
@@ -303,8 +314,8 @@ impl Generalize {
             return Bins::new(self.bin.as_ref(), &edges, ages).map(Generalizer::Number);
         };
         if let Ok(width) = serde_json::from_str::<Number>(to) {
-            return Bins::new(Some(&width), &edges, ages)
-                .map(|bins| Generalizer::Number(bins.in_completed_units()));
+            let bins = Bins::new(Some(&width), &edges, ages)?.in_completed_units();
+            return Ok(Generalizer::Number(bins.with_life_stages(self.life_stages)));
         }
         let class = match to {
             "year" if ages => return Bins::whole_years(&edges).map(Generalizer::Number),
@@ -563,6 +574,8 @@ mod tests {
         let age = |parameters, value| to(parameters, Some(Kind::Age), value);
         assert_eq!(age(json!({ "to": "5", "top": 90 }), "47岁").unwrap(), "45-49");
         assert_eq!(age(json!({ "to": "5", "top": 90 }), "8个月").unwrap(), "0-4");
+        let staged = |text| age(json!({ "to": "5", "life-stages": true }), text).unwrap();
+        assert_eq!(["8个月", "3", "17", "18"].map(staged), ["0", "1-4", "15-17", "18-19"]);
         assert_eq!(age(json!({ "top": 90 }), "104岁").unwrap(), "90+");
         assert_eq!(age(json!({ "top": 90 }), "89岁").unwrap(), "89岁");
         assert_eq!(age(json!({ "to": "year", "top": 90 }), "47.5").unwrap(), "47");

@@ -22,6 +22,8 @@ struct BandRow<'a> {
     variable: &'a str,
     /// Whether value and bounds are the days since admission, and not the variable's dates.
     days_of_stay: bool,
+    /// Whether it holds for the ages after a patient's first record in the study.
+    later: bool,
     value: &'a str,
     /// Both bounds are inclusive. An open end has none.
     low: Option<&'a str>,
@@ -41,6 +43,7 @@ impl<'a> Bands<'a> {
                     source,
                     variable,
                     days_of_stay: own.is_stay,
+                    later: own.is_later,
                     value,
                     low,
                     high,
@@ -56,7 +59,8 @@ impl<'a> Bands<'a> {
 
     pub(super) fn section(&self, language: Language) -> String {
         let mut out = INTRODUCTION.in_language(language).to_owned();
-        let wide = Vec::from_iter(self.bands.iter().filter(|band| band.low != band.high));
+        let wide =
+            Vec::from_iter(self.bands.iter().filter(|band| !band.later && band.low != band.high));
         let variables = wide.chunk_by(|a, b| (a.source, a.variable) == (b.source, b.variable));
         for bands in variables.take(SHOWN) {
             let shown = bands.iter().take(SHOWN).map(|BandRow { value, low, high, .. }| {

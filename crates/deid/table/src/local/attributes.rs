@@ -110,7 +110,9 @@ pub(super) fn find(
     for attribute in &mut attributes {
         attribute.stated_weight = attribute.weight;
         let repeats_age = has_age && attribute.kind == Some(Kind::BirthDate);
-        attribute.is_needed |= attribute.is_strict() && !repeats_age;
+        let is_met_by_age = repeats_age
+            && attribute.need.as_ref().is_some_and(|need| need.name == Kind::Age.name());
+        attribute.is_needed |= attribute.is_strict() && !is_met_by_age;
         if attribute.is_needed {
             attribute.weight = NEEDED * heaviest;
         } else if repeats_age {

@@ -15,6 +15,7 @@ use medveil_deid_core::kind::Kind;
 
 use super::RecodingSettings;
 use super::attributes::{Attribute, is_demographic};
+use super::bands::later_ages::frozen_origin;
 use super::finish::LabelledTable;
 use super::observe::{Observations, ObservedColumn};
 use super::scale::LabelForm;
@@ -216,7 +217,8 @@ impl Labelling {
             *now = if *now == 0 { before } else { *now };
             if before != 0 && before != *now {
                 changes += 1;
-                is_corrected |= !changes_with_time(problem, patient as u32, slot);
+                is_corrected |= !changes_with_time(problem, patient as u32, slot)
+                    && !has_aged(problem, patient, slot);
                 if problem.settings.allows_ageing {
                     grown += u32::from(self.note_change(problem, slot));
                 }
@@ -333,5 +335,13 @@ fn changes_with_time(problem: &RecodingProblem<'_>, patient: u32, at: usize) -> 
         LabelForm::Number(0)
             .read(own.scale.text(own.main(patient)))
             .is_some_and(|year| year <= latest)
+    })
+}
+
+/// Whether a digest is that of an age which has not fallen below the patient's first.
+fn has_aged(problem: &RecodingProblem<'_>, patient: usize, at: usize) -> bool {
+    problem.attributes.iter().filter(|own| slot(own) == Some(at)).any(|own| {
+        let age = LabelForm::Number(0).read(own.scale.text(own.main(patient as u32)));
+        frozen_origin(problem, own, patient).is_some_and(|[first, _]| age >= Some(first.into()))
     })
 }

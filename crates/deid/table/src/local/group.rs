@@ -78,7 +78,7 @@ pub(super) fn solve(
                 labelling.record(&problem, &solution, &solved.tables);
             }
             solved.traits = bounds::of_tables(&problem, &solved.tables);
-            later_ages::follow(&problem, &mut solved.tables, solved.labelling.as_mut());
+            later_ages::follow(&problem, &mut solved);
             solved.refusals = need::advice(&problem, &requirement, &solution);
             if let Some((conflict, words)) =
                 conflict(&problem, &requirement, &solution, &for_trials)

@@ -20,6 +20,8 @@ pub(crate) struct Bins {
     top: Option<i128>,
     ages: bool,
     completed: bool,
+    /// Further edges.
+    cuts: &'static [i128],
 }
 
 enum Width {
@@ -69,6 +71,7 @@ impl Bins {
             top: top.map(units).transpose()?,
             ages,
             completed: false,
+            cuts: &[],
         };
         if matches!(bins.width, Width::Of(..=0)) {
             return Err(invalid_parameter!(
@@ -93,6 +96,11 @@ impl Bins {
     /// The same intervals with labels in completed units, if the edges are whole numbers.
     pub(crate) fn in_completed_units(self) -> Self {
         Bins { completed: self.scale == 0, ..self }
+    }
+
+    /// Keeps the ages of infants, children and adults apart, if that is `wanted`.
+    pub(crate) fn with_life_stages(self, wanted: bool) -> Self {
+        Bins { cuts: if wanted && self.ages && self.is_whole() { &[1, 18] } else { &[] }, ..self }
     }
 
     /// Whether all edges are whole numbers.
@@ -130,7 +138,10 @@ impl Bins {
             Width::Whole => number.floor().write(out),
             Width::Of(width) => {
                 let low = self.origin + (units - self.origin).div_euclid(width) * width;
-                let high = low + width;
+                let (below, above) =
+                    self.cuts.split_at(self.cuts.partition_point(|cut| *cut <= units));
+                let high = above.iter().copied().fold(low + width, i128::min);
+                let low = below.iter().copied().fold(low, i128::max);
                 let low = self.bottom.map_or(low, |bottom| low.max(bottom));
                 let high = self.top.map_or(high, |top| high.min(top));
                 if self.completed && low >= 0 {

@@ -250,5 +250,8 @@ fn a_patient_with_several_ages_and_no_dates_is_in_one_class() {
     export.confirm(&[]);
     export.release();
     let rows = export.rows("stays.csv");
-    assert!(rows.chunks(2).all(|own| own[0] == own[1]) && distinct(&rows, "age").len() > 3);
+    let ages = Vec::from_iter(rows.iter().map(|row| row["age"].parse::<u32>().unwrap()));
+    assert!(ages.chunks(2).all(|own| own[1] == own[0] + 1) && distinct(&rows, "age").len() > 3);
+    let firsts = || ages.iter().step_by(2);
+    assert!(firsts().all(|own| firsts().filter(|other| *other == own).count() >= 5));
 }

@@ -26,6 +26,8 @@ pub struct TraitOutcome {
     pub kind: Option<String>,
     /// Whether the column has discharge dates, and the bands are the days of their stays.
     pub is_stay: bool,
+    /// Whether the bands are those of the ages after a patient's first record.
+    pub is_later: bool,
     /// In ascending order.
     pub bands: Vec<Band>,
 }
@@ -76,6 +78,7 @@ pub(in crate::local) fn of_tables(
                 column: column.name.clone(),
                 kind: column.kind().map(|kind| kind.name().to_owned()),
                 is_stay: column.role == Role::Stay,
+                is_later: false,
                 bands: Vec::new(),
             };
             outcome.add(bands);
@@ -88,7 +91,9 @@ pub(in crate::local) fn of_tables(
 /// Adds the bands of another shard.
 pub(in crate::local) fn merge(all: &mut Vec<TraitOutcome>, shard: Vec<TraitOutcome>) {
     for own in shard {
-        match all.iter_mut().find(|other| other.file == own.file && other.column == own.column) {
+        match all.iter_mut().find(|other| {
+            (&other.file, &other.column, other.is_later) == (&own.file, &own.column, own.is_later)
+        }) {
             Some(other) => other.add(own.bands.into_iter()),
             None => all.push(own),
         }
@@ -142,6 +147,29 @@ impl Banding {
 }
 
 impl TraitOutcome {
+    /// The bands of later ages, given as the first age, the years since, and the later age. A
+    /// birthday may have passed that the dates do not show.
+    pub(super) fn of_later_ages<'a>(
+        &'a self,
+        ages: impl Iterator<Item = (&'a str, i32, &'a str)>,
+        ruler: &Ruler,
+    ) -> TraitOutcome {
+        let firsts = HashMap::from_iter(self.bands.iter().map(|band| (&*band.value, band.steps)));
+        let unchanged = self.bands.iter().map(|band| (&*band.value, 0, &*band.value));
+        let bands = unchanged.chain(ages).filter_map(|(first, years, later)| {
+            let [_, low, high] = *firsts.get(first)?;
+            let [least, most] = [years, years + 1].map(|years| ruler.start(years.into()));
+            let steps = match high {
+                Mark::MAX => [ruler.read(later)?, low, high],
+                _ => [ruler.read(later)?, (low + least).max(0), high + most],
+            };
+            Some(Band::new(later, steps, ruler))
+        });
+        let mut later = TraitOutcome { is_later: true, bands: Vec::new(), ..self.clone() };
+        later.add(bands);
+        later
+    }
+
     fn add(&mut self, bands: impl Iterator<Item = Band>) {
         self.bands.extend(bands);
         self.bands.sort_by(|a, b| (a.steps[0], &a.value).cmp(&(b.steps[0], &b.value)));

@@ -3,8 +3,6 @@
 //! In a dated table, a later age adds the whole years between the released dates. Adding the true
 //! difference would show between which two visits the birthday lies.
 
-use std::collections::BTreeMap;
-
 use foldhash::HashMap;
 use medveil_deid_core::kind::Kind;
 
@@ -12,8 +10,7 @@ use super::banding::Banding;
 use super::cover::Mark;
 use crate::local::attributes::{Attribute, ColumnRef};
 use crate::local::dates::NO_DAY;
-use crate::local::finish::LabelledTable;
-use crate::local::frozen::Labelling;
+use crate::local::group::SolvedTables;
 use crate::local::labels::ColumnLabels;
 use crate::local::solve::RecodingProblem;
 
@@ -26,12 +23,8 @@ struct Ages<'a> {
     banding: &'a Banding,
 }
 
-/// Rewrites the later ages of the `finished` tables, and notes the first ones for later deliveries.
-pub(in crate::local) fn follow(
-    problem: &RecodingProblem<'_>,
-    finished: &mut BTreeMap<String, LabelledTable>,
-    mut labelling: Option<&mut Labelling>,
-) {
+/// Rewrites the later ages of the tables, and notes the first ones for later deliveries.
+pub(in crate::local) fn follow(problem: &RecodingProblem<'_>, solved: &mut SolvedTables) {
     for attribute in &problem.attributes {
         let is_age = attribute.of_patient && attribute.kind == Some(Kind::Age);
         let Some(banding) = attribute.banding.as_ref().filter(|own| is_age && own.is_bounded)
@@ -41,11 +34,11 @@ pub(in crate::local) fn follow(
         let ages = Ages { problem, attribute, banding };
         let origins = ages.origins();
         for &place in &attribute.columns {
-            if let Some(table) = finished.get_mut(&problem.tables[place.0].file) {
-                ages.rewrite(place, &origins, table);
-            }
+            ages.rewrite(place, &origins, solved);
         }
-        if let Some((labelling, position)) = labelling.as_mut().zip(attribute.positions.first()) {
+        if let Some((labelling, position)) =
+            solved.labelling.as_mut().zip(attribute.positions.first())
+        {
             let known = problem.cohort.keys.iter().zip(origins);
             let known = known.filter_map(|(key, origin)| Some(((*key, *position), origin?)));
             labelling.labels.to_mut().age_origins.extend(known);
@@ -54,7 +47,7 @@ pub(in crate::local) fn follow(
 }
 
 /// The origin that an earlier delivery has fixed.
-pub(super) fn frozen_origin(
+pub(in crate::local) fn frozen_origin(
     problem: &RecodingProblem<'_>,
     attribute: &Attribute,
     patient: usize,
@@ -121,7 +114,9 @@ impl Ages<'_> {
         rows
     }
 
-    fn rewrite(&self, place: ColumnRef, origins: &[Option<Origin>], table: &mut LabelledTable) {
+    fn rewrite(&self, place: ColumnRef, origins: &[Option<Origin>], solved: &mut SolvedTables) {
+        let file = &self.problem.tables[place.0].file;
+        let Some(table) = solved.tables.get_mut(file) else { return };
         let column = &self.problem.tables[place.0].columns[place.1];
         let rows = self.later_rows(place, origins);
         let labels = table.labels.columns.iter_mut().find(|labels| labels.at == column.at);
@@ -152,6 +147,20 @@ impl Ages<'_> {
                 )
             });
             labels.codes[row] = code;
+        }
+
+        let first = solved.traits.iter().find(|own| own.file == *file && own.column == column.name);
+        if let Some(first) = first.filter(|_| follows) {
+            let ages = codes.iter().filter_map(|((first, years), code)| {
+                Some((first.as_str(), (*years)?, labels.texts[*code as usize].as_str()))
+            });
+            let later = first.of_later_ages(ages, &self.banding.ruler);
+            solved.traits.push(later);
+        }
+        if let Some(labelling) = &mut solved.labelling
+            && codes.keys().any(|(_, years)| *years > Some(0))
+        {
+            labelling.outdated.remove(&column.name);
         }
     }
 
