@@ -28,17 +28,27 @@ pub(crate) struct AccountTerms {
     keeps_calendar: bool,
     /// Their sorted fingerprints, without the highest bit, which a study does not store.
     newcomers: Vec<u64>,
+    /// The patients who come in a later delivery, in the same form.
+    waiting: Vec<u64>,
 }
 
 impl AccountTerms {
-    pub(crate) fn new(plan: &Plan, mut newcomers: Vec<u64>) -> AccountTerms {
-        newcomers.iter_mut().for_each(|id| *id <<= 1);
-        newcomers.sort_unstable();
+    pub(crate) fn new(plan: &Plan, mut newcomers: Vec<u64>, mut waiting: Vec<u64>) -> AccountTerms {
+        for patients in [&mut newcomers, &mut waiting] {
+            patients.iter_mut().for_each(|id| *id <<= 1);
+            patients.sort_unstable();
+        }
         AccountTerms {
             is_precise: Rules::of_plan(plan).keeps_values_true,
             keeps_calendar: plan.needs().calendar() != Calendar::Interval,
             newcomers,
+            waiting,
         }
+    }
+
+    /// Whether a patient's records are only late. Earlier rules count them as lost.
+    pub(crate) fn is_waiting(&self, patient: u64) -> bool {
+        self.is_precise && self.waiting.binary_search(&(patient << 1)).is_ok()
     }
 
     /// The distance between a true value and the released one: in years for births, in days for
@@ -71,7 +81,13 @@ impl AccountTerms {
 pub(crate) struct TableAccount(pub(crate) Vec<Entry>);
 
 impl TableAccount {
-    pub(crate) fn add(&mut self, terms: &AccountTerms, layout: &Layout, record: &Record<'_, '_>) {
+    pub(crate) fn add(
+        &mut self,
+        terms: &AccountTerms,
+        layout: &Layout,
+        record: &Record<'_, '_>,
+        hidden: &[usize],
+    ) {
         let is_sampled = record.number < ALL_RECORDS
             || record.number.is_multiple_of(STRIDE)
             || terms.is_precise && layout.grain == Grain::Patient;
@@ -80,6 +96,7 @@ impl TableAccount {
         self.0.resize_with(layout.columns.len(), Entry::default);
         for (at, (column, entry)) in layout.columns.iter().zip(&mut self.0).enumerate() {
             let cell @ [raw, released] = (record.cell)(at);
+            let released = if hidden.contains(&at) { "" } else { released };
             let outcome = Outcome::of(raw, record.is_released.then_some(released));
             let is_compared = is_sampled && matches!(outcome, Outcome::Exact | Outcome::Changed);
             let error = if is_compared { terms.error(column, cell) } else { None };

@@ -294,9 +294,10 @@ impl Linker {
     /// Also counts what becomes of every value, and apart for these patients.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_account(mut self, plan: &Plan, newcomers: Vec<u64>) -> Linker {
-        self.guide.account =
-            Rules::of_plan(plan).follows_dictionary.then(|| AccountTerms::new(plan, newcomers));
+    pub fn with_account(mut self, plan: &Plan, newcomers: Vec<u64>, waiting: Vec<u64>) -> Linker {
+        self.guide.account = Rules::of_plan(plan)
+            .follows_dictionary
+            .then(|| AccountTerms::new(plan, newcomers, waiting));
         self
     }
 
@@ -335,7 +336,12 @@ impl Linker {
         let analyse = || {
             let mut figures = usefulness::figures(&population);
             if self.compares_survival {
-                figures.extend(usefulness::survival(&population.histories));
+                let terms = self.guide.account.as_ref();
+                let due = population
+                    .histories
+                    .iter()
+                    .filter(|own| !terms.is_some_and(|terms| terms.is_waiting(own.person.patient)));
+                figures.extend(usefulness::survival(due));
             }
             figures
         };

@@ -142,12 +142,18 @@ impl<'a> Reader<'a> {
         self.marks.get(at).is_some_and(|marks| marks.is_unconfirmed)
     }
 
-    pub fn add(&mut self, mut record: Record<'a, '_>) {
+    pub fn add(&mut self, record: Record<'a, '_>) {
+        self.add_hiding(record, &[]);
+    }
+
+    /// Adds a record whose `hidden` columns are emptied afterwards. Only the account follows that.
+    #[doc(hidden)]
+    pub fn add_hiding(&mut self, mut record: Record<'a, '_>, hidden: &[usize]) {
         if self.is_alone && !record.is_released {
             return;
         }
         if let Some(terms) = self.guide.account.as_ref().filter(|_| !self.is_alone) {
-            self.account.add(terms, self.layout, &record);
+            self.account.add(terms, self.layout, &record, hidden);
         }
         let own = both(self.guide.table_key(), record.number);
         let patient = record.patient.or(record.visit).filter(|_| !self.is_alone).unwrap_or(own);

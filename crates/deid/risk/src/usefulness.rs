@@ -60,11 +60,13 @@ pub(crate) fn figures(population: &Population<'_>) -> Vec<LinkedFigure> {
 
 /// Compares each patient's time from the first date to the last. A mean would hide that only the
 /// survivors have lost theirs, so it counts the patients whose own time has changed.
-pub(crate) fn survival(histories: &[PatientHistory<'_>]) -> Option<LinkedFigure> {
+pub(crate) fn survival<'a>(
+    histories: impl Iterator<Item = &'a PatientHistory<'a>>,
+) -> Option<LinkedFigure> {
     let both = |own: &PatientHistory<'_>| {
         Some((DataSide::Input.follow_up(own)?, DataSide::Release.follow_up(own)))
     };
-    let times: Vec<(f64, Option<f64>)> = histories.iter().filter_map(both).collect();
+    let times: Vec<(f64, Option<f64>)> = histories.filter_map(both).collect();
     let differs = |(before, after): &&(f64, Option<f64>)| {
         after.is_none_or(|after| (after - before).abs() > MATERIAL * before)
     };

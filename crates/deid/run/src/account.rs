@@ -7,8 +7,9 @@ use medveil_deid_core::account::{Difference, Entry, Holder, Unit, Variable, is_u
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{Assessor, Knowledge, Spec};
 use medveil_deid_core::flat;
+use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::needs::{Calendar, Needs, Precision};
+use medveil_deid_core::needs::{Calendar, NamedItem, Needs, Precision};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, MAX_DETAILED_FILES};
 use medveil_report::FileReport;
@@ -46,8 +47,9 @@ impl<'a> Account<'a> {
         let items = report.items.iter_mut().zip(&mut receipt.rules);
         for (at, (column, (item, rule))) in table.columns.iter().zip(items).enumerate() {
             let change = Change::of(&item.action);
-            let is_left_out =
-                change == Change::Removed && is_unwanted(&self.needs, &table.file, column);
+            let is_left_out = change == Change::Removed
+                && is_unwanted(&self.needs, &table.file, column)
+                && self.need_of_items(table, column).is_none();
             unwanted.extend(is_left_out.then(|| item.place.clone()));
             let Some(entry) = entries.get(at).copied() else { continue };
 
@@ -56,22 +58,36 @@ impl<'a> Account<'a> {
             let recoding = searched.find(|own| own.column == column.name && own.level > 0);
             let is_recoded = recoding.is_some();
             let has_labels = recoding.is_some_and(|own| own.hierarchy != "moved-with-stays");
-            if is_recoded {
+            // It has not seen the cells either that go with a withheld item.
+            let is_blanked =
+                entry.all.emptied > item.counts.changed + item.counts.removed + item.counts.invalid;
+            if is_recoded || is_blanked && entry.all.is_gone() {
+                let total = sum(item.counts);
                 item.counts = entry.all.to_counts(item.counts.invalid);
+                if self.needs.selects_items() {
+                    // The rows of unlisted items are in no account.
+                    item.counts.removed += total.saturating_sub(sum(item.counts));
+                }
                 rule.counts = item.counts;
             }
 
-            let variable = Variable {
+            let mut variable = Variable {
                 holder: Holder::Table,
                 difference: self.difference(column.kind, change, has_labels),
                 unit: unit(column),
                 ..self.variable(&table.file, &column.name, column.kind, entry)
             };
+            if variable.need.is_none()
+                && let Some(need) = self.need_of_items(table, column)
+            {
+                (variable.need, variable.is_wanted) = (Some(need_name(need)), true);
+            }
             let precision = variable.precision().filter(|_| !entry.all.is_mostly_missing());
             precisions.extend(precision.map(|it| (item.place.clone(), it.to_owned())));
             let is_identifier =
                 change.is_token() || column.kind.map(Kind::class) == Some(Class::DirectIdentifier);
-            let matters = variable.need.is_some() || is_recoded || column.is_demographic();
+            let matters =
+                variable.need.is_some() || is_recoded || is_blanked || column.is_demographic();
             if matters && !is_identifier && !is_left_out {
                 self.push(variable.clone());
             }
@@ -119,9 +135,7 @@ impl<'a> Account<'a> {
             (_, calendar) if kind == Some(Kind::EventDate) && calendar != Calendar::Interval => {
                 Some(calendar.to_string())
             }
-            // The names of the groups are values of the data.
-            (Some(Precision::Groups(_)), _) => Some("groups".to_owned()),
-            (precision, _) => precision.map(Precision::to_string),
+            (precision, _) => precision.map(need_name),
         };
         Variable {
             source: source.to_owned(),
@@ -135,6 +149,14 @@ impl<'a> Account<'a> {
             unit: unit_of_kind(kind),
             entry,
         }
+    }
+
+    /// The precision of a listed item whose values stand in this column.
+    fn need_of_items(&self, table: &Table, column: &Column) -> Option<&Precision> {
+        self.needs.listed().find_map(|(name, precision)| {
+            let holders = NamedItem::find(name, table)?.holders(table);
+            holders.iter().any(|own| own.name == column.name).then_some(precision)
+        })
     }
 
     fn difference(&self, kind: Option<Kind>, change: Change, is_recoded: bool) -> Difference {
@@ -185,6 +207,18 @@ fn action_on_attribute(plan: &Plan, kind: Option<Kind>) -> &'static str {
         Some(method) if !matches!(method.change, Change::Kept | Change::Removed) => method.name,
         _ => "substitute",
     }
+}
+
+fn need_name(precision: &Precision) -> String {
+    match precision {
+        // The names of the groups are values of the data.
+        Precision::Groups(_) => "groups".to_owned(),
+        other => other.to_string(),
+    }
+}
+
+fn sum(counts: Counts) -> u64 {
+    counts.kept + counts.changed + counts.removed + counts.invalid + counts.empty
 }
 
 fn unit(column: &Column) -> Option<Unit> {

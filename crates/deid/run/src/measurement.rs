@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::assess::{
-    Accuracy, Grade, Knowledge, Measurement, PatientCount, Unconfirmed, convention, required_class,
+    Accuracy, Analysis, Grade, Knowledge, Measurement, PatientCount, Unconfirmed, convention,
+    required_class,
 };
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::plan::Plan;
 use medveil_report::FileReport;
 use medveil_risk::Linker;
-use medveil_schema::Schema;
+use medveil_schema::{Role, Schema};
 
 use crate::formats::{Format, cda};
 use crate::request::Request;
@@ -36,6 +38,16 @@ pub(super) fn of_tables(
         .files
         .extend(tables.filter(|table| table.reference).map(|table| table.file.clone()));
     measurement
+}
+
+/// Says nothing about survival if the input has neither deaths nor a second column of dates, which
+/// could be that of an outcome.
+pub(super) fn omit_survival_without_outcome(measurement: &mut Measurement, model: &Schema) {
+    let mut columns = model.tables().iter().flat_map(|table| &table.columns);
+    let dates = columns.clone().filter(|column| column.kind == Some(Kind::EventDate)).count();
+    if dates < 2 && !columns.any(|column| column.roles.contains(&Role::Death)) {
+        measurement.usefulness.retain(|figure| figure.analysis != Analysis::Survival);
+    }
 }
 
 fn unconfirmed(dictionary: &Schema) -> Unconfirmed {

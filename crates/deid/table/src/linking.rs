@@ -51,13 +51,16 @@ impl<'a> RiskFeed<'a> {
         runs.flat_map(|run| std::iter::repeat_n(is_left_out(&run[0]), run.len())).collect()
     }
 
-    /// Adds a block. `people` are its patients, if it names any.
+    /// Adds a block. `people` are its patients, if it names any. `hidden` has the entries that each
+    /// row still loses when it is written.
     pub(crate) fn add(
         &self,
         binding: &Binding,
         rows: &ColumnBlock,
         (people, done): (&[u64], &TransformedBlock),
+        hidden: &[Vec<usize>],
     ) {
+        let unlisted = binding.unlisted_rows(rows);
         let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
         let answers = binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default();
         let columns = self.layout.columns.iter().enumerate();
@@ -75,11 +78,11 @@ impl<'a> RiskFeed<'a> {
             for &(at, group, patient) in &memberships {
                 reader.add_member(at, group, patient);
             }
-            for row in (0..rows.rows()).filter(|row| !done.empty[*row]) {
+            for row in (0..rows.rows()).filter(|row| !done.empty[*row] && !unlisted[*row]) {
                 let own = &answers[answers.partition_point(|(other, ..)| *other < row)..];
                 let own = own.iter().take_while(|(other, ..)| *other == row);
                 let named = relatives.iter().map(|(at, people)| (*at, people[row]));
-                reader.add(medveil_risk::Record {
+                let record = medveil_risk::Record {
                     relatives: &Vec::from_iter(named.filter(|(_, other)| *other != NOBODY)),
                     answers: &Vec::from_iter(own.map(|(_, at, kind)| (*at, *kind))),
                     patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
@@ -87,7 +90,8 @@ impl<'a> RiskFeed<'a> {
                     number: rows.origin.first + row as u64,
                     is_released: !done.dropped[row],
                     cell: &|at| compared[at].cell(row),
-                });
+                };
+                reader.add_hiding(record, hidden.get(row).map_or(&[], Vec::as_slice));
             }
         });
     }
@@ -154,7 +158,7 @@ pub(crate) fn rehearse<R: TableReader>(
         if let Some(chosen) = chosen {
             chosen.apply(binding, rows, &mut done)?;
         }
-        linking.add(binding, rows, (&patients, &done));
+        linking.add(binding, rows, (&patients, &done), &[]);
         Ok(())
     };
     table.scan(ReadExtent::CellsAndLeaves, terms.stored(), rehearse_block, Ok)

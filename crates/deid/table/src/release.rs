@@ -172,13 +172,14 @@ impl<'a> BlockExecutor<'a> {
         for (_, row) in done.refused.iter_mut().flatten() {
             *row = rows.origin.row_in_file(*row);
         }
-        let figures = self.measure(rows, &records, &done);
+        let figures = self.measure(source, rows, &records, &done);
         binding.write_variables(source, rows, &mut done);
         Ok((done, figures))
     }
 
     fn measure(
         &self,
+        source: &ColumnBlock,
         rows: &ColumnBlock,
         records: &[Record<'_>],
         done: &TransformedBlock,
@@ -189,7 +190,7 @@ impl<'a> BlockExecutor<'a> {
         let known = (people.as_slice(), done);
         let part = assess::assess(&self.spec, &self.followed, binding, rows, known, first);
         if let Some(linking) = &self.linking {
-            linking.add(binding, rows, known);
+            linking.add(binding, rows, known, &binding.hidden_entries(source));
         }
         if let Some(roll_call) = beside.alike.and_then(SharedFacts::roll_call) {
             roll_call.add(binding, rows, known);

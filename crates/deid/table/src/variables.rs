@@ -36,6 +36,7 @@ impl Variables {
         let withheld = extract.withheld().get(&table.file);
         let is_withheld =
             |name: &str| withheld.into_iter().flatten().any(|it| same_header(it, name));
+        let unasked = unasked_entries(extract, table);
         let mut ruled = BTreeSet::new();
         let mut loses_unit = false;
         for at in 0..table.columns.len() {
@@ -80,7 +81,7 @@ impl Variables {
         let ages =
             if forms_classes || loses_unit { AgeReading::WholeYears } else { AgeReading::Exact };
         let shape = Shape::new(table, extract.input_name(&table.file), ages)?;
-        Some(Variables { shape, ruled })
+        Some(Variables { shape: shape.with_unasked(&unasked), ruled })
     }
 }
 
@@ -111,6 +112,12 @@ impl Binding {
             Some(variables) => TableSummary::new(self, &variables),
             None => TableSummary::new(self, rows),
         }
+    }
+
+    /// For each row of `source`, the entries that it loses together with a withheld item.
+    pub(crate) fn hidden_entries(&self, source: &ColumnBlock) -> Vec<Vec<usize>> {
+        let variables = self.variables().filter(|_| self.rules.keeps_values_true);
+        variables.map(|(variables, _)| variables.shape.hidden_entries(source)).unwrap_or_default()
     }
 
     /// Turns the results for the variables in `rows` into results for the columns of `source`.
@@ -243,6 +250,18 @@ impl Binding {
         let model = self.model.as_ref()?;
         Some((model.variables.as_ref()?, &model.table))
     }
+}
+
+/// The entries that the study's list leaves out, except items that a person has removed or given a
+/// class of data, which a grant may lack.
+fn unasked_entries(extract: &Extract, table: &Table) -> BTreeSet<usize> {
+    let unasked = table.columns.iter().enumerate().filter(|(_, entry)| {
+        let has_class = entry.data_class.as_ref().is_some_and(|own| !own.is_empty());
+        let is_guarded =
+            entry.place.is_some() && entry.is_confirmed() && (entry.remove || has_class);
+        !is_guarded && !extract.selection().has_column(&table.file, &entry.name)
+    });
+    unasked.map(|(at, _)| at).collect()
 }
 
 /// Whether a rule names a column, and changes it.

@@ -95,6 +95,54 @@ fn only_listed_variables_leave_with_the_keys_that_join_them() {
     assert_eq!(values(&home, "labs", "visit_id"), values(&home, "visits", "visit_id"));
 }
 
+/// Results that stand in two columns, of which only the numbers are confirmed. Returns the options.
+fn confirm_twofold_results(home: &Home) -> String {
+    let mut labs = vec!["visit_id,item,value,value_text,unit".to_owned()];
+    for (n, line) in home.text("raw/labs.csv").lines().skip(1).enumerate() {
+        let (visit, value) = (line.split(',').next().unwrap(), line.rsplit(',').next().unwrap());
+        labs.push(format!("{line},{value},U/L"));
+        labs.extend((n % 2 == 0).then(|| format!("{visit},HIV,,{},index", n % 3)));
+    }
+    home.write("raw/labs.csv", labs.join("\n") + "\n");
+    home.write("needs.toml", list("", &["sex", "labs.value", "unit"]));
+    let plan = format!("{COHORT} --schema d.toml");
+    let (code, said) =
+        run(home, &format!("review raw --plan {plan} --needs needs.toml --by Lin --confirm all"));
+    assert!(code == Some(0) && home.text("d.toml").contains("value_text["), "{said}");
+    plan
+}
+
+#[test]
+fn an_unlisted_column_of_results_does_not_blank_a_listed_item() {
+    let home = export();
+    let plan = confirm_twofold_results(&home);
+    let said = release(&home, &plan, &list("", &["sex", "labs.value[GLU]"]));
+    assert_eq!(home.column("out/labs.csv", "item"), ["GLU"; PATIENTS]);
+    assert!(said.contains("value (needed): 100 % exact"), "{said}");
+}
+
+#[test]
+fn the_rows_of_an_unconfirmed_item_stay_blank_and_are_counted() {
+    let home = export();
+    let plan = confirm_twofold_results(&home);
+    assert_stops(&home, &plan, &list("", &["sex", "labs.value", "unit"]), "`unit`, but 34 %");
+    let said = release(&home, &plan, &list("", &["sex", "labs.value"]));
+    assert_eq!(values(&home, "labs", "item"), ["", "CD4", "GLU"]);
+    assert!(said.contains("item: 67 % exact, 33 % missing"), "{said}");
+}
+
+#[test]
+fn a_listed_variable_that_ends_up_empty_stops_every_plan() {
+    let home = export();
+    let days =
+        (0..PATIENTS).map(|n| format!("P{},{}月{}日\n", 500_100 + 37 * n, n % 12 + 1, n % 28 + 1));
+    home.write("raw/cases.csv", format!("patient_id,确诊日期\n{}", String::from_iter(days)));
+    for plan in [COHORT, LIMITED] {
+        let needs = list("calendar = 'month'", &["sex", "确诊日期"]);
+        assert_stops(&home, plan, &needs, "100 % of its values would be lost because only whole");
+    }
+}
+
 #[test]
 fn unlisted_items_do_not_count_as_suppressed() {
     let home = export();

@@ -29,10 +29,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_schema::{Column, Table};
 use serde::{Deserialize, Serialize};
 
 use crate::cell::same_header;
-use crate::kind::Kind;
+use crate::kind::{Class, Kind};
 
 mod calendar;
 mod dates;
@@ -165,6 +166,15 @@ impl Needs {
 }
 
 impl Fit {
+    /// Like [`Fit::of`], but the name of a trait means that of patients, so it denotes nothing in
+    /// a table of hospitals or staff.
+    pub fn in_table(name: &str, table: &Table, column: &Column) -> Option<Fit> {
+        let names_trait =
+            Kind::from_name(name).is_some_and(is_trait) || !kinds_of_trait(name).is_empty();
+        Fit::of(name, &table.file, &column.name, column.kind)
+            .filter(|_| !(table.reference && names_trait))
+    }
+
     /// `None` if `name` does not denote the column.
     pub fn of(name: &str, table: &str, column: &str, kind: Option<Kind>) -> Option<Fit> {
         let within = [table, medveil_schema::table_name(table)]
@@ -183,6 +193,10 @@ impl Fit {
             (within == Some("*")).then_some(Fit::Table)
         }
     }
+}
+
+fn is_trait(kind: Kind) -> bool {
+    kind.class() == Class::QuasiIdentifier && kind != Kind::EventDate
 }
 
 /// The kinds that all state the trait with this name.

@@ -33,6 +33,11 @@ pub enum PlaceLevel {
 }
 
 impl Precision {
+    /// The percentage of values that may be missing or too coarse. Any cohort has outliers.
+    pub fn tolerated_loss(&self) -> usize {
+        if *self == Precision::Default { 25 } else { 5 }
+    }
+
     /// The width of a band of time, in days and rounded down.
     pub fn days(&self) -> Option<u32> {
         match self {

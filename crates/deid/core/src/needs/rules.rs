@@ -7,9 +7,9 @@
 use serde_json::{Value, json};
 
 use super::dates::TrueDates;
-use super::{Calendar, Fit, Needs, Precision, RECORD_FORMATS};
+use super::{Calendar, Fit, Needs, Precision, RECORD_FORMATS, is_trait};
 use crate::action::{Action, Change, GENERALIZE};
-use crate::kind::{Class, Kind};
+use crate::kind::Kind;
 use crate::plan::{Match, Plan, Rule, Unmatched};
 use crate::rules::Rules;
 
@@ -156,8 +156,7 @@ fn unlisted_traits(needs: &Needs) -> Vec<Rule> {
         return rules;
     }
     for kind in Kind::ALL.iter().copied() {
-        let is_trait = kind.class() == Class::QuasiIdentifier && kind != Kind::EventDate;
-        if !is_trait || needs.listed().any(|(name, _)| names_kind(name, kind)) {
+        if !is_trait(kind) || needs.listed().any(|(name, _)| names_kind(name, kind)) {
             continue;
         }
         let path = FHIR_TRAITS.iter().find(|(own, _)| *own == kind);

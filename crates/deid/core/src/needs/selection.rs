@@ -111,6 +111,16 @@ impl<'a> NamedItem<'a> {
         codes
     }
 
+    /// The entries that take the values of these items out of their column, or else that column.
+    pub fn holders<'t>(&self, table: &'t Table) -> Vec<&'t Column> {
+        let host = &table.columns[self.values];
+        let own = Vec::from_iter(table.columns.iter().filter(|entry| {
+            let mut hosts = entry.place.iter().flat_map(Place::hosts);
+            self.is_in(entry) && !entry.follows_host() && hosts.next() == Some(&host.name)
+        }));
+        if own.is_empty() { vec![host] } else { own }
+    }
+
     /// Whether an entry of the dictionary describes some of these items.
     pub fn is_in(&self, entry: &Column) -> bool {
         entry.place.as_ref().and_then(codes_of).is_some_and(|own| overlap(&own, &self.codes()))
@@ -123,7 +133,7 @@ impl<'a> ListedTable<'a> {
         for (at, column) in table.columns.iter().enumerate() {
             // A release's schema lacks the items that follow their host, so they select nothing.
             let is_needed = !column.follows_host()
-                && needs.precision(&table.file, &column.name, column.kind).is_some();
+                && needs.variables().any(|(name, _)| Fit::in_table(name, table, column).is_some());
             if is_needed || excludes_records(plan, table, column) {
                 listed.columns.insert(at);
             }

@@ -2,12 +2,14 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `unmet` | needs that the source lacks, the plan forbids or the release has lost |
+//! | `unmet` | needs that the source lacks or the plan forbids |
+//! | `lost` | needs of which the written release has too little |
 //! | `files` | keeps the tables and formats in the hospital of which nothing is listed |
 //! | `notices` | says what the list and the calendar did |
 //! | `changes` | needs that differ from those of the study's earlier deliveries |
 
 pub(crate) mod changes;
 pub(crate) mod files;
+pub(crate) mod lost;
 pub(crate) mod notices;
 pub(crate) mod unmet;

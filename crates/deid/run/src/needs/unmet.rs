@@ -1,13 +1,12 @@
-//! Finds the needs that the source lacks, the plan forbids, or the release has lost.
+//! Finds the needs that the source lacks or the plan forbids.
 
 use medveil_deid_core::cell;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_you_mean, unmet};
+use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_you_mean};
 use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message, phrase};
-use medveil_report::{FileReport, Report};
+use medveil_report::Report;
 use medveil_schema::{Column, Schema, Table};
-use medveil_words::Words;
 
 use super::files::format_name;
 use crate::check::TableSamples;
@@ -51,8 +50,7 @@ impl Offer<'_> {
         let mut found = Vec::new();
         for table in self.model.tables() {
             let named = table.columns.iter().filter(|column| {
-                !column.follows_host()
-                    && Fit::of(name, &table.file, &column.name, column.kind).is_some()
+                !column.follows_host() && Fit::in_table(name, table, column).is_some()
             });
             let before = found.len();
             found.extend(named.map(|column| Obstacle::find(plan, table, column, need)));
@@ -80,7 +78,7 @@ impl Offer<'_> {
         let mut absent = self.missing.iter().filter_map(|file| given.schema().table(file));
         let has_name = |table: &Table| {
             let mut columns = table.columns.iter();
-            columns.any(|it| Fit::of(name, &table.file, &it.name, it.kind).is_some())
+            columns.any(|it| Fit::in_table(name, table, it).is_some())
                 || NamedItem::find(name, table).is_some()
         };
         given.is_final() || absent.any(has_name)
@@ -89,8 +87,8 @@ impl Offer<'_> {
     /// The entry that decides about an item, unless the table is known to lack it.
     fn item<'t>(&self, name: &str, table: &'t Table) -> Option<&'t Column> {
         let item = NamedItem::find(name, table)?;
-        if let Some(entry) = table.columns.iter().find(|entry| item.is_in(entry)) {
-            return Some(entry);
+        if table.columns.iter().any(|entry| item.is_in(entry)) {
+            return item.holders(table).first().copied();
         }
         let source = self.sources.iter().find(|source| source.name == table.file);
         let Some(located) = source.and_then(|source| source.located.as_ref()) else {
@@ -133,27 +131,6 @@ impl Offer<'_> {
         );
         error.with_help(help)
     }
-}
-
-/// A refusal for each listed variable that the privacy models have emptied wherever it stands.
-pub(crate) fn emptied(plan: &Plan, files: &[FileReport]) -> Vec<Words> {
-    let cause = phrase!(
-        "it had to be emptied to keep the plan's limit of risk; take it or another variable off \
-         the list, add patients",
-        "为满足方案的风险上限，该变量已被清空；可将它或其他变量移出清单，增加患者"
-    );
-    let mut refusals = Vec::new();
-    for (name, _) in plan.stated_needs().into_iter().flat_map(Needs::listed) {
-        let mut places = files.iter().flat_map(|file| {
-            let items = file.items.iter();
-            let named = items.filter(|it| Fit::of(name, &file.path, &it.place, it.kind).is_some());
-            named.map(|item| file.is_emptied(&item.place))
-        });
-        if places.next() == Some(true) && places.all(|is_emptied| is_emptied) {
-            refusals.push(unmet(&name.escape_debug().to_string(), &cause).into());
-        }
-    }
-    refusals
 }
 
 /// Formats without columns know their variables by kind.

@@ -20,6 +20,7 @@ use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
 use crate::meaning::messages::{DERIVED, TellingColumns};
 use crate::measurement::holds_at_upper_end;
+use crate::needs::lost::Delivery;
 use crate::request::Request;
 use crate::source_dictionary::variables::reads_file_name;
 
@@ -39,17 +40,13 @@ pub(super) struct Check<'a> {
 
 impl<'a> Check<'a> {
     pub(super) fn new(release: Release<'a>) -> Result<Self, DatasetError> {
+        let lost_needs = lost_needs(&release);
         let Release {
             schema, folder, mut reports, files, mut assessments, details, recoding, ..
         } = release;
         let request = &schema.request();
         let recoding = recoding.as_ref();
-        let telling = TellingColumns {
-            plan: request.plan,
-            schema: schema.extract.schema(),
-            recoding,
-            sources: &[],
-        };
+        let telling = telling_columns(schema, recoding);
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(telling.warnings());
             first.warnings.extend(release.succession.scope(request));
@@ -73,6 +70,9 @@ impl<'a> Check<'a> {
         if let Some(recoding) = recoding {
             judge_patients_files(schema, recoding, &mut report);
             add_recoding_refusals(request, recoding, &mut report);
+        }
+        if report.reasons.is_empty() {
+            lost_needs.into_iter().for_each(|reason| add_breach(&mut report, Some(reason)));
         }
         // A refusal would not take back what the recipient has, and would delay the deletions.
         let exceeds_alone = release.measurement.excess().is_some();
@@ -118,6 +118,30 @@ impl<'a> Check<'a> {
             measurement,
             delivered,
         })
+    }
+}
+
+fn lost_needs(release: &Release<'_>) -> Vec<Words> {
+    let delivery = Delivery {
+        request: release.schema.request(),
+        model: release.schema.extract.schema(),
+        variables: &release.measurement.variables,
+        reports: &release.reports,
+        receipts: &release.files,
+        succession: &release.succession,
+    };
+    delivery.lost_needs()
+}
+
+fn telling_columns<'a>(
+    schema: &'a Schema<'a>,
+    recoding: Option<&'a LocalRecoding>,
+) -> TellingColumns<'a> {
+    TellingColumns {
+        plan: schema.request().plan,
+        schema: schema.extract.schema(),
+        recoding,
+        sources: &[],
     }
 }
 
@@ -198,13 +222,10 @@ fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
     let Some(privacy) = &request.plan.privacy else { return };
-    let mut refusals = match recoding.refusals() {
+    let refusals = match recoding.refusals() {
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),
         refusals => refusals.to_vec(),
     };
-    if refusals.is_empty() {
-        refusals = crate::needs::unmet::emptied(request.plan, &report.files);
-    }
     refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
 }
 

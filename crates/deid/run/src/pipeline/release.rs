@@ -37,6 +37,7 @@ use crate::review::FileReviewer;
 use crate::source::Source;
 use crate::succession::Succession;
 use crate::terms::FileTerms;
+use crate::visits::Labels;
 use crate::{cleaned_texts, intake, measurement, notes, tables};
 
 /// The written files, and what was counted while they were written.
@@ -177,7 +178,9 @@ impl<'a> ReleaseWriter<'a> {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
         let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
-        let linker = Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default());
+        let waiting = recoding.succession.waiting().to_vec();
+        let linker =
+            Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default(), waiting);
         recoding.bound.tables.shared.replace_linker(Some(linker.on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
         let has_account = schema.request().rules().keeps_values_true;
@@ -318,19 +321,10 @@ impl<'a> ReleaseWriter<'a> {
         measurement.variables = self.account.map(|all| all.finish(&counted)).unwrap_or_default();
         if flattened.has_formats() {
             measurement::add_flattened(&mut measurement, &schema.sources.files, &mut reports);
+        } else if request.rules().keeps_values_true {
+            measurement::omit_survival_without_outcome(&mut measurement, schema.extract.schema());
         }
-        let needs = notices::warnings(request.plan, &schema.extract, schema.sources, &reports);
-        let shifts = crate::shifts::warning(request.plan, &schema.extract, &reports);
-        if let Some(first) = reports.first_mut() {
-            first.warnings.extend(self.revealing_notes.map(RevealingNotes::warning));
-            first.warnings.extend(needs.into_iter().chain(shifts));
-            first.warnings.extend(labels.iter().flat_map(|labels| labels.warnings()));
-            if schema.sources.files.iter().any(|source| source.format == Format::Hl7) {
-                first.warnings.extend(labels.as_ref().and_then(|all| all.placeholder_warning()));
-            }
-            first.warnings.extend(cleaned_texts::warnings(&schema.extract));
-            first.warnings.extend(schema.identity_warnings.iter().cloned());
-        }
+        add_run_warnings(schema, labels.as_deref(), self.revealing_notes, &mut reports);
         schema.findings.add_warnings(&joins, &mut reports);
         details.broken_joins = schema.findings.broken_joins(&joins);
         earlier.warn_of_changed_pseudonyms(request, &mut reports);
@@ -373,5 +367,27 @@ impl<'a> ReleaseWriter<'a> {
             succession,
             unrehearsed_target,
         })
+    }
+}
+
+/// The first file carries the warnings that concern the whole run.
+fn add_run_warnings(
+    schema: &Schema<'_>,
+    labels: Option<&Labels>,
+    revealing_notes: Option<RevealingNotes>,
+    reports: &mut [FileReport],
+) {
+    let plan = schema.request().plan;
+    let needs = notices::warnings(plan, &schema.extract, schema.sources, reports);
+    let shifts = crate::shifts::warning(plan, &schema.extract, reports);
+    if let Some(first) = reports.first_mut() {
+        first.warnings.extend(revealing_notes.map(RevealingNotes::warning));
+        first.warnings.extend(needs.into_iter().chain(shifts));
+        first.warnings.extend(labels.iter().flat_map(|labels| labels.warnings()));
+        if schema.sources.files.iter().any(|source| source.format == Format::Hl7) {
+            first.warnings.extend(labels.and_then(Labels::placeholder_warning));
+        }
+        first.warnings.extend(cleaned_texts::warnings(&schema.extract));
+        first.warnings.extend(schema.identity_warnings.iter().cloned());
     }
 }

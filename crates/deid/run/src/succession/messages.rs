@@ -94,6 +94,17 @@ pub(super) fn respelt(columns: &[String]) -> Message {
     )
 }
 
+pub(super) fn new_categories(columns: &[String]) -> Option<Message> {
+    let names = Message::from(crate::source_dictionary::list(columns, 6));
+    let warning = phrase!(
+        "{names}: the export has a new category and lacks an earlier one; if only the spelling has \
+         changed, export it as before, or these patients may lose their category",
+        "{names}：导出数据中出现了新类别，同时缺少某个原有类别；若只是写法变了，\
+         请按原有写法导出，否则这些患者的类别可能被隐藏"
+    );
+    (!columns.is_empty()).then_some(warning)
+}
+
 pub(super) fn exported_withdrawals(patients: usize) -> Message {
     message!(
         "study.withdrawn",

@@ -22,7 +22,7 @@ use medveil_report::{FileReport, Warning};
 use medveil_risk::{Attendance, Coverage, Linker, Place};
 use medveil_schema::Table;
 use medveil_table::register::{
-    EmptiedColumn, FrozenLabels, Register, Roll, RollCall, Spellings, StudyMemory,
+    CategoryChanges, EmptiedColumn, FrozenLabels, Register, Roll, RollCall, Spellings, StudyMemory,
 };
 use medveil_table::{Labelling, LocalRecoding, Observations, SharedFacts, Tightening};
 
@@ -54,7 +54,7 @@ pub(crate) struct Succession {
     coverage: Coverage,
     /// The study's categories with those of this export, and the columns that disagree.
     spellings: Spellings,
-    respelt: Vec<String>,
+    categories: CategoryChanges,
     kept_columns: BTreeSet<String>,
     emptied: BTreeSet<EmptiedColumn>,
     /// If the run empties columns that the recipient already has: the patients found with them.
@@ -131,7 +131,7 @@ impl Succession {
     pub(crate) fn observe(&mut self, tables: &[Observations], plan: &Plan) {
         if self.is_cumulative && LocalRecoding::frozen_class_size(plan).is_some() {
             let columns = Vec::from_iter(tables.iter().flat_map(Observations::categories));
-            self.respelt = Vec::from_iter(self.spellings.add(&columns));
+            self.categories = self.spellings.add(&columns);
         }
     }
 
@@ -307,6 +307,7 @@ impl Succession {
 
         warnings.extend(self.has_restarted.then(restarted));
         warnings.extend(labelling.is_refined.then(refined));
+        warnings.extend(messages::new_categories(&Vec::from_iter(self.categories.doubtful)));
         warnings.extend(outdated(&Vec::from_iter(labelling.outdated)));
         warnings.extend(self.risk_with_earlier_columns.is_some().then(emptied_too_late));
         Ok(Some(Delivered {
@@ -364,6 +365,16 @@ impl Succession {
         memory
     }
 
+    /// The newcomers whom this delivery holds back.
+    pub(crate) fn waiting(&self) -> &[u64] {
+        self.labelling.as_ref().map_or(&[], |labelling| &labelling.waiting)
+    }
+
+    /// The number of patients whom the recipient already has.
+    pub(crate) fn delivered_patients(&self) -> u64 {
+        self.before.roll.patients().count() as u64
+    }
+
     fn is_frozen(&self) -> bool {
         self.labelling.as_ref().is_some_and(|labelling| !labelling.is_partial)
     }
@@ -386,8 +397,8 @@ impl Succession {
         let must_return = is_complete(request) || self.is_tentative(request);
         let reason = if has_only_strangers && must_return && !self.before.labels.is_empty() {
             nobody_found()
-        } else if !self.respelt.is_empty() {
-            messages::respelt(&self.respelt)
+        } else if !self.categories.respelt.is_empty() {
+            messages::respelt(&Vec::from_iter(self.categories.respelt.clone()))
         } else if unrecognised >= FEWEST_RENUMBERED.max(returning / 4) {
             message!(
                 "study.patients",
@@ -416,7 +427,7 @@ impl Succession {
         self.before = Register { deliveries, has_other_labels: true, ..Register::default() };
         self.has_restarted = true;
         self.spellings = Spellings::default();
-        self.respelt.clear();
+        self.categories = CategoryChanges::default();
     }
 
     /// The labels after this delivery, if it has kept earlier ones.

@@ -180,6 +180,21 @@ fn respelt_categories_stop_the_run_but_a_new_one_does_not() {
 }
 
 #[test]
+fn a_respelt_minority_stops_an_increment_or_is_named_if_it_may_be_chance() {
+    let hospital = Hospital::new();
+    let spelt = |patients, minority: &str| {
+        let cells = |at: u32| if at.is_multiple_of(10) { minority } else { "Han" }.to_owned();
+        [table("patients.csv", "ethnicity", patients, cells)]
+    };
+    hospital.measure_delivery("a", &spelt(0..100, "Uyghur"), COHORT);
+    assert!(hospital.refusal(&spelt(100..140, "Uighur")).contains("ethnicity: categories"));
+
+    let few =
+        hospital.try_release("b", &spelt(100..110, "Uighur"), plan(COHORT), hospital.options());
+    assert!(warnings(&few.unwrap(), Warning::STUDY_RECORD).contains("has a new category"));
+}
+
+#[test]
 fn a_removed_column_does_not_leave_under_a_new_name() {
     let hospital = Hospital::new();
     let deliver = |name, header: &str, removed| {

@@ -147,5 +147,8 @@ fn release(plan: &Plan, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measur
     }
     // The shuffle depends on the size of a file, and so on the length of its headers.
     rows.sort();
-    (rows, study.measurement().unwrap())
+    // The account names its variables. Their order and figures must agree.
+    let mut measurement = study.measurement().unwrap();
+    measurement.variables.iter_mut().for_each(|variable| variable.name.clear());
+    (rows, measurement)
 }

@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::cell;
 
-use super::Place;
 use super::shape::Row;
+use super::{Notation, Place};
 use crate::model::{Column, Table};
 use crate::text;
 
@@ -18,10 +18,14 @@ pub(super) struct ItemVariables {
     /// By the column that has the values.
     values: BTreeMap<usize, Selector>,
     suffixes: Selector,
+    /// Those of the `descriptions` that have values, with or without variables of their own.
+    hosts: Vec<usize>,
     /// The columns that say what was found in a row: its item, values, unit, flag and the like.
     descriptions: Vec<usize>,
     /// Those of them that must not become empty. OMOP has 0 for "no concept".
     concepts: Vec<usize>,
+    /// The columns and variables that stay only because the study has not asked for them.
+    pub(super) unasked: BTreeSet<usize>,
 }
 
 /// Finds the variable of a code. An exact code beats a prefix, and a long prefix a short one.
@@ -46,8 +50,10 @@ impl ItemVariables {
             item: table.position(item)?,
             values: BTreeMap::new(),
             suffixes: Selector::default(),
+            hosts: Vec::new(),
             descriptions: Vec::new(),
             concepts: Vec::new(),
+            unasked: BTreeSet::new(),
         };
         let mut hides_rows = false;
         for (at, column) in table.columns.iter().enumerate() {
@@ -67,6 +73,10 @@ impl ItemVariables {
             let columns = table.columns.iter().enumerate();
             let describing = columns.filter(|(_, column)| describes_finding(table, column));
             all.descriptions = describing.map(|(at, _)| at).chain([all.item]).collect();
+            if let Some(Notation::Items(hosts)) = &table.columns[all.item].notation {
+                let hosts = hosts.iter().filter_map(|name| table.position(name));
+                all.hosts = hosts.filter(|at| all.descriptions.contains(at)).collect();
+            }
             all.concepts.extend(all.descriptions.iter().filter(|at| {
                 table.keep_types && table.columns[**at].name.to_lowercase().ends_with("_concept_id")
             }));
@@ -97,12 +107,10 @@ impl ItemVariables {
     }
 
     pub(super) fn write<'a>(&self, source: &[Cow<'a, str>], out: &mut [Cow<'a, str>]) {
-        let mut is_hidden = false;
         for (host, variable) in self.selected(&cell::identity(&source[self.item])) {
             if !variable.follows_host {
                 out[host] =
                     if source[host].is_empty() { "".into() } else { out[variable.at].clone() };
-                is_hidden |= variable.hides_row;
             }
         }
         if let Some((prefix, variable)) = self.suffixes.family(&cell::text(&source[self.item]))
@@ -114,12 +122,43 @@ impl ItemVariables {
             } else if out[self.item] == *prefix {
                 out[self.item] = format!("{prefix}{value}").into();
             }
-            is_hidden |= variable.hides_row;
         }
-        if is_hidden {
+        if self.is_hidden(source) {
             self.descriptions.iter().for_each(|at| out[*at] = Cow::Borrowed(""));
             self.concepts.iter().for_each(|at| out[*at] = Cow::Borrowed("0"));
         }
+    }
+
+    pub(super) fn may_hide_rows(&self) -> bool {
+        !self.descriptions.is_empty()
+    }
+
+    /// The columns and variables that a row loses together with a withheld item.
+    pub(super) fn hidden_entries(&self, source: &[Cow<'_, str>]) -> Vec<usize> {
+        if !self.is_hidden(source) {
+            return Vec::new();
+        }
+        let code = cell::identity(&source[self.item]);
+        let own = self.selected(&code).filter(|(host, _)| self.descriptions.contains(host));
+        own.map(|(_, variable)| variable.at).chain(self.descriptions.iter().copied()).collect()
+    }
+
+    /// A result may stand in several columns. Where one that the study asks for has it, that one
+    /// decides. Any other row stays hidden, since nobody need have confirmed its item.
+    fn is_hidden(&self, source: &[Cow<'_, str>]) -> bool {
+        if !self.may_hide_rows() {
+            return false;
+        }
+        let has_result = self
+            .hosts
+            .iter()
+            .any(|host| !self.unasked.contains(host) && !cell::is_missing(&source[*host]));
+        let code = &source[self.item];
+        self.suffixes.family(&cell::text(code)).is_some_and(|(_, variable)| variable.hides_row)
+            || self.selected(&cell::identity(code)).any(|(host, variable)| {
+                let is_unasked = [host, variable.at].iter().all(|at| self.unasked.contains(at));
+                variable.hides_row && !(has_result && is_unasked)
+            })
     }
 
     /// Each column of values in which a variable has this code.

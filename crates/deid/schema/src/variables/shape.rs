@@ -93,6 +93,40 @@ impl Shape {
         })
     }
 
+    /// Names the entries that stay only because a study has not asked for them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_unasked(mut self, entries: &BTreeSet<usize>) -> Shape {
+        for step in &mut self.steps {
+            if let Step::Items(items) = step {
+                items.unasked.clone_from(entries);
+            }
+        }
+        self
+    }
+
+    /// For each row, the entries that [`Shape::write`] empties to hide a withheld item. It is empty
+    /// if the table has no such item.
+    #[doc(hidden)]
+    pub fn hidden_entries(&self, block: &dyn Cells) -> Vec<Vec<usize>> {
+        if !self.steps.iter().any(|step| matches!(step, Step::Items(it) if it.may_hide_rows())) {
+            return Vec::new();
+        }
+        let mut all = vec![Vec::new(); block.rows()];
+        let mut row = self.empty_row();
+        for (number, hidden) in all.iter_mut().enumerate() {
+            row.cells.fill(Cow::Borrowed(""));
+            self.load(block, number, &mut row);
+            for step in &self.steps {
+                if let Step::Items(items) = step {
+                    hidden.extend(items.hidden_entries(&row.cells));
+                }
+                step.read(&mut row);
+            }
+        }
+        all
+    }
+
     /// The entries whose cells may differ from the file's.
     pub fn touched(&self) -> &[usize] {
         &self.touched

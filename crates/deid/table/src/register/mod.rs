@@ -29,7 +29,7 @@ pub use self::memory::{EmptiedColumn, StudyMemory};
 pub(crate) use self::roll::pseudonym_column;
 pub use self::roll::{Roll, RollCall};
 pub use self::shown::Shown;
-pub use self::spellings::{CategoryColumn, Spellings};
+pub use self::spellings::{CategoryChanges, CategoryColumn, Spellings};
 
 /// Ends the name of a column under which a journal has the labels of corrected patients.
 pub const FROZEN_LABEL: &str = " (frozen label)";

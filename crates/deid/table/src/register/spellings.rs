@@ -35,16 +35,28 @@ pub struct CategoryColumn<'a> {
     pub(crate) values: BTreeMap<&'a str, Vec<u64>>,
 }
 
+/// The names of the columns whose categories differ from those of earlier exports.
+#[derive(Default)]
+pub struct CategoryChanges {
+    pub respelt: BTreeSet<String>,
+    /// A new value has come while an established one is absent, which may be chance.
+    pub doubtful: BTreeSet<String>,
+}
+
 impl Spellings {
-    /// Adds the categories of an export, and returns the names of the columns that seem respelt.
-    pub fn add(&mut self, export: &[CategoryColumn<'_>]) -> BTreeSet<String> {
+    /// Adds the categories of an export, and compares them with the earlier ones.
+    pub fn add(&mut self, export: &[CategoryColumn<'_>]) -> CategoryChanges {
         let columns = Vec::from_iter(export.iter().map(|own| own.column.clone()));
         let positions = LabelColumn::locate(&mut self.columns, &columns);
         self.categories.resize_with(self.columns.len(), BTreeMap::new);
-        let mut respelt = BTreeSet::new();
+        let mut changes = CategoryChanges::default();
         for (column, at) in export.iter().zip(positions) {
             let known = &mut self.categories[at as usize];
-            respelt.extend(column.is_respelt(known).then(|| column.name.to_owned()));
+            if column.is_respelt(known) {
+                changes.respelt.insert(column.name.to_owned());
+            } else if column.most_unseen(known) > 0 && column.vanished(known).next().is_some() {
+                changes.doubtful.insert(column.name.to_owned());
+            }
             for (value, patients) in column.values.iter().filter(|(_, own)| !own.is_empty()) {
                 let category = known.entry((*value).to_owned()).or_default();
                 if patients.len() as u64 >= category.patients.min(WITNESSES as u64) {
@@ -53,7 +65,7 @@ impl Spellings {
                 category.patients = category.patients.max(patients.len() as u64);
             }
         }
-        respelt
+        changes
     }
 }
 
@@ -69,16 +81,34 @@ impl CategoryColumn<'_> {
         let may_be_replaced = has_common_new && known.len() > 1 && !self.is_local;
 
         let earlier: u64 = known.values().map(|old| old.patients).sum();
-        let mut vanished = known.iter().filter(|(value, old)| {
-            old.patients >= FEWEST as u64 && !self.values.contains_key(value.as_str())
-        });
-        vanished.any(|(value, old)| {
+        let has_unseen = self.most_unseen(known) >= FEWEST && known.len() > 1;
+        self.vanished(known).any(|(value, old)| {
+            // If three patients are expected, chance gives none in one export of twenty.
+            let is_missed = old.patients * patients as u64 >= FEWEST as u64 * earlier;
             let name = plain(value);
             may_be_replaced && old.patients * COMMON >= earlier
+                || has_unseen && is_missed
                 || new_names.contains(&name)
                 || !self.is_local && new_names.iter().any(|new| is_abbreviated(&name, new))
                 || new.iter().any(|(_, own)| old.has_moved_to(own))
         })
+    }
+
+    /// The established categories that this export lacks.
+    fn vanished<'k>(
+        &self,
+        known: &'k BTreeMap<String, KnownCategory>,
+    ) -> impl Iterator<Item = (&'k String, &'k KnownCategory)> {
+        known.iter().filter(|(value, old)| {
+            old.patients >= FEWEST as u64 && !self.values.contains_key(value.as_str())
+        })
+    }
+
+    /// The patients of the most common value that no earlier export has had, except for places.
+    fn most_unseen(&self, known: &BTreeMap<String, KnownCategory>) -> usize {
+        let unseen =
+            self.values.iter().filter(|(value, _)| !self.is_local && !known.contains_key(**value));
+        unseen.map(|(_, patients)| patients.len()).max().unwrap_or(0)
     }
 }
 

@@ -1,0 +1,148 @@
+//! Judges each listed need by the final account of the release.
+
+use medveil_deid_core::account::{Holder, Variable};
+use medveil_deid_core::needs::{Fit, NamedItem, Needs, Precision, unmet};
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_errors::{Message, phrase};
+use medveil_report::FileReport;
+use medveil_schema::{Column, Schema, ValueType};
+use medveil_words::Words;
+
+use crate::request::Request;
+use crate::succession::Succession;
+
+/// What a release has made of its variables.
+pub(crate) struct Delivery<'a> {
+    pub(crate) request: Request<'a>,
+    pub(crate) model: &'a Schema,
+    pub(crate) variables: &'a [Variable],
+    pub(crate) reports: &'a [FileReport],
+    pub(crate) receipts: &'a [FileReceipt],
+    pub(crate) succession: &'a Succession,
+}
+
+#[derive(Clone, Copy)]
+enum Cause {
+    Risk,
+    Unreadable,
+    PartialDate,
+    Rule,
+}
+
+impl Delivery<'_> {
+    /// A refusal for each need that no column serves.
+    pub(crate) fn lost_needs(&self) -> Vec<Words> {
+        let mut refusals = Vec::new();
+        for (name, need) in self.request.plan.stated_needs().into_iter().flat_map(Needs::listed) {
+            let named = self.variables.iter().filter(|variable| self.is_named(variable, name));
+            let least = named.map(|variable| self.loss(variable, need)).min_by_key(|loss| loss.0);
+            if let Some((percent, cause)) = least
+                && percent > need.tolerated_loss() as u64
+            {
+                refusals
+                    .push(unmet(&name.escape_debug().to_string(), &cause.explain(percent)).into());
+            }
+        }
+        refusals
+    }
+
+    fn is_named(&self, variable: &Variable, name: &str) -> bool {
+        let table = self.model.table(&variable.source);
+        let holders = table.and_then(|table| Some(NamedItem::find(name, table)?.holders(table)));
+        holders.iter().flatten().any(|column| column.name == variable.name)
+            || Fit::of(name, &variable.source, &variable.name, variable.kind).is_some()
+    }
+
+    /// The percentage of values that are missing or too coarse, with the main cause.
+    fn loss(&self, variable: &Variable, need: &Precision) -> (u64, Cause) {
+        let (plan, all) = (self.request.plan, variable.entry.all);
+        let report = self.reports.iter().find(|file| file.path == variable.source);
+        if report.is_some_and(|file| file.is_emptied(&variable.name)) {
+            return (100, Cause::Risk);
+        }
+        // An audit repeats a few records, whose losses say nothing about the others.
+        if self.request.is_partial() {
+            return (0, Cause::Rule);
+        }
+        let item = report.and_then(|file| file.items.iter().find(|it| it.place == variable.name));
+        let unreadable = item.map_or(0, |item| item.counts.invalid).min(all.emptied);
+        let column = self.column(variable);
+        let is_recoded = self.is_recoded(variable);
+
+        // Local recoding has judged its labels, by the patients of the whole study.
+        let is_judged = plan.recodes_locally()
+            && (variable.holder == Holder::Patients
+                || is_recoded && column.is_some_and(Column::is_demographic));
+        let hidden = match need {
+            _ if is_judged => 0,
+            Precision::Exact if is_recoded => {
+                all.missing() - all.withheld - unreadable + all.changed
+            }
+            // Groups may leave values out on purpose.
+            Precision::Groups(_) if !all.is_gone() => all.suppressed,
+            _ => all.missing() - all.withheld - unreadable,
+        };
+        let withheld = if self.excuses_records() { 0 } else { all.withheld };
+        let cause = match column.map(|column| column.value_type) {
+            _ if unreadable > hidden + withheld => Cause::Unreadable,
+            _ if is_recoded || withheld + all.suppressed > all.emptied => Cause::Risk,
+            Some(
+                ValueType::DatePart | ValueType::DayNumber | ValueType::Period | ValueType::Time,
+            ) => Cause::PartialDate,
+            _ => Cause::Rule,
+        };
+
+        // A small increment is judged with the patients whom the recipient already has.
+        let delivered = if all.is_gone() { 0 } else { self.succession.delivered_patients() };
+        let due = (all.values() - all.withheld + withheld).max(delivered).max(1);
+        ((100 * (unreadable + hidden + withheld)).div_ceil(due), cause)
+    }
+
+    /// Whether records stay behind because patients wait, or because a rule excludes them.
+    fn excuses_records(&self) -> bool {
+        let mut actions = self.request.plan.rules.iter().map(|rule| &rule.action);
+        !self.succession.waiting().is_empty() || actions.any(|action| action.drops_records())
+    }
+
+    fn column(&self, variable: &Variable) -> Option<&Column> {
+        let table = self.model.table(&variable.source)?;
+        table.columns.iter().find(|column| column.name == variable.name)
+    }
+
+    fn is_recoded(&self, variable: &Variable) -> bool {
+        let own = self.receipts.iter().filter(|file| file.path == variable.source);
+        let mut searched = own.flat_map(|file| &file.search).flat_map(|search| &search.columns);
+        searched.any(|own| own.column == variable.name && own.level > 0)
+    }
+}
+
+impl Cause {
+    fn explain(self, percent: u64) -> Message {
+        let cause = match self {
+            Cause::Risk => phrase!(
+                "to keep the plan's limit of risk; take it or another variable off the list, add \
+                 patients",
+                "须满足方案的风险上限；可将它或其他变量移出清单，增加患者"
+            ),
+            Cause::Unreadable => phrase!(
+                "because their rule cannot read them; correct the export, take it off the list",
+                "规则无法识别这些值；可更正导出数据，将其移出清单"
+            ),
+            Cause::PartialDate => phrase!(
+                "because only whole dates can follow this calendar; export year, month and day, \
+                 take it off the list",
+                "只有完整日期才能按当前的 `calendar` 处理；可导出完整的年月日，将其移出清单"
+            ),
+            Cause::Rule => phrase!(
+                "because the plan empties them, or their rows have a withheld item; check the \
+                 column and its items with `medveil review`, take it off the list",
+                "方案会清空这些值，或其所在行含有不予发布的项目；\
+                 可用 `medveil review` 核对该列及其项目，将其移出清单"
+            ),
+        };
+        phrase!(
+            "{percent} % of its values would be lost {cause}",
+            "其 {percent}% 的值将无法提供，原因是{cause}"
+        )
+    }
+}
