@@ -6,6 +6,7 @@ use medveil_errors::term;
 use crate::cell_key::{Meaning, Seed, flatten};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
+use crate::implied;
 use crate::influence;
 use crate::nearness::noisy_entry;
 use crate::observations::{Names, Observations};
@@ -133,6 +134,11 @@ impl Census {
         }
         let mut census = Census { review: told.review.clone(), extremes, ..data.census(names) };
         let mut entries = data.figures(names);
+        if implied::has_cells(&query.question, rules) {
+            // A smaller cell raises a doubt of its own.
+            let cells = implied::cells(&query.question, data, names).into_iter();
+            entries.extend(cells.filter(|(_, people)| people.count >= rules.fewest));
+        }
         let people: Vec<&People> = entries.iter().map(|(_, people)| people).collect();
         census.check(query, &people, rules)?;
         if let Some(seed) = census.seed {
@@ -143,7 +149,7 @@ impl Census {
     }
 
     /// Applies the rules that need neither the history nor the fit, and seeds the noise. `figures`
-    /// are those of [`Observations::figures`].
+    /// are those of [`Observations::figures`], then any [implied cells](implied).
     pub(crate) fn check(
         &mut self,
         query: &Query,

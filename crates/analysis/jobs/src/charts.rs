@@ -10,7 +10,7 @@ use crate::learning::Model;
 use crate::question::Time;
 use crate::regression::Coefficient;
 use crate::sheet::plain;
-use crate::survival::Curve;
+use crate::survival::{Curve, Point};
 use crate::table::{Cell, Figures, Table};
 
 /// The patients in the groups of a table's first column.
@@ -73,7 +73,7 @@ pub(crate) fn forest(all: &[Coefficient]) -> Markup {
             @for (at, (name, figures)) in terms.iter().enumerate() {
                 @let (y, [from, estimate, to]) = (row(at) + 12.0, figures.map(|value| x.at(value)));
                 (text([left - 8.0, y + 4.0], "end", name))
-                (line(&format!("M{from} {y} H{to}"), 0))
+                (line(&format!("M{from} {y} H{to}")))
                 circle cx=(estimate) cy=(y) r="4" fill=(COLOUR) {}
             }
             (x.horizontal(bottom, &words("Coefficient (0 = no effect)", "系数（0 表示无关联）")))
@@ -81,23 +81,25 @@ pub(crate) fn forest(all: &[Coefficient]) -> Markup {
     )
 }
 
-/// Kaplan-Meier curves with their confidence intervals.
+/// Kaplan-Meier estimates with their confidence intervals, at the times that all groups share.
+/// Survival between two points is not published, so no line joins them.
 pub(crate) fn survival(curves: &[Curve], inference: &Inference, time: Option<&Time>) -> Markup {
-    let ends = curves.iter().filter_map(|curve| curve.points.last()).map(|point| point.time);
-    let end = ends.fold(0.0, f64::max);
-    if !end.is_normal() {
-        return html! {};
-    }
-    let (x, y) = plot(end, 100.0);
-    let steps = |curve: &Curve| {
-        let points = curve.points.iter().map(|it| (x.at(it.time), y.at(100.0 * it.survival)));
-        let steps = Vec::from_iter(points.map(|(x, y)| format!("H{x} V{y}")));
-        format!("M{} {} {}", x.at(0.0), y.at(100.0), steps.join(" "))
+    let is_shared = |point: &Point| {
+        curves.iter().all(|curve| curve.points.iter().any(|other| other.time == point.time))
     };
+    let last = curves.iter().flat_map(|curve| &curve.points).rfind(|point| is_shared(point));
+    let Some(last) = last else {
+        let note = say(
+            "No chart: at no time do all groups have enough events and patients at risk.",
+            "未绘图：没有一个时间点上各组的事件数和随访人数都足够。",
+        );
+        return html! { p { (note) } };
+    };
+    let (x, y) = plot(last.time, 100.0);
     let unit =
         if let Some(Time::Amount { column }) = time { label(column) } else { words("days", "天") };
     let time = words(format!("Follow-up ({})", unit.en), format!("随访时间（{}）", unit.zh));
-    let title = words("Survival curves with 95 % confidence intervals", "生存曲线及 95 % 置信区间");
+    let title = words("Survival with 95 % confidence intervals", "生存率及 95 % 置信区间");
     let legend = |at: usize| y.at(0.0) + AXIS + row(at) + 12.0;
     chart(
         &title,
@@ -106,12 +108,13 @@ pub(crate) fn survival(curves: &[Curve], inference: &Inference, time: Option<&Ti
             (x.horizontal(y.at(0.0), &time))
             (y.vertical(x.at(0.0), &words("Event-free (%)", "无事件生存率（%）")))
             @for (at, (curve, own)) in curves.iter().zip(&inference.curves).enumerate() {
-                @for (point, limits) in curve.points.iter().zip(&own.points) {
+                @let points = curve.points.iter().zip(&own.points);
+                @for (point, limits) in points.filter(|(point, _)| is_shared(point)) {
                     @let [from, to] = [limits.lower, limits.upper].map(|share| y.at(100.0 * share));
-                    (rule(&format!("M{} {from} V{to}", x.at(point.time))))
+                    (interval(x.at(point.time), [from, to], at))
+                    (marker([x.at(point.time), y.at(100.0 * point.survival)], at))
                 }
-                (line(&steps(curve), at))
-                (line(&format!("M{} {} h36", x.at(0.0), legend(at)), at))
+                (marker([x.at(0.0) + 30.0, legend(at)], at))
                 @let group = curve.group.as_deref().map_or_else(|| words("all", "全部"), label);
                 (text([x.at(0.0) + 44.0, legend(at) + 4.0], "start", &group))
             }
@@ -131,7 +134,7 @@ pub(crate) fn loss(model: &Model) -> Markup {
         &html! {
             (x.horizontal(y.at(0.0), &words("Round", "轮次")))
             (y.vertical(x.at(0.0), &words("Mean loss", "平均损失")))
-            (line(&format!("M{}", points.join(" ")), 0))
+            (line(&format!("M{}", points.join(" "))))
         },
     )
 }
@@ -210,12 +213,19 @@ fn text([x, y]: [f64; 2], anchor: &str, text: &Words) -> Markup {
     }
 }
 
-/// Series differ in both colour and dashes, so twelve can be told apart.
-fn line(path: &str, series: usize) -> Markup {
-    html! {
-        path d=(path) fill="none" stroke=([COLOUR, "#c9702b", "#8672c9"][series % 3])
-            stroke-width="2" stroke-dasharray=(["none", "8 4", "2 3", "12 3 2 3"][series % 4]) {}
-    }
+/// Series differ in both colour and shape, so twelve can be told apart.
+fn marker([x, y]: [f64; 2], series: usize) -> Markup {
+    let shape = SHAPES[series % SHAPES.len()];
+    html! { path .marker d=(format!("M{x} {y} {shape}")) fill=(COLOURS[series % COLOURS.len()]) {} }
+}
+
+fn interval(x: f64, [from, to]: [f64; 2], series: usize) -> Markup {
+    let path = format!("M{x} {from} m-4 0 h8 m-4 0 V{to} m-4 0 h8");
+    html! { path d=(path) fill="none" stroke=(COLOURS[series % COLOURS.len()]) {} }
+}
+
+fn line(path: &str) -> Markup {
+    html! { path d=(path) fill="none" stroke=(COLOUR) stroke-width="2" {} }
 }
 
 fn rule(path: &str) -> Markup {
@@ -244,6 +254,10 @@ const PLOT_WIDTH: f64 = 560.0;
 /// The height of a horizontal axis with its title.
 const AXIS: f64 = 46.0;
 const COLOUR: &str = "#2a8c90";
+const COLOURS: [&str; 3] = [COLOUR, "#c9702b", "#8672c9"];
+/// A square, a diamond and two triangles, each drawn from its centre.
+const SHAPES: [&str; 4] =
+    ["m-4 -4 h8 v8 h-8 z", "m0 -6 l6 6 l-6 6 l-6 -6 z", "m0 -6 l5 9 h-10 z", "m0 6 l5 -9 h-10 z"];
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,8 @@
 //! A Kaplan-Meier curve with its confidence intervals and median, under disclosure control.
 //!
 //! A curve drops on the very days of patients' events. So it is shown at round times only, with
-//! enough events between two points, and only while enough patients remain at risk.
+//! enough events between two points, and only while enough patients remain at risk. Times
+//! that suit all groups are chosen first, so that the groups can be compared.
 
 use medveil_deid_core::utility::Lifetime;
 use serde::Serialize;
@@ -44,60 +45,121 @@ struct Step {
     events: u64,
 }
 
-/// The published curve of some lives, which must be sorted by time.
-pub(crate) fn curve(
-    group: Option<String>,
-    lives: &[Lifetime],
-    census: &Census,
+/// The exact curve of a group.
+pub(crate) struct Estimate<'a> {
+    lives: &'a [Lifetime],
+    steps: Vec<Step>,
     rules: Rules,
-) -> (Curve, CurveIntervals) {
-    let steps = steps(lives);
-    let events = steps.last().map_or(0, |step| step.events);
-    let enough_survive = |time: f64| {
-        let later = &lives[lives.partition_point(|life| life.time < time)..];
-        let mut survivors = later.iter().filter(|life| life.time > time || !life.event);
-        survivors.nth(rules.fewest.saturating_sub(1) as usize).is_some()
-    };
-    let until = |time: f64| steps[..steps.partition_point(|step| step.time <= time)].last();
-    let end = lives.last().map_or(0.0, |life| life.time);
-    let spacing = round_step(end / POINTS);
-    let grid = (1..=(end / spacing).floor() as u32).map(|at| f64::from(at) * spacing);
-    let (mut points, mut intervals, mut shown) = (Vec::new(), Vec::new(), 0);
-    for time in grid.take_while(|time| enough_survive(*time)) {
-        let Some(step) = until(time) else {
-            continue;
-        };
-        // The total is published too, so the events after a point follow from it.
-        if step.events - shown < rules.fewest || (1..rules.fewest).contains(&(events - step.events))
-        {
-            continue;
+}
+
+/// The times at which every group can have a point.
+pub(crate) fn shared_times(groups: &[Estimate<'_>]) -> Vec<f64> {
+    let shortest = groups.iter().min_by(|one, other| one.end().total_cmp(&other.end()));
+    let mut times = Vec::new();
+    for time in shortest.into_iter().flat_map(Estimate::grid) {
+        if groups.iter().all(|group| group.allows(time, &times)) {
+            times.push(time);
         }
-        shown = step.events;
-        // Two exact numbers would reveal how many patients left in between.
-        let at_risk = (lives.len() - lives.partition_point(|life| life.time <= time)) as u64;
-        let [survival, lower, upper] = step.shares.map(|share| census.share(share));
-        points.push(Point { time, survival, at_risk: at_risk / rules.fewest * rules.fewest });
-        intervals.push(PointInterval { time, lower, upper });
     }
-    // A median is one patient's time, so the rules of quantiles apply to it.
-    let [median, median_lower, median_upper] = [0, 1, 2].map(|at| {
-        let step = steps.iter().find(|step| step.shares[at] <= 0.5 + 1e-12)?;
-        let is_safe = step.events >= rules.fewest && enough_survive(step.time);
+    times
+}
+
+impl<'a> Estimate<'a> {
+    /// `lives` must be sorted by time.
+    pub(crate) fn new(lives: &'a [Lifetime], rules: Rules) -> Self {
+        Estimate { lives, steps: steps(lives), rules }
+    }
+
+    /// The curve at the [`shared_times`], and at any others for which its events suffice.
+    pub(crate) fn publish(
+        &self,
+        group: Option<String>,
+        shared: &[f64],
+        census: &Census,
+    ) -> (Curve, CurveIntervals) {
+        let Estimate { lives, rules, .. } = *self;
+        let mut times = shared.to_vec();
+        for time in self.grid() {
+            if self.allows(time, &times) {
+                times.push(time);
+            }
+        }
+        times.sort_by(f64::total_cmp);
+
+        let (mut points, mut intervals) = (Vec::new(), Vec::new());
+        for time in times {
+            // Two exact numbers would reveal how many patients left in between.
+            let at_risk = (lives.len() - lives.partition_point(|life| life.time <= time)) as u64;
+            let [survival, lower, upper] = self.shares(time, census);
+            points.push(Point { time, survival, at_risk: at_risk / rules.fewest * rules.fewest });
+            intervals.push(PointInterval { time, lower, upper });
+        }
+        let [median, median_lower, median_upper] = [0, 1, 2].map(|at| self.median(at, census));
+        let patients = rules.rounded(lives.len() as u64);
+        let events = rules.rounded(self.events(self.end()));
+        (
+            Curve { group: group.clone(), patients, events, points },
+            CurveIntervals { group, median, median_lower, median_upper, points: intervals },
+        )
+    }
+
+    /// Whether a point may be shown beside those at the `others` times.
+    fn allows(&self, time: f64, others: &[f64]) -> bool {
+        let (events, fewest) = (self.events(time), self.rules.fewest);
+        // The total is published too, so the events after a point follow from it.
+        let later = self.events(self.end()) - events;
+        events >= fewest
+            && !(1..fewest).contains(&later)
+            && others.iter().all(|other| self.events(*other).abs_diff(events) >= fewest)
+            && self.enough_survive(time)
+    }
+
+    /// When one of the shares reaches a half. That is one patient's time, so the rules of quantiles
+    /// apply to it.
+    fn median(&self, share: usize, census: &Census) -> Option<f64> {
+        let step = self.steps.iter().find(|step| step.shares[share] <= 0.5 + 1e-12)?;
+        let is_safe = step.events >= self.rules.fewest && self.enough_survive(step.time);
         let mut time = step.time;
-        if rules.is_noisy() {
+        if self.rules.is_noisy() {
             // Interpolated between two round times, it is nobody's time.
+            let spacing = self.spacing();
             let after = (time / spacing).ceil() * spacing;
-            let [high, low] = [after - spacing, after]
-                .map(|time| until(time).map_or(1.0, |step| census.share(step.shares[at])));
+            let [high, low] = [after - spacing, after].map(|time| self.shares(time, census)[share]);
             time = (after - spacing * (0.5 - low).max(0.0) / (high - low).max(0.01)).max(0.0);
         }
         format!("{time:.2e}").parse().ok().filter(|_| is_safe)
-    });
-    let patients = rules.rounded(lives.len() as u64);
-    (
-        Curve { group: group.clone(), patients, events: rules.rounded(events), points },
-        CurveIntervals { group, median, median_lower, median_upper, points: intervals },
-    )
+    }
+
+    fn enough_survive(&self, time: f64) -> bool {
+        let later = &self.lives[self.lives.partition_point(|life| life.time < time)..];
+        let mut survivors = later.iter().filter(|life| life.time > time || !life.event);
+        survivors.nth(self.rules.fewest.saturating_sub(1) as usize).is_some()
+    }
+
+    fn shares(&self, time: f64, census: &Census) -> [f64; 3] {
+        self.until(time).map_or([1.0; 3], |step| step.shares.map(|share| census.share(share)))
+    }
+
+    fn events(&self, time: f64) -> u64 {
+        self.until(time).map_or(0, |step| step.events)
+    }
+
+    fn until(&self, time: f64) -> Option<&Step> {
+        self.steps[..self.steps.partition_point(|step| step.time <= time)].last()
+    }
+
+    fn grid(&self) -> Vec<f64> {
+        let spacing = self.spacing();
+        (1..=(self.end() / spacing).floor() as u32).map(|at| f64::from(at) * spacing).collect()
+    }
+
+    fn spacing(&self) -> f64 {
+        round_step(self.end() / POINTS)
+    }
+
+    fn end(&self) -> f64 {
+        self.lives.last().map_or(0.0, |life| life.time)
+    }
 }
 
 /// The exact estimate, with Greenwood's variance on the log-log scale.
@@ -139,7 +201,8 @@ mod tests {
             .map(|n| Lifetime { time: f64::from(n % 97) + 0.5, event: n % 3 == 0, group: 0 })
             .collect();
         Lifetime::sort(&mut lives);
-        let (curve, _) = curve(None, &lives, &Census::default(), Rules::named("cms").unwrap());
+        let estimate = Estimate::new(&lives, Rules::named("cms").unwrap());
+        let (curve, _) = estimate.publish(None, &[35.0], &Census::default());
         assert_eq!((curve.patients, curve.events), (400, 134));
         let mut told = 0;
         for point in &curve.points {

@@ -21,6 +21,7 @@
 //! | `prepared`, `selection` | its conditions and groups; the records that count |
 //! | `counts`, `quantiles`, `tabulation`, `table` | a table of counts, means and quantiles |
 //! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
+//! | `implied` | the cells that a model implies, for the history |
 //! | `model_options`, `variables`, `fit` | a model's options and variables; its estimation |
 //! | `model_answer`, `regression`, `survival`, `kaplan_meier` | the published model and curves |
 //! | `inference`, `meta_analysis` | intervals and tests; the hospitals' estimates combined |
@@ -45,6 +46,7 @@ mod doubt;
 mod error;
 mod fit;
 mod groups;
+mod implied;
 mod inference;
 mod influence;
 mod input;

@@ -231,7 +231,7 @@ impl Observations {
     }
 
     /// The place of each observation among the `names` of a column, which must [fit](Self::fits).
-    fn places(&self, column: usize, names: &Names) -> impl Iterator<Item = usize> {
+    pub(crate) fn places(&self, column: usize, names: &Names) -> impl Iterator<Item = usize> {
         let crossing = column.checked_sub(self.grouped.len()).map(|at| &self.crossings[at][..]);
         let mut cells = vec![0; self.outcomes.len()];
         for column in crossing.unwrap_or(&[column]) {
@@ -279,10 +279,7 @@ impl Observations {
     /// those of each group, the outcome, and each amount.
     pub(crate) fn figures(&self, names: &Names) -> Vec<(String, People)> {
         let (selection, key) = (&self.selection, &self.selection.share_key);
-        // Survival has one record of each patient, however many there are.
-        let all =
-            if self.times.is_empty() { People::of_records(&self.file) } else { People::default() };
-        let mut counts = vec![selection.all(all, std::iter::repeat(Share::RECORD))];
+        let mut counts = vec![selection.all(self.empty_cell(), std::iter::repeat(Share::RECORD))];
         for (at, groups) in names.iter().enumerate() {
             counts.extend(selection.people(groups.len(), self.places(at, names)));
         }
@@ -297,6 +294,11 @@ impl Observations {
             figures.push((name.clone(), self.with_amounts(&all, name, shares)));
         }
         figures
+    }
+
+    /// A count without patients. Survival has one record of each, however many there are.
+    pub(crate) fn empty_cell(&self) -> People {
+        if self.times.is_empty() { People::of_records(&self.file) } else { People::default() }
     }
 
     /// The set of `all` patients with their shares of a column. The set itself is not rebuilt.

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::census::{Census, small_group};
 use crate::error::JobError;
-use crate::kaplan_meier::{self, CurveIntervals};
+use crate::kaplan_meier::{self, CurveIntervals, Estimate};
 use crate::question::Question;
 use crate::regression::Coefficient;
 use crate::rules::Rules;
@@ -80,12 +80,15 @@ impl Survival {
         rules: Rules,
     ) -> (Survival, Vec<CurveIntervals>) {
         let groups = if question.by.is_empty() { &[None][..] } else { &names[0] };
-        let curve = |(group, mut part): (usize, Vec<Lifetime>)| {
-            Lifetime::sort(&mut part);
-            kaplan_meier::curve(groups[group].clone(), &part, census, rules)
-        };
-        let (curves, intervals): (Vec<Curve>, _) =
-            by_group(&census.lives(lives)).into_iter().map(curve).unzip();
+        let mut parts = by_group(&census.lives(lives));
+        parts.values_mut().for_each(|part| Lifetime::sort(part));
+        let estimates = Vec::from_iter(parts.values().map(|part| Estimate::new(part, rules)));
+        let shared = kaplan_meier::shared_times(&estimates);
+        let (curves, intervals): (Vec<Curve>, _) = parts
+            .keys()
+            .zip(&estimates)
+            .map(|(group, estimate)| estimate.publish(groups[*group].clone(), &shared, census))
+            .unzip();
         let survival = Survival {
             event: question.outcome_column(),
             group: question.by.first().map(|group| group.column.clone()),

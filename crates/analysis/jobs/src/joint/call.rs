@@ -78,6 +78,9 @@ pub(super) enum Ask {
     Ranks(Ranges),
     /// Types, units and attrition, in this many numbers.
     Profile(u32),
+    /// The census, and the [cells that the model implies](crate::implied). A hospital whose version
+    /// does not compare these cannot read the call, and so refuses it.
+    CensusWithCells,
 }
 
 impl Call {
@@ -129,6 +132,7 @@ impl Call {
                 Ask::Cells | Ask::Flatten(_) => kind == Kind::Table,
                 Ask::Screen(round) => kind == Kind::Learning && round.belongs_to(question),
                 Ask::Census => kind != Kind::Table,
+                Ask::CensusWithCells => question.is_yes_or_no(),
                 Ask::Lives(_) => kind == Kind::Survival,
                 Ask::Fit(_) => matches!(kind, Kind::Regression | Kind::Survival),
                 Ask::PerHospital(_, design) => {
@@ -171,7 +175,9 @@ impl Call {
             Ask::Noisy => {
                 (noisy::length(question), term("use fewer groups or measures", "请减少分组或指标"))
             }
-            Ask::Census => (numbers::census_length(self), term("use fewer groups", "请减少分组")),
+            Ask::Census | Ask::CensusWithCells => {
+                (numbers::census_length(self, question), term("use fewer groups", "请减少分组"))
+            }
             Ask::Lives(bag) => (
                 bag.length(),
                 term("it has too many different times; round them", "不同的时间点过多；请先取整"),

@@ -28,6 +28,7 @@ use crate::census::{Census, small_group, small_predictor, too_few_patients};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::fit::Estimation;
+use crate::implied;
 use crate::input::Profile;
 use crate::learning::{self, Learning, Step};
 use crate::model_answer::ModelResults;
@@ -362,7 +363,9 @@ impl Combiner {
         if is_exact && question.kind != Kind::Table && known.census.is_none() {
             let first = state.extremes(&self.terms);
             let ranges = known.extremes.as_ref().unwrap_or(&first).open();
-            return Ok(Some(ranges.cloned().map_or(Ask::Census, Ask::Ranks)));
+            let has_cells = implied::has_cells(question, self.terms.rules);
+            let census = if has_cells { Ask::CensusWithCells } else { Ask::Census };
+            return Ok(Some(ranges.cloned().map_or(census, Ask::Ranks)));
         }
         if is_exact && known.verdicts.is_none() {
             return Ok(Some(Ask::Guard(known.figures.clone())));
@@ -437,7 +440,7 @@ impl Combiner {
                 (known.cells, known.figures) =
                     (state.has_names.then_some(sum), known.table.shown());
             }
-            Ask::Census => {
+            Ask::Census | Ask::CensusWithCells => {
                 let (census, figures) =
                     Sums(&sum).census(&self.query, &state.call, *rules, state.review.clone())?;
                 if let Some(training) = &state.training {

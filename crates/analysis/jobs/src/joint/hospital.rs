@@ -20,6 +20,7 @@ use super::{cells, guard, lives, names, noisy, per_hospital, protocol_1, trainin
 use crate::cell_key::flatten::Contributions;
 use crate::counts::{Counts, grouped};
 use crate::error::JobError;
+use crate::implied;
 use crate::input::{Preparation, Profile, Records};
 use crate::learning::{self, Learning, Step};
 use crate::nearness::noisy_entry;
@@ -305,11 +306,7 @@ impl Hospital {
                 let sums = round.sums(&question, self.observations(&call.amounts)?, rules)?;
                 numbers.amounts(&sums).map(|()| numbers.0)
             }
-            Ask::Census => {
-                let data = self.named(call)?;
-                numbers.census(&data.census(&call.names), &data.figures(&call.names), &key)?;
-                Ok(numbers.0)
-            }
+            Ask::Census | Ask::CensusWithCells => self.census(call),
             Ask::Lives(bag) => lives::fill(*bag, &self.named(call)?.lives(&call.names)),
             Ask::Fit(request) => {
                 let variables = self.variables.clone();
@@ -389,6 +386,19 @@ impl Hospital {
             }
             Ask::Profile(_) | Ask::Testify(_) => Err(foreign_call()),
         }
+    }
+
+    /// The counts behind a model, and the patients of its figures.
+    fn census(&mut self, call: &Call) -> Result<Vec<i128>, JobError> {
+        let question = self.terms.question.clone();
+        let data = self.named(call)?;
+        let (census, mut figures) = (data.census(&call.names), data.figures(&call.names));
+        if matches!(call.ask, Ask::CensusWithCells) {
+            figures.extend(implied::cells(&question, data, &call.names));
+        }
+        let mut numbers = Numbers::default();
+        numbers.census(&census, &figures, &self.key)?;
+        Ok(numbers.0)
     }
 
     /// Drops the numbers that are not in the agreed units. With noise, no call changes the data.
@@ -485,7 +495,14 @@ impl Hospital {
             };
             counts.figures().into_iter().map(part).collect()
         } else {
-            self.named(call)?.figures(&call.names)
+            let question = self.terms.question.clone();
+            let data = self.named(call)?;
+            let mut figures = data.figures(&call.names);
+            // The implied cells follow, if the census had them.
+            if ids.len() > figures.len() {
+                figures.extend(implied::cells(&question, data, &call.names));
+            }
+            figures
         };
         if parts.len() != ids.len() {
             return Err(foreign_call());

@@ -8,6 +8,7 @@ mod doubts;
 mod faults;
 mod figures;
 mod guessing;
+mod implied;
 mod noise;
 mod quantiles;
 mod tables;

@@ -1,0 +1,110 @@
+//! The counts that models imply, and what a survival chart claims.
+
+use medveil_deid_core::detect::Language;
+use medveil_jobs::{Doubt, Found};
+
+use super::*;
+
+/// Two wards of 300. The first has 60 transplants, and the second as many as given.
+fn wards(count: usize, transplants: u64, first_risk: f64) -> Hospitals {
+    let row = |n: u64| {
+        let (ward, transplants, risk) =
+            if n < 300 { ("A", 60, first_risk) } else { ("B", transplants, 0.3) };
+        let status = match n % 300 {
+            place if place < transplants => "transplanted",
+            _ if random(n, 0) < risk => "died",
+            _ => "alive",
+        };
+        (n as usize % count, format!("P{n:07},{ward},{status},{:.0}", 900.0 * random(n, 1)))
+    };
+    Hospitals::new("patient_id,ward,status,days", (0..600).map(row)).remembering()
+}
+
+fn ask(hospitals: &Hospitals, question: &Question) -> Result<Answer, JobError> {
+    if hospitals.count == 1 { hospitals.ask_alone(0, question) } else { hospitals.ask(question) }
+}
+
+fn table() -> Question {
+    question("table", &["by = [{ column = 'ward' }, { column = 'status' }]"])
+}
+
+fn models() -> [Question; 2] {
+    [
+        question("survival", &[DIED, "time = { column = 'days' }", "by = [{ column = 'ward' }]"]),
+        question("regression", &[DIED, "predictors = [{ column = 'ward' }]"]),
+    ]
+}
+
+fn shows_the_living_of_the_second_ward(table: &Answer) -> bool {
+    let cells = json(table)["cells"].take();
+    let by = serde_json::json!(["B", "alive"]);
+    cells.as_array().unwrap().iter().any(|cell| cell["by"] == by && cell["patients"].is_u64())
+}
+
+#[test]
+fn a_table_and_a_model_do_not_reveal_a_hidden_cell_in_either_order() {
+    for (count, rules) in [(1, cms()), (3, cms()), (3, Rules::named("datashield").unwrap())] {
+        for model in models() {
+            let hospitals = Hospitals { rules, ..wards(count, 1, 0.3) };
+            assert!(shows_the_living_of_the_second_ward(&ask(&hospitals, &table()).unwrap()));
+            let error = ask(&hospitals, &model).err().unwrap();
+            assert_eq!(Doubt::from_error(&error), Some(Doubt::Earlier));
+
+            let hospitals = Hospitals { rules, ..wards(count, 1, 0.3) };
+            ask(&hospitals, &model).unwrap();
+            assert!(!shows_the_living_of_the_second_ward(&ask(&hospitals, &table()).unwrap()));
+        }
+    }
+}
+
+#[test]
+fn a_table_without_small_cells_and_its_models_are_all_answered_twice() {
+    // With 15 transplants, each of three hospitals has too few of its own.
+    for (count, transplants) in [(1, 15), (3, 15), (3, 60)] {
+        let hospitals = wards(count, transplants, 0.6);
+        let [survival, regression] = models();
+        for question in [table(), survival, regression].iter().cycle().take(6) {
+            assert_eq!(ask(&hospitals, question).unwrap().count_figures().1, 0);
+        }
+    }
+}
+
+/// Every whole number in an answer, unless its field is known to hold no exact count.
+fn counts(value: &Value) -> Vec<u64> {
+    const OTHER: [&str; 4] = ["rules", "read", "at-risk", "degrees"];
+    match value {
+        Value::Array(items) => items.iter().flat_map(counts).collect(),
+        Value::Object(fields) => {
+            let fields = fields.iter().filter(|(name, _)| !OTHER.contains(&name.as_str()));
+            fields.flat_map(|(_, field)| counts(field)).collect()
+        }
+        _ => value.as_u64().into_iter().filter(|count| *count > 0).collect(),
+    }
+}
+
+#[test]
+fn every_count_that_an_answer_prints_is_in_the_history() {
+    for question in models().into_iter().chain([table()]) {
+        let hospitals = wards(1, 40, 0.6);
+        let answer = ask(&hospitals, &question).unwrap();
+        let path = hospitals.path("told", 0).join(format!("{}.told", answer.digest()));
+        let recorded = counts(&serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap());
+        for count in counts(&json(&answer)) {
+            assert!(recorded.contains(&count), "{count} in {}", answer.to_json());
+        }
+    }
+}
+
+#[test]
+fn a_survival_chart_has_only_points_at_times_that_all_groups_share() {
+    let answer = ask(&wards(3, 40, 0.6), &models()[0]).unwrap();
+    let Found::Survival(found) = &answer.found else { panic!("not a survival analysis") };
+    let [many, few] =
+        [0, 1].map(|at| Vec::from_iter(found.curves[at].points.iter().map(|point| point.time)));
+    assert!(few.len() >= 4 && few.iter().all(|time| many.contains(time)), "{few:?} {many:?}");
+
+    // The legend has one more marker for each group.
+    let page = answer.to_html(&models()[0], Language::En);
+    assert_eq!(page.matches("class=\"marker\"").count(), 2 * (few.len() + 1));
+    assert!(!page.contains("stroke-width=\"2\""), "no line joins the points");
+}
