@@ -79,6 +79,8 @@ pub(super) struct ColumnHeader {
     pub(super) is_file_name: bool,
     /// Whether its dates are all that is observed of the table, with the first day of each patient.
     pub(super) only_limits_births: bool,
+    /// Whether it belongs to a format without tables, which writes a range of ages as its middle.
+    pub(super) is_of_format: bool,
 }
 
 /// A column, with a dictionary of its values.
@@ -328,6 +330,7 @@ impl ObservedColumn {
             is_key: false,
             is_patient: false,
             is_file_name: false,
+            is_of_format: true,
             only_limits_births: false,
         }
     }
@@ -635,6 +638,7 @@ fn headers(binding: &Binding) -> Vec<ColumnHeader> {
             is_key: change.is_token(),
             is_patient: binding.patient == Some(at),
             is_file_name: binding.patient == Some(at) && binding.is_from_file_name(at),
+            is_of_format: false,
             only_limits_births: false,
         }
     };

@@ -113,6 +113,8 @@ pub struct Tightening {
     pub(super) has_states: bool,
     /// How often classes may still start again from k, once a column has gone.
     pub(super) restarts: u8,
+    /// Whether dates outlast all classes if they tell nothing that the recipient knows.
+    pub(super) spares_dates: bool,
     /// The labels of the study's earlier deliveries, if labels are frozen.
     pub(super) frozen: Option<SharedLabels>,
     /// Whether the run can hold patients back for a later delivery.
@@ -137,7 +139,7 @@ impl Tightening {
     /// Lets classes shrink again when a column goes, and leaves room for states if there are any.
     #[must_use]
     pub fn for_variables(self, has_states: bool) -> Self {
-        Tightening { has_states, restarts: 3, ..self }
+        Tightening { has_states, restarts: 3, spares_dates: true, ..self }
     }
 
     /// The same, with these columns emptied too.

@@ -126,7 +126,11 @@ impl<'a> RecodingProblem<'a> {
     /// the average risk, so the rarest patients may have smaller ones rather than lose their values.
     pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
         let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
-        let applies = self.settings.keeps_values_true && self.protected.is_empty() && k < patients;
+        // Once the risk has left only a few classes, each further one would undo that.
+        let is_last_resort =
+            k >= patients || 3 * k >= patients && k > 4 * self.settings.least_class();
+        let applies =
+            self.settings.keeps_values_true && self.protected.is_empty() && !is_last_resort;
         applies.then(|| Requirement::new(self.settings.least_class().max(k / 3)))
     }
 

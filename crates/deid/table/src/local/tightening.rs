@@ -135,9 +135,12 @@ impl Tightening {
             false => size_for(size, guess, limit),
         };
         let grown = grown.min(LARGEST_STEP * size);
+        let are_dates_harmless =
+            found.grade.knows == Knowledge::Demographics && found.derived_floor == 0.0;
+        let spares_dates = self.spares_dates && are_dates_harmless && size < patients;
         if size < most && guess > limit {
             next.class_size = grown.min(most);
-        } else if !has_left_out && recoding.has_dates && !self.removes_dates {
+        } else if !has_left_out && recoding.has_dates && !self.removes_dates && !spares_dates {
             next = Tightening {
                 removes_dates: true,
                 class_size: 0,

@@ -16,7 +16,9 @@ use super::ruler::Ruler;
 use crate::local::attributes::Attribute;
 use crate::local::finish::LabelledTable;
 use crate::local::observe::Role;
+use crate::local::scale::band;
 use crate::local::solve::RecodingProblem;
+use crate::modelled::OLDEST;
 
 /// The bands of one recoded column.
 #[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]
@@ -50,29 +52,23 @@ pub(in crate::local) fn of_tables(
 ) -> Vec<TraitOutcome> {
     let mut outcomes = Vec::new();
     for attribute in &problem.attributes {
-        let Some(banding) = &attribute.banding else { continue };
         for (number, (at, column)) in attribute.columns.iter().enumerate() {
             let table = &problem.tables[*at];
             let Some(labelled) = finished.get(&table.file) else { continue };
             let column = &table.columns[*column];
-            let mut bounds = HashMap::<&str, Option<[Mark; 3]>>::default();
-            for row in table.rows() {
-                let label = labelled.labels.get(row, column.at);
-                if label.is_some() && label == column.filler.as_deref() {
-                    continue;
+            let labels = table.rows().filter_map(|row| match labelled.labels.get(row, column.at) {
+                Some(label) if Some(label) == column.filler.as_deref() => None,
+                label => Some((row, label.unwrap_or(column.text(row)))),
+            });
+            let bands = match &attribute.banding {
+                Some(banding) => of_numbers(labels, banding, |row, label| {
+                    value_behind(problem, attribute, (number, row), label)
+                }),
+                None if attribute.has_age_ranges && table.headers[column.at].is_of_format => {
+                    labels.filter_map(|(_, label)| Band::of_range(label)).collect()
                 }
-                let steps = bounds.entry(label.unwrap_or(column.text(row)));
-                let steps = steps.or_insert_with_key(|label| Some([banding.ruler.read(label)?; 3]));
-                if let Some([label, low, high]) = steps
-                    && let Some(value) = value_behind(problem, attribute, (number, row), *label)
-                {
-                    let [first, last] = banding.bounds(value, *label);
-                    (*low, *high) = (first.min(*low), last.max(*high));
-                }
-            }
-            let bands = bounds
-                .into_iter()
-                .filter_map(|(value, steps)| Some(Band::new(value, steps?, &banding.ruler)));
+                None => continue,
+            };
             let mut outcome = TraitOutcome {
                 file: table.file.clone(),
                 column: column.name.clone(),
@@ -81,11 +77,33 @@ pub(in crate::local) fn of_tables(
                 is_later: false,
                 bands: Vec::new(),
             };
-            outcome.add(bands);
+            outcome.add(bands.into_iter());
             outcomes.push(outcome);
         }
     }
     outcomes
+}
+
+/// One band for each of the `labels`, which contains the values behind it in all of its rows.
+fn of_numbers<'a>(
+    labels: impl Iterator<Item = (usize, &'a str)>,
+    banding: &Banding,
+    behind: impl Fn(usize, Mark) -> Option<BandedValue>,
+) -> Vec<Band> {
+    let mut bounds = HashMap::<&str, Option<[Mark; 3]>>::default();
+    for (row, label) in labels {
+        let steps = bounds.entry(label).or_insert_with(|| Some([banding.ruler.read(label)?; 3]));
+        if let Some([label, low, high]) = steps
+            && let Some(value) = behind(row, *label)
+        {
+            let [first, last] = banding.bounds(value, *label);
+            (*low, *high) = (first.min(*low), last.max(*high));
+        }
+    }
+    bounds
+        .into_iter()
+        .filter_map(|(value, steps)| Some(Band::new(value, steps?, &banding.ruler)))
+        .collect()
 }
 
 /// Adds the bands of another shard.
@@ -184,6 +202,14 @@ impl Band {
             _ => ruler.write(step).unwrap_or_default(),
         });
         Band { value: value.to_owned(), low, high, steps }
+    }
+
+    /// The band of a range such as `40-44`, which is released as its middle.
+    fn of_range(label: &str) -> Option<Band> {
+        let (low, high) = band(label).filter(|(_, high)| *high < OLDEST)?;
+        let steps = [low.midpoint(high), low, high].map(Mark::from);
+        let [value, low, high] = steps.map(|age| age.to_string());
+        Some(Band { value, low, high, steps })
     }
 
     /// Widens it to another band of the same value. Returns false if the values differ.

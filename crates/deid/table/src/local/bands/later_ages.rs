@@ -88,14 +88,24 @@ impl Ages<'_> {
             .collect()
     }
 
+    /// Whether undated ages tell the course of time. If they change for only a few patients, or
+    /// only between exports, they mainly tell who has had a birthday.
+    fn is_timeline(&self, place: ColumnRef, origins: &[Option<Origin>]) -> bool {
+        let mut has_aged = vec![false; origins.len()];
+        for (_, patient, age, _) in self.records(place) {
+            has_aged[patient] |= origins[patient].is_some_and(|[first, _]| first != age);
+        }
+        let are_many = 5 * has_aged.iter().filter(|own| **own).count() >= origins.len();
+        self.attribute.varies && (are_many || self.attribute.is_needed)
+    }
+
     /// The rows with another age than the first, each with the years to add if its date tells them.
     fn later_rows(
         &self,
         place: ColumnRef,
         origins: &[Option<Origin>],
     ) -> Vec<(usize, Option<i32>)> {
-        // An age that differs only between exports would tell the month of the birthday.
-        let adds_difference = !self.problem.has_dates && self.attribute.varies;
+        let adds_difference = !self.problem.has_dates && self.is_timeline(place, origins);
         let top = self.banding.top.as_ref().map(|(top, _)| self.banding.ruler.year(*top) as i32);
         let mut rows = Vec::new();
         for (row, patient, age, day) in self.records(place) {
