@@ -11,9 +11,7 @@ use super::issuer::{Declaration, Issuer};
 use super::overlap::Numbering;
 use super::roster::Roster;
 use crate::files::private_file;
-use crate::register::{
-    RegisterError, deciders, loose, shared_numbers_hold, stops_consents, unsearchable_hold,
-};
+use crate::register::{RegisterError, deciders, loose, shared_numbers_hold, unsearchable_hold};
 use crate::settings::Settings;
 use crate::store::{Store, StoreError};
 
@@ -33,10 +31,6 @@ pub struct Survey {
     pub unsearchable: usize,
     /// Whether releases wait for them, because the steward has not dismissed their holds.
     pub is_held: bool,
-    /// Whether those that rest on consents wait too.
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub stops_consents: bool,
     /// The first patients who cannot be compared with them, if the other patients can.
     pub incomparable: BTreeSet<String>,
     pub shared: Vec<SharedNumbers>,
@@ -110,10 +104,7 @@ impl Survey {
             let Some(gap) = gaps.iter().find(|gap| gap.label == label.as_str()) else { continue };
             let hold = unsearchable_hold(gap.label, gap.lies_with_refuser.then_some(&id));
             survey.unsearchable += 1;
-            if !dismissed.contains(&hold.id) {
-                survey.is_held = true;
-                survey.stops_consents |= stops_consents(survey.issuer, gap.lies_with_refuser);
-            }
+            survey.is_held |= !dismissed.contains(&hold.id);
             survey.incomparable.extend(gap.examples.iter().copied().cloned());
         }
         Ok(survey)

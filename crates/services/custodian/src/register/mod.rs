@@ -48,7 +48,7 @@ pub use import::{Findings, Import, Issue, Issues, Names};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_run::DatasetError;
 use medveil_table::Job;
-pub(crate) use number_holds::{shared_numbers_hold, stops_consents, unsearchable_hold};
+pub(crate) use number_holds::{shared_numbers_hold, unsearchable_hold};
 pub(crate) use openings::OpenedRegister;
 use pages::Pages;
 pub use recorder::{Batch, Recorder, Summary};

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use medveil_ledger::vocabulary::Provision;
 
-use super::reach::{DatasetReach, Reach};
+use super::reach::Reach;
 use super::{Hold, HoldCause};
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
 use crate::ledger::Ledger;
-use crate::persons::{Comparison, Issuer};
+use crate::persons::Comparison;
 use crate::vault::Vault;
 
 /// Refusals by the label of a dataset in which they cannot be looked up, and by their id if that
@@ -25,13 +25,6 @@ pub(crate) fn shared_numbers_hold(labels: &[String; 2]) -> Hold {
 /// The hold on a dataset in which refusals cannot be looked up, or only those of one `refuser`.
 pub(crate) fn unsearchable_hold(label: &str, refuser: Option<&str>) -> Hold {
     hold(HoldCause::UnsearchableDataset, refuser, &[label.to_owned()])
-}
-
-/// Whether that hold also stops the releases that rest on consents, one of which the refuser may
-/// have given under another number. Only a dataset that names all its patients, under the
-/// hospital's numbers, goes on: there it is the refusal that does not say whose it is.
-pub(crate) fn stops_consents(issuer: Issuer, lies_with_refuser: bool) -> bool {
-    !lies_with_refuser || !issuer.is_hospital()
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -71,7 +64,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(raised)
     }
 
-    /// The holds on the datasets in which these refusals cannot be looked up.
+    /// The holds on the datasets in which these refusals cannot be looked up. They also stop
+    /// releases that rest on consents, since a refuser may have given one under another number.
     pub(super) fn hold_unsearchable(
         &self,
         unsearchable: Unsearchable,
@@ -85,9 +79,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let hold = unsearchable_hold(&label, refuser.as_deref());
             if !dismissed.contains(&hold.id) {
-                let is_opt_in_too = stops_consents(self.store.issuer(*id)?, refuser.is_some());
-                let dataset = DatasetReach { id: *id, is_opt_in_too };
-                raised.push((hold, Reach::new(BTreeSet::new(), refusals).within(dataset)));
+                raised.push((hold, Reach::new(BTreeSet::new(), refusals).within(*id)));
             }
         }
         Ok(raised)

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use medveil_ledger::DatasetId;
-use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::Provision;
 
 use crate::eligibility::Eligibility;
@@ -14,15 +13,8 @@ pub(super) struct Reach {
     pub(super) patients: BTreeSet<String>,
     /// Those for a use that one of these denies. Empty if it may deny any.
     refusals: Vec<Provision>,
-    dataset: Option<DatasetReach>,
-}
-
-/// The only dataset that a hold concerns.
-#[derive(Clone, Copy)]
-pub(super) struct DatasetReach {
-    pub(super) id: DatasetId,
-    /// Whether it also stops the releases that rest on consents.
-    pub(super) is_opt_in_too: bool,
+    /// The only dataset that it concerns.
+    dataset: Option<DatasetId>,
 }
 
 impl Reach {
@@ -30,14 +22,13 @@ impl Reach {
         Self { patients, refusals, dataset: None }
     }
 
-    pub(super) fn within(self, dataset: DatasetReach) -> Self {
+    pub(super) fn within(self, dataset: DatasetId) -> Self {
         Self { dataset: Some(dataset), ..self }
     }
 
     /// Whether it may forbid a use of a dataset, for the patients whom it concerns.
     pub(super) fn may_deny(&self, dataset: DatasetId, rule: &Eligibility<'_>) -> bool {
-        let is_opt_out = rule.terms.consent == ConsentMode::OptOut;
-        self.dataset.is_none_or(|own| own.id == dataset && (is_opt_out || own.is_opt_in_too))
+        self.dataset.is_none_or(|own| own == dataset)
             && (self.refusals.is_empty() || self.refusals.iter().any(|it| rule.is_denied_by(it)))
     }
 }

@@ -167,13 +167,26 @@ fn a_withdrawal_under_the_hospitals_number_holds_a_nameless_dataset_with_other_n
     record(&world, &row(&patient(3), "withdrawal", 0));
     let request = release(&world, ConsentMode::Required);
     assert_eq!(causes(&world, request), [HoldCause::UnsearchableDataset]);
-    assert!(world.posted(request).is_none() && survey(&world).stops_consents);
+    assert!(world.posted(request).is_none() && survey(&world).is_held);
     world.keeper().store().confirm_duplicate("S003", &patient(3)).unwrap();
     assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
 }
 
 #[test]
-fn such_a_withdrawal_suspends_what_the_nameless_dataset_has_released() {
+fn a_withdrawal_under_a_nameless_datasets_number_holds_the_consented_release_of_a_named_one() {
+    let world = hospital(PEOPLE, |number| person_row(&patient(number), number, number));
+    world.write_admissions("people.csv", &visits("patient_id", |number| format!("S{number:03}")));
+    consent(&world, (1..=20).map(patient));
+    record(&world, &row("S003", "withdrawal", 0));
+    let request = release(&world, ConsentMode::Required);
+    assert_eq!(causes(&world, request), [HoldCause::UnsearchableDataset]);
+    assert!(world.posted(request).is_none());
+    world.keeper().store().confirm_duplicate(&patient(3), "S003").unwrap();
+    assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
+}
+
+#[test]
+fn a_withdrawal_suspends_what_a_nameless_dataset_has_released() {
     let number = |number: u8| format!("S{number:03}");
     let world = hospital("patient_id", number);
     admit(&world, patient);

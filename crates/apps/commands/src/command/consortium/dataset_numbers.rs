@@ -244,21 +244,14 @@ fn describe_unsearchable(survey: &Survey, console: &Console) -> String {
             format!("只有部分患者缺少可比对的信息，请核对其源数据：{patients}。"),
         );
     }
-    text + match (survey.is_held, survey.stops_consents) {
-        (false, _) => console.text(
+    text + match survey.is_held {
+        false => console.text(
             " You have dismissed that hold, so record each refusal under its numbers too.",
             "您已解除该暂停，每条拒绝或撤回须同时按此数据集的编号登记。",
         ),
-        (true, true) => console.text(
+        true => console.text(
             " Its releases wait until you settle that: see `medveil consent holds`.",
             "处理之前，其发布暂停：请运行 `medveil consent holds`。",
-        ),
-        (true, false) => console.text(
-            " It releases nothing under opt-out until you settle that: see `medveil consent \
-             holds`. Under other contracts, a patient's withdrawal counts here only if it names \
-             the number in this dataset.",
-            "处理之前，它不会在 opt-out 合同下发布数据：请运行 `medveil consent holds`。\
-             在其他合同下，撤回须注明患者在此数据集中的编号才对其生效。",
         ),
     }
 }
