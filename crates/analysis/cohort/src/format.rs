@@ -86,6 +86,7 @@ pub(crate) struct Literal(pub(crate) String);
 pub(crate) struct Context<'a> {
     pub(crate) unit: &'a str,
     pub(crate) date_order: Option<Order>,
+    pub(crate) mark: Mark,
     pub(crate) stored_as: ValueType,
 }
 
@@ -172,7 +173,7 @@ impl ColumnFormat {
 
     fn number(&self, text: &str, context: Context<'_>) -> Result<Value, Problem> {
         let mark = match self.decimal {
-            None => Mark::Unknown,
+            None => context.mark,
             Some(DecimalMark::Either) if text.contains(',') => Mark::Comma,
             Some(DecimalMark::Point | DecimalMark::Either) => Mark::Point,
             Some(DecimalMark::Comma) => Mark::Comma,

@@ -7,6 +7,7 @@ use foldhash::HashMap;
 use medveil_anonymity::utility::Column;
 use medveil_errors::term;
 use medveil_identifiers::code::calendar::Order;
+use medveil_schema::variables::Notation;
 
 use crate::error::CohortError;
 use crate::format::{ColumnFormat, Context};
@@ -63,13 +64,18 @@ impl<'a> SourceColumn<'a> {
         SourceColumn { cells, units: None, context: Context::default() }
     }
 
-    /// Takes the date order, type and unit of the column `header` from the dataset's schema.
+    /// Takes the notation, type and unit of the column `header` from the dataset's schema.
     #[must_use]
     pub fn with_schema(mut self, table: &'a medveil_schema::Table, header: &str) -> Self {
         self.context.date_order = table.date_order;
         if let Some(column) = table.columns.iter().find(|column| column.name == header) {
             self.context.stored_as = column.value_type;
             self.context.unit = column.unit.as_deref().unwrap_or_default();
+        }
+        match table.spelling(header) {
+            Some(Notation::Decimal(mark)) => self.context.mark = *mark,
+            Some(Notation::Order(order)) => self.context.date_order = Some(*order),
+            _ => {}
         }
         self
     }

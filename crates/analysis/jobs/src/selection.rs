@@ -14,9 +14,9 @@ pub(crate) use medveil_deid_core::input::headers::find;
 use medveil_deid_core::study::Prf;
 use medveil_deid_core::utility::Column;
 use medveil_run::TableColumns;
-use medveil_table::subject_of;
 
 use crate::error::JobError;
+use crate::input::completion;
 use crate::people::{self, People, Share, ShareKey, UNRELEASED};
 use crate::prepared::holds;
 use crate::question::{Condition, Question};
@@ -99,11 +99,11 @@ impl<'a> Seen<'a> {
     }
 
     pub(crate) fn patient_finding(&self) -> Option<&'a ColumnFinding> {
-        find(&self.table.findings, subject_of(&self.table.findings)?)
+        find(&self.table.findings, completion::patient(&self.table.findings)?)
     }
 
     pub(crate) fn patients(&self, said: Option<&str>) -> Result<&'a Column, JobError> {
-        let name = said.or_else(|| subject_of(&self.table.findings));
+        let name = said.or_else(|| completion::patient(&self.table.findings));
         self.column(name.ok_or_else(|| JobError::NoPatient { table: self.name.to_owned() })?)
     }
 

@@ -3,9 +3,10 @@
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::{Class, Kind};
 
+use crate::clinical::ClinicalRole::{Dose, Unit, Value};
 use crate::model::{Column, Table};
 use crate::profile::Cells;
-use crate::variables::{Place, Shape};
+use crate::variables::{Notation, Place, Shape};
 
 #[doc(hidden)]
 impl Table {
@@ -18,6 +19,37 @@ impl Table {
     pub fn placed_in(&self, host: &str) -> impl Iterator<Item = (&Column, &Place)> {
         let is_host = move |name: &String| cell::same_header(name, host);
         self.placed().filter(move |(_, place)| place.hosts().iter().any(is_host))
+    }
+
+    /// Whether a person has described it, so that a column without an entry is new.
+    pub fn is_described(&self) -> bool {
+        self.confirmed_by.is_some() && self.columns.iter().any(Column::is_described)
+    }
+
+    /// The decimal mark or date order of a variable, or else of the column that holds it.
+    pub fn spelling(&self, name: &str) -> Option<&Notation> {
+        self.with_host(name).flat_map(|it| &it.notation).find(|it| it.is_spelling())
+    }
+
+    /// The stated unit of a variable, or else of the column that holds it: a unit's name, or that
+    /// of a column with units.
+    pub fn unit_of(&self, name: &str) -> Option<&String> {
+        self.with_host(name).find_map(|entry| {
+            let is_result = entry.states(Value) || entry.states(Dose);
+            let own = self.columns.iter().find(|unit| {
+                matches!(&unit.notation, Some(Notation::UnitOf(of)) if of.contains(&entry.name))
+            });
+            let of_row = self.columns.iter().find(|unit| is_result && unit.states(Unit));
+            entry.unit.as_ref().or(own.or(of_row).map(|unit| &unit.name))
+        })
+    }
+
+    /// An entry, and then that of the column in which it stands.
+    fn with_host(&self, name: &str) -> impl Iterator<Item = &Column> + use<'_> {
+        let own = self.position(name);
+        let host =
+            own.and_then(|at| self.position(self.columns[at].place.as_ref()?.hosts().first()?));
+        own.into_iter().chain(host).map(|at| &self.columns[at])
     }
 
     /// The table without any notation, and with only some variables beside the file's columns.

@@ -7,10 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::value;
 use medveil_deid_core::kind::Kind;
+use medveil_identifiers::number::Mark;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_schema::clinical::{ClinicalRoles, VariableClass, VariableClasses};
 use medveil_schema::drafting::{self, Consumer};
+use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType, table_name};
 
 use crate::confirmed_schema::names_link;
@@ -34,6 +37,8 @@ pub(crate) struct Entry {
     pub(crate) classes: BTreeSet<DataClass>,
     /// Whether those come from the dictionary.
     pub(crate) is_stated: bool,
+    /// Whether the export has gained it since its table was described.
+    pub(crate) is_new: bool,
     /// The further classes that a referral needs, if none is stated.
     pub(crate) cautions: BTreeSet<DataClass>,
     /// The identifier that an unconfirmed measure may really hold.
@@ -81,6 +86,8 @@ impl Entry {
     fn new(file: &SchemaFile, column: &Column, has_topic: bool) -> Self {
         let name = column.name.as_str();
         let mut entry = Self { seems_stay: drafting::tells_stay_length(name), ..Self::default() };
+        let confirmed = file.confirmed.as_ref().filter(|table| table.is_described());
+        entry.is_new = confirmed.is_some_and(|table| table.position(name).is_none());
         let is_measure =
             column.kind == Some(Kind::LaboratoryValue) || column.value_type == ValueType::Number;
         if is_measure && !column.is_described() {
@@ -142,6 +149,17 @@ pub(crate) fn detected(
 /// The roles of each column, by which credentials find diagnoses and results.
 pub(crate) fn roles_in_credentials(table: &Table) -> Vec<ClinicalRoles> {
     drafting::clinical_roles(table, Consumer::Credentials)
+}
+
+/// The decimal mark of a variable; `None` if its `cells` contradict the dictionary.
+pub(crate) fn decimal_mark(table: &Table, name: &str, cells: &[String]) -> Option<Mark> {
+    let shown = value::decimal_mark(cells);
+    let is_described = table.position(name).is_some_and(|at| table.columns[at].is_described());
+    match table.spelling(name) {
+        Some(Notation::Decimal(mark)) => [*mark, Mark::Unknown].contains(&shown).then_some(*mark),
+        _ if is_described => (shown != Mark::Comma).then_some(Mark::Unknown),
+        _ => Some(shown),
+    }
 }
 
 /// The roles of each column, by which consents and refusals find their patients.

@@ -7,17 +7,19 @@ use std::path::PathBuf;
 use medveil_deid_core::cell;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::detect::ColumnFinding;
-use medveil_deid_core::input::value::{DateFormat, decimal_mark};
+use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::input::{ReadReport, headers};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::utility::Column;
 use medveil_errors::phrase;
 use medveil_facts::{Day, Record};
 use medveil_identifiers::number::{Dressed, Mark};
+use medveil_jobs::PlacedVariables;
 use medveil_omop::{CODE_SYSTEM, test_name};
 use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_schema::Schema;
 use medveil_schema::clinical::ClinicalRole::{Date, ItemCode, ItemName, OtherPerson, Unit, Value};
+use medveil_schema::variables::Notation;
 use medveil_table::Job;
 use serde::Serialize;
 
@@ -111,9 +113,21 @@ impl Found {
         };
         let names = |file: &str, findings: &[ColumnFinding]| {
             let columns = named.among(findings, &model(file, findings));
-            BTreeSet::from_iter(columns.names().cloned()).into_iter().collect()
+            Vec::from_iter(columns.names().cloned())
         };
-        let tables = dataset::columns(inputs, &names, job)?;
+        let variables = |file: &str, findings: &[ColumnFinding]| {
+            PlacedVariables::new(completion::find(dictionary, file), findings)
+        };
+        let sources = |file: &str, findings: &[ColumnFinding]| {
+            let variables = variables(file, findings);
+            variables.sources(&names(file, variables.findings()))
+        };
+        let mut tables = dataset::columns(inputs, &sources, job)?;
+        for table in &mut tables {
+            let variables = variables(&table.name, &table.findings);
+            let names = names(&table.name, variables.findings());
+            variables.read(table, &names);
+        }
         let is_missing =
             |name: &&String| tables.iter().all(|it| headers::find(&it.findings, name).is_none());
         if let Some(name) = named.names().find(is_missing) {
@@ -126,8 +140,12 @@ impl Found {
             let has_results = !columns.test.is_empty() && columns.value.is_some();
             let has_facts = has_results || !columns.code.is_empty() || !columns.measure.is_empty();
             if columns.subject.is_some() && has_facts {
-                let stated = model.date_order.filter(|_| job.hints.dates == Order::Undeclared);
-                found.add(table, &columns, wanted, stated.unwrap_or(job.hints.dates));
+                let stated = match columns.date.as_ref().and_then(|it| model.spelling(it)) {
+                    Some(Notation::Order(order)) => Some(*order),
+                    _ => model.date_order,
+                };
+                let stated = stated.filter(|_| job.hints.dates == Order::Undeclared);
+                found.add(table, &model, &columns, wanted, stated.unwrap_or(job.hints.dates));
                 found.tables.push(Table { name: table.name.clone(), columns });
             }
         }
@@ -140,6 +158,7 @@ impl Found {
     fn add(
         &mut self,
         table: &TableColumns,
+        model: &medveil_schema::Table,
         named: &Columns,
         wanted: &dyn Fn(&str) -> bool,
         order: Order,
@@ -151,9 +170,12 @@ impl Found {
         let format = dates.map(|dates| DateFormat::infer(&dates.labels, order));
         let format = format.unwrap_or_default().until(this_year());
         let mut unread: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
-        let values = one(&named.value).map(|values| (values, decimal_mark(&values.labels)));
+        let numbers = |name: &String| {
+            find(name).map(|it| (it, completion::decimal_mark(model, name, &it.labels)))
+        };
+        let values = named.value.as_ref().and_then(numbers);
         let measures = named.measure.iter().filter_map(|(name, unit)| {
-            find(name).map(|values| (name, unit, values, decimal_mark(&values.labels)))
+            numbers(name).map(|(values, mark)| (name, unit, values, mark))
         });
         let measures: Vec<_> = measures.collect();
         let patients = subjects.labels.iter().map(|label| cell::identity(label));
@@ -183,8 +205,12 @@ impl Found {
                 read.extend(tests.map(|test| (named.value.as_ref(), record(test))));
             }
             for (test, unit, values, mark) in &measures {
+                // The unit of an item stands in its row, and must be the one that is signed.
+                let own = units.and_then(filled).filter(|_| is_item(model, test));
+                let fits = own.is_none_or(|own| unit.is_empty() || own.eq_ignore_ascii_case(unit));
                 read.extend(filled(values).map(|value| {
-                    (Some(*test), result(&cell::header(test), unit, &value, *mark, day))
+                    let record = result(&cell::header(test), unit, &value, *mark, day);
+                    (Some(*test), record.filter(|_| fits))
                 }));
             }
             let is_undated = date == Some(None) && read.iter().any(|it| it.1.is_some());
@@ -241,7 +267,7 @@ impl Columns {
             measure: self.measure.iter().filter_map(measure).collect(),
             date: named(&self.date)
                 .or_else(|| with_role(Date))
-                .or_else(|| of_kind(Kind::EventDate).next()),
+                .or_else(|| of_kind(Kind::EventDate).find(|name| dates_row(model, name))),
         }
     }
 
@@ -259,8 +285,21 @@ impl fmt::Display for Table {
     }
 }
 
+/// Whether a date is whole, and not that of a single item.
+fn dates_row(model: &medveil_schema::Table, name: &str) -> bool {
+    let whole = model.position(name).and_then(|at| model.date_with_part(&model.columns[at]));
+    whole.is_none() && !is_item(model, name)
+}
+
+fn is_item(model: &medveil_schema::Table, name: &str) -> bool {
+    model.placed().any(|(entry, place)| entry.name == name && place.item_column().is_some())
+}
+
 /// A result. A unit in the cell counts where there is no other, and must not contradict one.
-fn result(test: &str, unit: &str, value: &str, mark: Mark, day: Day) -> Option<Record> {
+fn result(test: &str, unit: &str, value: &str, mark: Option<Mark>, day: Day) -> Option<Record> {
+    // Where the mark is in doubt, only a number with a single reading is signed.
+    let is_clear = || !value.contains([',', '.']) || Mark::of(value) != Mark::Unknown;
+    let mark = mark.or_else(|| is_clear().then_some(Mark::Unknown))?;
     let (number, mut dressed) = (Dressed::read(value, mark)?, String::new());
     number.write("", &mut dressed);
     let unit = match (unit, dressed.trim()) {

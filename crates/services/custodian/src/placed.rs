@@ -1,29 +1,22 @@
 //! Variables that are no columns of their file: items, fields, parts of cells, dates in parts.
 
 use medveil_errors::phrase;
-use medveil_schema::variables::{Notation, Place};
+use medveil_schema::variables::{Notation, Place, WithheldItems};
 use medveil_schema::{Column, Schema, Table};
 
-/// The rows of a long table that hold certain items.
-#[derive(Default)]
-pub(crate) struct ItemRows(Vec<(usize, Place)>);
+use crate::layout::SchemaFile;
 
-impl ItemRows {
-    pub(crate) fn new(model: Option<&Table>, is_wanted: impl Fn(&Column) -> bool) -> Self {
-        let wanted = model.into_iter().flat_map(Table::placed).filter(|(it, _)| is_wanted(it));
-        let located = wanted
-            .filter_map(|(_, place)| Some((model?.position(place.item_column()?)?, place.clone())));
-        Self(located.collect())
-    }
+/// The rows of a file whose items are hidden, or new since its dictionary was confirmed.
+pub(crate) fn withheld_items(
+    file: &SchemaFile,
+    is_hidden: impl Fn(&Column) -> bool,
+) -> WithheldItems {
+    file.latest_model().map(|model| WithheldItems::new(model, is_hidden)).unwrap_or_default()
+}
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    pub(crate) fn contains(&self, row: &[Option<String>]) -> bool {
-        let code = |at: usize| row.get(at).and_then(Option::as_deref).unwrap_or_default();
-        self.0.iter().any(|(at, place)| place.has_item(code(*at)))
-    }
+/// The text of a row at each position.
+pub(crate) fn text_at<'a>(row: &'a [Option<String>]) -> impl Fn(usize) -> &'a str {
+    move |at| row.get(at).and_then(Option::as_deref).unwrap_or_default()
 }
 
 /// The cells of a row as a shape reads them.

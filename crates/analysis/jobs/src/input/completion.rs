@@ -2,7 +2,6 @@
 
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::kind::Kind;
-use medveil_schema::clinical::ClinicalRole::{Dose, Unit, Value};
 use medveil_schema::{Column, Table, drafting};
 
 /// Gives a column the kind with which it is described, in place of the detected one.
@@ -14,14 +13,17 @@ pub(super) fn settle_kind(finding: &mut ColumnFinding, entry: Option<&Column>) {
     }
 }
 
+/// The column of patient ids in a table whose dictionary does not name one.
+pub(crate) fn patient(findings: &[ColumnFinding]) -> Option<&str> {
+    medveil_table::subject_of(findings)
+}
+
 /// The columns that may have the units of a numeric one, the likeliest first.
 pub(super) fn unit_columns(table: Option<&Table>, header: &str) -> Vec<String> {
-    let columns = || table.into_iter().flat_map(|table| &table.columns);
-    let entry = columns().find(|column| column.name == header);
-    let is_result = entry.is_some_and(|entry| entry.states(Value) || entry.states(Dose));
-    let of_row = columns().find(|column| is_result && column.states(Unit));
-    let stated = entry.and_then(|entry| entry.unit.as_ref()).or(of_row.map(|unit| &unit.name));
-
-    // Even a confirmed entry need not name its unit, and pooling two units would be a wrong answer.
-    stated.map_or_else(|| drafting::unit_headers(header), |unit| vec![unit.clone()])
+    let entry = table.and_then(|table| table.columns.get(table.position(header)?));
+    match table.and_then(|table| table.unit_of(header)) {
+        Some(unit) => vec![unit.clone()],
+        None if entry.is_some_and(Column::is_described) => Vec::new(),
+        None => drafting::unit_headers(header),
+    }
 }

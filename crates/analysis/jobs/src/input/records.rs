@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use medveil_cohort::{Column, ColumnType, SourceColumn};
+use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
@@ -11,10 +12,12 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_errors::{Coded, Message, phrase};
 use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_schema::Schema;
-use medveil_table::{Filter, Job, Trouble, subject_of};
+use medveil_schema::variables::Place;
+use medveil_table::{Filter, Job, Trouble};
 
 use super::completion;
 use super::fields::{Field, Input};
+use super::placed::PlacedVariables;
 use crate::error::JobError;
 use crate::prepared::holds_as_text;
 use crate::query::Query;
@@ -158,6 +161,10 @@ impl<'a> Reader<'a> {
             })?;
         let mut tables = Vec::new();
         for (mut table, rows) in counted {
+            let variables = self.variables(&table.name, &table.findings);
+            let names = self.names(&table.name, variables.findings());
+            let withheld = variables.read(&mut table, &names) as u64;
+            let rows = rows.map(|rows| rows - withheld);
             for finding in &mut table.findings {
                 let entry = self.metadata.stated(&table.name, &finding.name);
                 completion::settle_kind(finding, entry);
@@ -171,24 +178,58 @@ impl<'a> Reader<'a> {
             let found = table_of(&tables, table)?;
             for field in fields {
                 let finding = finding(found, table, field.column)?;
-                let stated = self.metadata.stated(&found.name, &finding.name);
-                let mut kinds = finding.kind.into_iter().chain(stated.and_then(|said| said.kind));
-                let identifies =
-                    |kind: Kind| matches!(kind.class(), Class::DirectIdentifier | Class::FreeText);
-                if field.needs != Some(ColumnType::Key) && kinds.any(identifies) {
-                    return Err(JobError::Identifies { column: field.column.to_owned() });
-                }
-                let model = self.metadata.table(&found.name);
-                let mut within = model.into_iter().flat_map(|it| it.placed_in(&finding.name));
-                let hidden = within.find(|(it, _)| it.remove || it.kind.is_some_and(identifies));
-                if let Some((variable, _)) = hidden.filter(|_| field.needs != Some(ColumnType::Key))
-                {
-                    return Err(JobError::Identifies { column: variable.name.clone() });
+                if field.needs != Some(ColumnType::Key) {
+                    self.check_readable(&found.name, finding)?;
                 }
             }
         }
         let records = Records { tables, metadata: self.metadata };
         records.check_fit(self.query).map(|()| records)
+    }
+
+    /// Refuses a variable that may identify patients, or whose cells hold one.
+    fn check_readable(&self, file: &str, finding: &ColumnFinding) -> Result<(), JobError> {
+        let name = &finding.name;
+        let stated = self.metadata.stated(file, name).and_then(|entry| entry.kind);
+        if finding.kind.into_iter().chain(stated).any(identifies) {
+            return Err(JobError::Identifies { column: name.clone() });
+        }
+        let Some(model) = self.metadata.table(file) else { return Ok(()) };
+        if model.is_described() && model.position(name).is_none() {
+            let problem = phrase!(
+                "it is new in {file}; its owner must confirm it with `medveil review`",
+                "这是 {file} 新增的列；数据持有方须先用 `medveil review` 确认"
+            );
+            return Err(JobError::question(name, problem));
+        }
+        for (variable, place) in model.placed_in(name) {
+            if matches!(place, Place::Json { .. }) {
+                let problem = phrase!(
+                    "its cells may have fields that nobody has confirmed; name a single field",
+                    "其单元格可能含有未经确认的字段；请指定单个字段"
+                );
+                return Err(JobError::question(name, problem));
+            }
+            // The rows of a hidden item are already left out.
+            if is_hidden(variable) && place.item_column().is_none() {
+                return Err(JobError::Identifies { column: variable.name.clone() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses a file without a column that tells its items or its keys apart.
+    fn check_sources(&self, file: &str, findings: &[ColumnFinding]) -> Result<(), JobError> {
+        let Some(model) = self.metadata.table(file) else { return Ok(()) };
+        let items = model.placed().filter_map(|(_, place)| place.item_column());
+        let keys = model.columns.iter().filter(|entry| entry.key.is_some()).chain(model.link());
+        let mut needed = items.chain(keys.flat_map(medveil_schema::Column::needed_columns));
+        match needed.find(|name| !findings.iter().any(|it| same_header(&it.name, name))) {
+            Some(lost) => {
+                Err(JobError::NoColumn { table: file.into(), column: lost.clone(), near: None })
+            }
+            None => Ok(()),
+        }
     }
 
     fn uses(&self, file: &str) -> Vec<&Input<'a>> {
@@ -204,9 +245,11 @@ impl<'a> Reader<'a> {
     ) -> (Vec<String>, Filter<'static>) {
         let uses = self.uses(file);
         let mut filter = Filter { most: Some(limit), ..Filter::default() };
-        let mut wanted = self.headers(file, findings);
-        wanted.extend(self.unit_columns(file, findings).into_values());
-        let patient = self.patient(file, findings).filter(|_| !uses.is_empty());
+        let variables = self.variables(file, findings);
+        let wanted = self.names(file, variables.findings());
+        if !variables.are_plain(&wanted) {
+            return (variables.sources(&wanted), filter);
+        }
         // A table that is used twice has other conditions each time.
         if let [input] = uses[..] {
             let columns = self.query.columns.keys();
@@ -217,10 +260,22 @@ impl<'a> Reader<'a> {
                     filter.tests.push((column, Box::new(holds_as_text(condition))));
                 }
             }
-            filter.narrow = patient.clone().filter(|name| !wanted.contains(name));
+            let fields = self.headers(file, findings);
+            filter.narrow = self.patient(file, findings).filter(|name| !fields.contains(name));
         }
-        wanted.extend(patient);
         (wanted, filter)
+    }
+
+    fn variables(&self, file: &str, findings: &[ColumnFinding]) -> PlacedVariables {
+        PlacedVariables::new(self.metadata.table(file), findings).withholding(is_hidden)
+    }
+
+    /// The variables that the query names in a file, their units, and the patient.
+    fn names(&self, file: &str, findings: &[ColumnFinding]) -> Vec<String> {
+        let mut names = self.headers(file, findings);
+        names.extend(self.unit_columns(file, findings).into_values());
+        names.extend(self.patient(file, findings).filter(|_| !self.uses(file).is_empty()));
+        names
     }
 
     fn headers(&self, file: &str, findings: &[ColumnFinding]) -> Vec<String> {
@@ -236,10 +291,12 @@ impl<'a> Reader<'a> {
         });
         let is_replaced = |name: &str| stated.is_some() && find(findings, name).is_none();
         let named = self.owners_patient.filter(|name| !is_replaced(name));
-        header(findings, named.or(stated).or(subject_of(findings)).or(proposed)?)
+        let guessed = completion::patient(findings).or(proposed);
+        let is_open = !self.metadata.table(file).is_some_and(medveil_schema::Table::is_described);
+        header(findings, named.or(stated).or(guessed.filter(|_| is_open))?)
     }
 
-    /// For each numeric column, the column with its units: by the schema, or else by its name.
+    /// For each numeric column, the column with its units.
     fn unit_columns(&self, file: &str, findings: &[ColumnFinding]) -> BTreeMap<String, String> {
         let with_units = |field: &Field<'_>| {
             let name = header(findings, field.column)?;
@@ -257,14 +314,7 @@ impl<'a> Reader<'a> {
     /// Sets the unit columns aside, and marks the patient column with the number of all rows.
     fn settle(&mut self, table: &mut TableColumns, rows: Option<u64>) -> Result<(), JobError> {
         let TableColumns { name: file, findings, columns } = table;
-        let link = self.metadata.table(file).and_then(medveil_schema::Table::link);
-        if link.is_some_and(|it| it.place.is_some() || !it.needed_columns().is_empty()) {
-            let problem = phrase!(
-                "the patient of {file} is not one whole cell; export it as a column of its own",
-                "{file} 的患者编号不是一个完整的单元格；请将其单独导出为一列"
-            );
-            return Err(JobError::question("patient", problem));
-        }
+        self.check_sources(file, findings)?;
         let patient = self.patient(file, findings);
         let proposed = self.query.question.patient.as_ref().and_then(|name| header(findings, name));
         if let Some(proposed) = proposed.filter(|name| Some(name) != patient.as_ref()) {
@@ -299,4 +349,12 @@ impl<'a> Reader<'a> {
 
 fn header(findings: &[ColumnFinding], name: &str) -> Option<String> {
     Some(find(findings, name)?.name.clone())
+}
+
+fn identifies(kind: Kind) -> bool {
+    matches!(kind.class(), Class::DirectIdentifier | Class::FreeText)
+}
+
+fn is_hidden(variable: &medveil_schema::Column) -> bool {
+    variable.remove || variable.kind.is_some_and(identifies)
 }

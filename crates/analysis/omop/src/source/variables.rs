@@ -1,14 +1,16 @@
 //! Gives the rules of a mapping each variable of a dictionary as a column.
 
 use medveil_errors::{Message, message};
-use medveil_schema::variables::{AgeReading, Notation, Place, Shape};
+use medveil_schema::variables::{AgeReading, Notation, Place, Shape, WithheldItems};
 use medveil_schema::{Cells, Table};
 
 /// The variables of one file.
 pub(super) struct Variables {
     /// Its entries in the order of the file, and then those that are no columns.
     table: Table,
-    shape: Shape,
+    /// `None` for a long table whose items are all new.
+    shape: Option<Shape>,
+    withheld: WithheldItems,
 }
 
 impl Variables {
@@ -39,7 +41,13 @@ impl Variables {
                 ));
             }
         }
-        Ok(Shape::new(&table, file, AgeReading::AsWritten).map(|shape| Variables { table, shape }))
+        let shape = Shape::new(&table, file, AgeReading::AsWritten);
+        let withheld = WithheldItems::new(&table, |_| false);
+        Ok((shape.is_some() || !withheld.is_empty()).then_some(Variables {
+            table,
+            shape,
+            withheld,
+        }))
     }
 
     pub(super) fn headers(&self) -> Vec<String> {
@@ -49,12 +57,16 @@ impl Variables {
     /// The rows of a block, with a cell for each of the [headers](Variables::headers).
     pub(super) fn read(&self, block: &dyn Cells) -> Rows {
         let cells = |row| Vec::from_iter((0..block.columns()).map(|at| block.text(row, at).into()));
-        Rows((0..block.rows()).map(|row| self.read_row(&cells(row))).collect())
+        Rows((0..block.rows()).map(|row| self.read_row(cells(row))).collect())
     }
 
-    /// A variable that identifies is only in its own cell, and a removed one in none.
-    fn read_row(&self, cells: &[String]) -> Vec<String> {
-        let mut values = self.shape.read_row(cells);
+    /// A variable that identifies is only in its own cell, and a removed or new one in none.
+    fn read_row(&self, mut cells: Vec<String>) -> Vec<String> {
+        if self.withheld.is_new(|at| cells.get(at).map_or("", String::as_str)) {
+            self.clear_finding(&mut cells);
+        }
+        let Some(shape) = &self.shape else { return cells };
+        let mut values = shape.read_row(&cells);
         values.resize(self.table.columns.len(), String::new());
         let mut in_hosts = values.clone();
         for (at, column) in self.table.columns.iter().enumerate().skip(cells.len()) {
@@ -68,7 +80,7 @@ impl Variables {
         }
 
         // Years keep their offset added, and keys stay compound.
-        for (at, cell) in self.shape.write_row(cells, &in_hosts).into_iter().enumerate() {
+        for (at, cell) in shape.write_row(&cells, &in_hosts).into_iter().enumerate() {
             let notation = &self.table.columns[at].notation;
             let is_read = matches!(notation, Some(Notation::Offset(_) | Notation::Within(_)));
             if !is_read {
@@ -76,6 +88,16 @@ impl Variables {
             }
         }
         values
+    }
+
+    /// Keys and dates stay, so that the coverage counts the row as left out.
+    fn clear_finding(&self, cells: &mut [String]) {
+        let of_item = self.withheld.columns();
+        for (at, (cell, column)) in cells.iter_mut().zip(&self.table.columns).enumerate() {
+            if of_item.contains(&at) || column.may_hold_results() && !column.is_demographic() {
+                cell.clear();
+            }
+        }
     }
 }
 

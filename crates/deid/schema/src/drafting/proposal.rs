@@ -1,12 +1,16 @@
 //! Proposes the data classes and clinical roles that a person then confirms.
 
+use std::collections::BTreeMap;
+
+use medveil_identifiers::cell;
 use medveil_identifiers::kind::Kind;
 
 use super::persons::lists_other_people;
-use super::{Consumer, SINGLE, cautions, clinical_roles, column_classes, topics};
+use super::{Consumer, SINGLE, cautions, clinical_roles, column_classes, topics, unit_headers};
 use crate::clinical::ClinicalRole::{self, *};
 use crate::clinical::{ClinicalRoles, VariableClasses, is_personal};
-use crate::model::{Column, Schema, Table, table_name};
+use crate::model::{Column, Schema, Table, ValueType, table_name};
+use crate::variables::Notation;
 
 /// Fills in the classes and roles that are missing. What a person has confirmed without them stays
 /// so, since nobody would see the proposal before a grant rests on it.
@@ -29,8 +33,34 @@ pub fn propose_clinical(mut schema: Schema) -> Schema {
                 column.clinical_role.get_or_insert(roles);
             }
         }
+        propose_units(table);
     }
     schema
+}
+
+/// Pairs numbers with a column such as `glucose_unit`, unless the roles already give their unit.
+fn propose_units(table: &mut Table) {
+    let is_open = |it: &Column| it.notation.is_none() && !it.is_confirmed_by_person();
+    let open = table.columns.iter().enumerate().filter(|(_, column)| is_open(column));
+    let open =
+        BTreeMap::from_iter(open.map(|(at, it)| (cell::header(&it.name).to_lowercase(), at)));
+
+    let mut numbers = BTreeMap::<usize, Vec<String>>::new();
+    for column in table.columns.iter().filter(|it| it.place.is_none() && !it.is_date()) {
+        let headers = unit_headers(&cell::header(&column.name).to_lowercase());
+        let may_be_numeric = matches!(column.value_type, ValueType::Number | ValueType::Mixed)
+            || matches!(column.kind, Some(Kind::LaboratoryValue | Kind::Measure));
+        if let Some(&unit) = headers.iter().find_map(|header| open.get(header))
+            && may_be_numeric
+            && table.columns[unit].name != column.name
+            && table.unit_of(&column.name).is_none()
+        {
+            numbers.entry(unit).or_default().push(column.name.clone());
+        }
+    }
+    for (unit, names) in numbers {
+        table.columns[unit].notation = Some(Notation::UnitOf(names));
+    }
 }
 
 fn propose_classes(table: &mut Table) {

@@ -17,6 +17,7 @@
 //! | `place`, `call` | the two settings, and their text |
 //! | `shape` | reads and writes rows |
 //! | `ages`, `date_parts`, `items`, `json` | the steps of a shape |
+//! | `withheld` | the rows of hidden and new items, for readers that apply no plan |
 
 mod ages;
 mod call;
@@ -27,9 +28,11 @@ mod place;
 mod shape;
 #[cfg(test)]
 mod tests;
+mod withheld;
 
 pub use self::ages::AgeReading;
 pub(crate) use self::date_parts::month_number;
 pub(crate) use self::items::without_zero_fraction;
 pub use self::place::{ItemCodes, Notation, Place};
 pub use self::shape::{Shape, VariableCells};
+pub use self::withheld::WithheldItems;

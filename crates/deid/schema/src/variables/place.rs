@@ -54,6 +54,8 @@ pub enum Notation {
     Within(Vec<String>),
     /// For an age: codes of the column that has its unit, each with the unit's name.
     Units(Vec<(String, String)>),
+    /// The column has the unit of the numbers in these columns.
+    UnitOf(Vec<String>),
     Decimal(Mark),
     Order(Order),
 }
@@ -151,6 +153,7 @@ impl Notation {
             ("items", _) => Notation::Items(texts),
             ("offset", [year]) => Notation::Offset(year.parse().ok()?),
             ("within", [_, ..]) => Notation::Within(texts),
+            ("unit-of", [_, ..]) => Notation::UnitOf(texts),
             ("units", _) => Notation::units(&texts)?,
             ("decimal", ["comma"]) => Notation::Decimal(Mark::Comma),
             ("decimal", ["point"]) => Notation::Decimal(Mark::Point),
@@ -223,6 +226,7 @@ impl From<Notation> for String {
             Notation::Items(values) => Call::new("items", values),
             Notation::Offset(year) => Call::new("offset", [year]),
             Notation::Within(columns) => Call::new("within", columns),
+            Notation::UnitOf(columns) => Call::new("unit-of", columns),
             Notation::Units(codes) => {
                 Call::new("units", codes.iter().map(|(code, unit)| format!("{code}={unit}")))
             }
@@ -269,7 +273,9 @@ impl Column {
         let mut names = vec![name];
         names.extend([of, at, since, unit].into_iter().flatten());
         names.extend(place.iter_mut().flat_map(Place::columns_mut));
-        if let Some(Notation::Items(others) | Notation::Within(others)) = notation {
+        if let Some(Notation::Items(others) | Notation::Within(others) | Notation::UnitOf(others)) =
+            notation
+        {
             names.extend(others);
         }
         names

@@ -136,6 +136,11 @@ impl History {
             self.person.add_row(&table.name, &table.columns, &row, table.dates);
             if variables.as_ref().is_none_or(|it| it.apply(&table, &mut row, &mut self.person)) {
                 table.rows.push(row);
+            } else if variables.as_ref().is_some_and(|it| it.has_new_item(&row))
+                && !table.shown.is_empty()
+            {
+                // The doctor must not take the table for complete.
+                self.count_unshown(file, "");
             }
         }
         table

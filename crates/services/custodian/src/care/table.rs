@@ -74,11 +74,13 @@ impl Table {
         }
     }
 
-    /// The clinical columns that are withheld because they have no class, as `table.column`.
+    /// The clinical columns that are withheld for lack of a (confirmed) class, as `table.column`.
     pub(super) fn unclassified(&self) -> impl Iterator<Item = String> {
         let hidden = (0..self.columns.len()).filter(|at| !self.shown.contains(at));
         let hidden = hidden.map(|at| &self.columns[at]);
-        let columns = hidden.filter(|column| column.is_clinical && column.classes.is_none());
+        let columns = hidden.filter(|column| {
+            column.is_clinical && (column.classes.is_none() || column.entry.is_new)
+        });
         columns.map(|column| format!("{}.{}", self.name, column.name))
     }
 
@@ -125,6 +127,7 @@ impl Table {
 
 pub(super) fn may_leave(file: &SchemaFile, column: &Column, classes: &DataClasses) -> bool {
     column.is_clinical
+        && !column.entry.is_new
         && permits(classes, column.classes.as_ref())
         && permits(classes, Some(&column.entry.cautions))
         && (!file.completed().seems_restricted || classes.contains(&DataClass::Restricted))

@@ -20,7 +20,7 @@ use crate::files::make_private;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::Ledger;
-use crate::placed::ItemRows;
+use crate::placed::{text_at, withheld_items};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::MAX_RECORD;
@@ -131,8 +131,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     tracing::warn!(job = %part.id, column, "the column's class is not granted");
                     return Err(Stop::Leave(JobFault::NoColumn));
                 }
-                if files.iter().any(|file| has_hidden_part(file, column, scope)) {
-                    tracing::warn!(job = %part.id, column, "the column holds a withheld variable");
+                if files.iter().any(|file| is_withheld(file, column, scope)) {
+                    tracing::warn!(job = %part.id, column, "it is or holds a withheld variable");
                     return Err(Stop::Leave(JobFault::NoColumn));
                 }
                 // The reader confines the identifiers that it detects to joins, but it has seen
@@ -157,9 +157,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 /// The registered dictionary, unless it is an older one, which queries have never read.
 fn described(files: &[SchemaFile]) -> Option<Schema> {
     let tables = files.iter().filter_map(|file| file.confirmed.clone());
-    let mut tables = Vec::from_iter(tables.filter(|table| table.data_class.is_some()));
-    // The custodian withholds these variables itself.
-    tables.iter_mut().for_each(|table| table.columns.retain(|column| column.place.is_none()));
+    let tables = Vec::from_iter(tables.filter(|table| table.data_class.is_some()));
     (!tables.is_empty()).then(|| Schema::new(tables))
 }
 
@@ -169,11 +167,15 @@ fn hidden_items(
     file: &SchemaFile,
     scope: Scope<'_>,
 ) -> Result<Vec<u64>, Reason> {
-    let items = ItemRows::new(file.latest_model(), |item| is_hidden(item, file, scope));
+    let items = withheld_items(file, |item| is_hidden(item, file, scope));
     let (layout, mut rows) = (records.layout, Vec::new());
     if !items.is_empty() {
         records.each(|row, record| {
-            if layout.access().cells(layout, record).is_none_or(|cells| items.contains(&cells)) {
+            if layout
+                .access()
+                .cells(layout, record)
+                .is_none_or(|cells| items.contains(text_at(&cells)))
+            {
                 rows.push(row);
             }
         })?;
@@ -181,10 +183,12 @@ fn hidden_items(
     Ok(rows)
 }
 
-/// Whether the cells of a column have a field or part that no query may read.
-fn has_hidden_part(file: &SchemaFile, column: &str, scope: Scope<'_>) -> bool {
-    let mut parts = file.placed_in(column).filter(|(_, place)| place.item_column().is_none());
-    parts.any(|(variable, _)| is_hidden(variable, file, scope))
+/// Whether no query may read a variable, or a field or part of its cells.
+fn is_withheld(file: &SchemaFile, name: &str, scope: Scope<'_>) -> bool {
+    let parts = file.placed_in(name).filter(|(_, place)| place.item_column().is_none());
+    let own = file.placed().filter(|(variable, _)| variable.name == name);
+    file.completed().entry(name).is_some_and(|entry| entry.is_new)
+        || parts.chain(own).any(|(variable, _)| is_hidden(variable, file, scope))
 }
 
 fn is_hidden(variable: &Column, file: &SchemaFile, scope: Scope<'_>) -> bool {

@@ -11,12 +11,13 @@ use medveil_protocol::Variable;
 use medveil_schema::ValueType;
 use medveil_schema::clinical::ClinicalRole;
 use medveil_schema::dates::day_of;
+use medveil_schema::variables::WithheldItems;
 
 use super::ranges::Grid;
 use crate::care::column::Column;
 use crate::care::restricted::is_restricted;
 use crate::layout::SchemaFile;
-use crate::placed::ItemRows;
+use crate::placed::{text_at, withheld_items};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
@@ -81,7 +82,7 @@ struct Header {
     /// The codes of "tests" whose results identify a patient, such as a postcode.
     identifying: BTreeSet<String>,
     /// The rows of the items whose values are not counted.
-    hidden_rows: ItemRows,
+    hidden_rows: WithheldItems,
 }
 
 impl<'a> Tally<'a> {
@@ -180,7 +181,7 @@ impl<'a> Tally<'a> {
             let cell = |position: usize| row.get(position).copied().flatten();
             // The drug or the code beside a restricted diagnosis would give it away.
             let is_withheld = header.subjects.iter().filter_map(|at| cell(*at)).any(is_restricted)
-                || header.hidden_rows.contains(&cells);
+                || header.hidden_rows.contains(text_at(&cells));
             self.tables[table].add(patient, ());
             for &(position, variable, summary) in &header.profiled {
                 let (Some(text), Some(column)) = (cell(position), &mut self.columns[variable])
@@ -246,7 +247,7 @@ impl Header {
         });
         let items = columns.iter().filter_map(model).flat_map(|own| own.items.keys());
         let (subjects, identifying) = (subjects.collect(), items.cloned().collect());
-        let hidden_rows = ItemRows::new(file.latest_model(), |item| {
+        let hidden_rows = withheld_items(file, |item| {
             item.is_set_apart() || !is_content(&column(item.name.clone()))
         });
         Self { columns, test, profiled, subjects, identifying, hidden_rows }

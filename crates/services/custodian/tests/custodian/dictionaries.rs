@@ -10,7 +10,8 @@ use medveil_custodian::credential_records::{Columns, Found};
 use medveil_custodian::{Ledger as _, Reader as _, classes};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::builtin;
-use medveil_deid_core::study::{MasterKey, Study};
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
+use medveil_jobs::{Answer, Query, Rules, SCHEMA_FILE, Told};
 use medveil_ledger::Slug;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass::{self, *};
@@ -252,6 +253,36 @@ fn credentials_have_the_same_records_under_any_names() {
     assert_eq!(records[&patient(1)].len(), 4);
     assert!(read(&NAMED, &NAMED.dictionary) == records);
     assert!(read(&renamed, &renamed.dictionary) == records);
+}
+
+#[test]
+fn a_query_takes_units_from_the_dictionary_alone() {
+    let count = |export: &Export| {
+        let (folder, table) = (export.folder(), &export.dictionary.tables()[0]);
+        fs::write(folder.path().join(SCHEMA_FILE), export.dictionary.to_toml()).unwrap();
+        let (file, name) = (&table.file, &table.columns[1].name);
+        let text = format!(
+            "title = 't'\nkind = 'table'\nfrom = '{file}'
+             where = [{{ column = '{name}', from = 30 }}]
+             columns.{name} = {{ type = 'number', unit = 'g/L', convert = {{ 'g/dL' = 10.0 }} }}"
+        );
+        let (query, key) = (Query::parse(&text).unwrap(), Prf::new(Suite::International, &[7; 32]));
+        let records = query.read(&[folder.path().into()], &job()).unwrap();
+        let rules = Rules::named("cms").unwrap();
+        let answer = Answer::for_query(&query, records, &key, rules, &Told::default()).ok()?;
+        let answer: serde_json::Value = serde_json::from_str(&answer.to_json()).unwrap();
+        answer["cells"][0]["patients"].as_u64()
+    };
+    let row = |n| format!("@,{}.5,g/dL\n", 3 + n % 4);
+    let files = vec![file("labs.csv", "patient_id,albumin,albumin_unit", row)];
+    let mut export = Export { files, dictionary: Schema::default() };
+    export.dictionary = export.confirm();
+    assert_eq!([count(&export), count(&export.without_names())], [Some(20); 2]);
+
+    let mut tables = export.dictionary.tables().to_vec();
+    (tables[0].columns[2].notation, tables[0].columns[2].clinical_role) = (None, None);
+    export.dictionary = Schema::new(tables);
+    assert_ne!(count(&export), Some(20));
 }
 
 #[test]

@@ -501,8 +501,8 @@ fn a_question_cannot_read_a_column_whose_class_is_not_granted() {
 }
 
 #[test]
-fn a_question_cannot_read_a_variable_that_is_removed_or_not_granted() {
-    let (mut study, export) = (Study::new(3, RULES), crate::variables::long(""));
+fn a_question_cannot_read_a_variable_that_is_removed_new_or_not_granted() {
+    let (mut study, export) = (Study::new(3, RULES), crate::variables::long("@,T5,44.4,\n"));
     for number in 1..=3 {
         let (folder, (name, text)) = (study.folder(number), &export.files[0]);
         std::fs::create_dir_all(folder.join("plans/schemas")).unwrap();
@@ -514,8 +514,10 @@ fn a_question_cannot_read_a_variable_that_is_removed_or_not_granted() {
     let by = |column| BY_SEX.replace("visits", "facts").replace("sex", column);
     study.submit(&by("item"));
     let cells = study.answer()["cells"].to_string();
-    assert_eq!(["T1", "T7", "T8"].map(|code| cells.contains(code)), [true, false, false]);
-    study.submit(&by("extra"));
+    assert_eq!(["T1", "T5", "T7", "T8"].map(|it| cells.contains(it)), [true, false, false, false]);
+    study.submit(&by("arm"));
+    assert!(study.answer()["cells"].to_string().contains("left"));
+    study.submit(&by("q"));
     study.until(|job| job.end.is_some());
     assert_eq!(study.job().dropped.values().next(), Some(&JobFault::NoColumn));
 }

@@ -1,8 +1,11 @@
 //! A variable within a column is protected like a column of its own.
 
 use medveil_custodian::audit::Fault;
+use medveil_custodian::credential_records::{Columns, Found};
 use medveil_custodian::source_check::check_numbers;
 use medveil_deid_core::plan::builtin;
+use medveil_facts::{Day, Record};
+use medveil_jobs::{Query, SCHEMA_FILE};
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass::{self, *};
 use medveil_schema::Schema;
@@ -11,7 +14,7 @@ use serde_json::json;
 use crate::challenge::audited;
 use crate::cheat::cheated;
 use crate::classes::request;
-use crate::dictionaries::{Export, PLAN, file, listed_classes, released};
+use crate::dictionaries::{Export, PLAN, file, job, listed_classes, released};
 use crate::refusals::refused;
 
 const PATIENT: &str = "name = 'patient_id', type = 'code', kind = 'patient-id', key = 'patient'";
@@ -84,6 +87,28 @@ fn release_text(export: &Export, plan: &str, granted: &[DataClass]) -> String {
     json!(released(&export.hospital_under(plan), export, granted)).to_string()
 }
 
+/// The values that a query at the hospital reads for a variable, or why it reads none.
+fn queried(export: &Export, variable: &str) -> String {
+    let (folder, table) = (export.folder(), &export.files[0].0);
+    std::fs::write(folder.path().join(SCHEMA_FILE), export.dictionary.to_toml()).unwrap();
+    let text = format!(
+        "title = 't'\nkind = 'table'\nfrom = '{table}'\nby = [{{ column = '{variable}' }}]"
+    );
+    match Query::parse(&text).unwrap().read(&[folder.path().into()], &job()) {
+        Ok(records) => records.tables[0].column(variable).unwrap().labels.join("|"),
+        Err(error) => error.to_string(),
+    }
+}
+
+/// The records of the first patient, for a credential.
+fn signed(export: &Export, measure: &str) -> Vec<Record> {
+    let (folder, mut named) = (export.folder(), Columns::default());
+    named.measure.push((measure.into(), "g".into()));
+    let inputs = [folder.path().into()];
+    let found = Found::read_described(&inputs, &export.dictionary, &named, &|_| true, &job());
+    Vec::from_iter(found.unwrap().records.pop_first().unwrap().1)
+}
+
 #[test]
 fn a_variable_that_is_removed_or_not_granted_does_not_leave_in_its_column() {
     let export = long("");
@@ -97,6 +122,72 @@ fn a_variable_that_is_removed_or_not_granted_does_not_leave_in_its_column() {
 fn an_item_that_nobody_has_confirmed_is_withheld() {
     let text = release_text(&long("@,T5,44.4,\n"), PLAN, DataClass::ALL);
     assert_shows(&text, &["7.01"], &["44.4"]);
+}
+
+#[test]
+fn a_new_item_or_family_is_in_no_referral_query_or_mapping() {
+    let export = long("@,T5,44.4,\n@,ZIP:02139,,\n@,SEEN,,\n");
+    let view = export.referral();
+    assert_shows(&json!(view.entries).to_string(), &["7.01", "SEEN"], &["44.4", "T5", "02139"]);
+    assert_eq!(view.unshown, 2);
+    assert_shows(&export.mapped().unwrap()["measurement"], &["7.01"], &["44.4", "T5", "02139"]);
+    assert_eq!(queried(&export, "item"), "T1|T7|T9|SEEN");
+    assert_shows(&queried(&export, "value"), &["7.01"], &["44.4", "trace"]);
+}
+
+#[test]
+fn a_new_column_is_in_no_referral_and_no_query() {
+    let table = file("labs.csv", "patient_id,glucose,urea", |n| format!("@,5.{n:02},44.{n}\n"));
+    let export = export(table, "name = 'glucose', type = 'number'");
+    assert_shows(&json!(export.referral()).to_string(), &["5.01", "labs.urea"], &["44.1"]);
+    assert_shows(&queried(&export, "urea"), &["medveil review"], &["44.1"]);
+}
+
+#[test]
+fn a_query_names_a_variable_like_a_column() {
+    assert_shows(&queried(&long(""), "tests"), &["7.01", "7.20"], &["reactive", "1951"]);
+    assert_eq!(queried(&long(""), "arm"), "left|");
+    assert_shows(&queried(&births_in_parts(), "born"), &["1951-02-01"], &[]);
+    assert_shows(&queried(&long(""), "drugs"), &["`drugs`"], &["trace"]);
+    assert_shows(&queried(&long(""), "extra"), &["single field"], &["left"]);
+
+    let years = file("people.csv", "patient_id,y", |n| format!("@,{}\n", 150 + n).repeat(300));
+    let entry = "name = 'y', type = 'year', kind = 'birth-date', notation = 'offset(1800)'";
+    assert_shows(&queried(&export(years, entry), "y"), &["1951|1952", "1969|1970"], &[]);
+}
+
+#[test]
+fn a_query_stops_if_the_column_that_names_the_items_is_lost() {
+    let mut export = long("");
+    export.files[0].1 = export.files[0].1.replacen("item", "concept", 1);
+    assert_shows(&queried(&export, "value"), &["`item`"], &["trace"]);
+}
+
+#[test]
+fn a_credential_reads_a_part_of_a_cell_and_a_date_in_parts() {
+    let table = file("vitals.csv", "patient_id,y,m,d,bp", |n| format!("@,2024,3,{n},120/80\n"));
+    let entries = "
+        name = 'y', type = 'year', kind = 'event-date';
+        name = 'm', type = 'date-part', kind = 'event-date';
+        name = 'd', type = 'date-part', kind = 'event-date';
+        name = 'bp', type = 'code';
+        name = 'seen', type = 'date', kind = 'event-date', place = 'date(y, m, d)';
+        name = 'low', type = 'number', place = 'part(bp, /, 2)'";
+    let expected = Record::result("low", "g", "80", Day::new(2024, 3, 1).unwrap());
+    assert!(signed(&export(table, entries), "low") == [expected.unwrap()]);
+}
+
+#[test]
+fn a_credential_takes_the_decimal_mark_from_the_dictionary_unless_the_export_contradicts_it() {
+    let cases =
+        [("comma", "2", Some("1.25")), ("point", "2", Some("1250")), ("point", "2,5", None)];
+    for (mark, others, expected) in cases {
+        let cell = |n| format!("@,\"{}\"\n", if n == 1 { "1,250" } else { others });
+        let entry = format!("name = 'mass', type = 'number', notation = 'decimal({mark})'");
+        let export = export(file("labs.csv", "patient_id,mass", cell), &entry);
+        let expected = expected.and_then(|it| Record::result("mass", "g", it, Day::UNKNOWN));
+        assert!(signed(&export, "mass") == Vec::from_iter(expected), "{mark} {others}");
+    }
 }
 
 #[test]

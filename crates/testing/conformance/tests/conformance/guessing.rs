@@ -40,7 +40,7 @@ const SCREENS: &str = "screens the item that a cell names, which can only withho
 const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("services/custodian/src/completion.rs", "drafting announced subject_of", COMPLETES),
     ("analysis/omop/src/completion.rs", "drafting", COMPLETES),
-    ("analysis/jobs/src/input/completion.rs", "drafting", COMPLETES),
+    ("analysis/jobs/src/input/completion.rs", "drafting subject_of", COMPLETES),
     ("services/custodian/src/care/cells.rs", "announced", SCREENS),
     ("services/custodian/src/care/masking.rs", "announced", SCREENS),
     ("analysis/omop/src/mapper/codes.rs", "announced", SCREENS),
@@ -59,8 +59,6 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("deid/table/src/local/check.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
     ("deid/run/src/anonymize.rs", "subject_of", NO_MODEL),
-    ("analysis/jobs/src/input/records.rs", "subject_of", NO_MODEL),
-    ("analysis/jobs/src/selection.rs", "subject_of", NO_MODEL),
 ];
 
 #[test]
