@@ -35,6 +35,7 @@ use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::selection::Selection;
+use crate::selection::needs::with_needs;
 use crate::source::Dataset;
 use crate::vault::Vault;
 use crate::versions::{reading, unreadable};
@@ -168,7 +169,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut tables = dataset.schema.iter().filter_map(|file| file.model(plan)).peekable();
         let has_tables = tables.peek().is_some();
         let has_patient = tables.any(|table| table.position(patient).is_some());
-        let mut agreed = plans::agreed(plan).requiring_confirmed(false);
+        let mut agreed = plans::without_case(plan).requiring_confirmed(false);
         agreed.head.subject = agreed.head.subject.or(has_patient.then(|| patient.clone()));
         let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
         let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
@@ -236,8 +237,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
         selection: Option<&Selection>,
     ) -> Result<(), JobError> {
-        if selection.is_some() {
-            self.amend(request, version, dataset, &self.agreed_plan(grant)?)?;
+        // A refused need is explained when the members are selected.
+        if selection.is_some()
+            && let Ok(plan) = with_needs(self.agreed_plan(grant)?, selection)
+        {
+            self.amend(request, version, dataset, &plan)?;
         }
         Ok(())
     }

@@ -158,7 +158,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let draft = Draft { request, dataset, version, source: &source, grant, selection, tip };
         // The review follows the choice of the height, so it has seen every refusal up to there.
         self.review_for_selection()?;
-        let mut members = self.checked_members(&draft)?;
+        let members = self.checked_members(&draft);
+        let mut members = members.map_err(|stop| self.advise(request, (id, version), stop))?;
         if let Some(before) = repeated {
             members = &members & &self.store.members(id, version - 1)?;
             let is_same_source = before.dataset_version == dataset_version;

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::rules::Rules;
@@ -42,6 +43,8 @@ pub(crate) struct Facts {
     pub(crate) selected: BTreeMap<String, Arc<RecordSet>>,
     /// The labels of the project's earlier deliveries, if they are frozen.
     pub(crate) register: Option<Sealed>,
+    /// Where the run leaves a need that it cannot meet.
+    pub(crate) unmet: UnmetNeeds,
 }
 
 impl Models {

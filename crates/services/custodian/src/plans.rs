@@ -43,13 +43,22 @@ pub(crate) fn find(
 
 /// The plan without its requirements for the whole table. The rest is applied to each record alone.
 pub(crate) fn by_record(plan: &Plan) -> Plan {
-    Plan { privacy: None, ..agreed(plan) }
+    Plan { privacy: None, ..copy(plan) }
 }
 
-/// A copy of the plan as its contract names it, without the changes for a case.
-pub(crate) fn agreed(plan: &Plan) -> Plan {
+/// A copy of the plan with its study's needs, but without the changes for a case.
+pub(crate) fn without_case(plan: &Plan) -> Plan {
+    Plan { privacy: agreed(plan).privacy, ..copy(plan) }
+}
+
+/// A copy of the plan as its contract names it.
+fn agreed(plan: &Plan) -> Plan {
+    copy(plan).agreed()
+}
+
+fn copy(plan: &Plan) -> Plan {
     let copy = Plan::from_json(&plan.to_json().to_string());
-    copy.expect("the canonical form of a plan is a plan").agreed()
+    copy.expect("the canonical form of a plan is a plan")
 }
 
 /// The plan with a contract's digest from which a run's plan may have been made for its

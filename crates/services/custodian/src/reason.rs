@@ -3,6 +3,8 @@
 use medveil_ledger::{DatasetId, Digest};
 use medveil_report::counted;
 
+use crate::selection::refusal::NEEDS;
+
 /// Begins a fault of [`Reason::PlanRefused`] that has its own code. The enum is exhaustive, so it
 /// cannot gain a variant.
 pub(crate) const NEEDED_COLUMN_LOST: &str = "a needed column would be lost";
@@ -188,6 +190,7 @@ impl Reason {
             Reason::PlanRefused { fault } if fault.starts_with(ASSUMES_TOO_LITTLE) => {
                 "custodian.plan_knowledge"
             }
+            Reason::PlanRefused { fault } if fault.starts_with(NEEDS.1.en) => NEEDS.0,
             _ => self.name(),
         }
     }

@@ -26,7 +26,7 @@ use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
-use medveil_ledger::{CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
+use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId};
 
 use crate::amendments::Checked;
 use crate::case::plan_for;
@@ -49,6 +49,7 @@ use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::run::{Patients, Private, Purpose, engine, run};
 use crate::selection::Selection;
+use crate::selection::needs::with_needs;
 use crate::store::Job;
 use crate::temporary_refusals::is_temporary;
 use crate::vault::{Vault, custody_label};
@@ -264,6 +265,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         plans::find(&self.settings, &self.vault, grant.obligations.plan)
     }
 
+    /// The contract's plan for the case of a release, and for the needs of its study.
+    fn due_plan(
+        &self,
+        grant: &Grant,
+        source: (DatasetId, u64),
+        selection: Option<&Selection>,
+    ) -> Result<Plan, JobError> {
+        let plan = self.agreed_plan(grant)?;
+        crate::knowledge::check(&self.ledger, &plan, grant)?;
+        if plan.case().is_some() {
+            let fault = "it is the plan of one release: leave `case` out".into();
+            return Err(Reason::PlanFailed { fault }.into());
+        }
+        if plan.stated_needs().is_some() {
+            let fault = "it is the plan of one study: move `needs` into the application".into();
+            return Err(Reason::PlanFailed { fault }.into());
+        }
+        let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
+        Ok(with_needs(plan, selection)?)
+    }
+
     /// Applies the plan, and checks the result against the grant.
     pub(crate) fn apply_plan(
         &self,
@@ -272,14 +294,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         cohort: Cohort,
         grant: &Grant,
     ) -> Result<Figures, JobError> {
-        let plan = self.agreed_plan(grant)?;
-        crate::knowledge::check(&self.ledger, &plan, grant)?;
-        if plan.case().is_some() {
-            let fault = "it is the plan of one release: leave `case` out".into();
-            return Err(Reason::PlanFailed { fault }.into());
-        }
         let source = (progress.dataset, cohort.dataset_version);
-        let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
+        let plan = self.due_plan(grant, source, selection)?;
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
         require_confirmed(&plan, &dataset.schema)?;
@@ -327,8 +343,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
         let k = frozen_class_size(&plan).filter(|_| !is_preview);
         let register = k.map(|k| self.register_before((id, version), progress, k)).transpose()?;
-        let mut made =
-            run(&dataset, &patients, &purpose, identifiers, register, &folder, &self.settings)?;
+        let made =
+            run(&dataset, &patients, &purpose, identifiers, register, &folder, &self.settings);
+        let mut made = made.map_err(|stop| match is_preview {
+            true => stop.into(),
+            false => self.advise(progress.request, (id, version), stop),
+        })?;
         (made.private.known, made.private.amendments) = (known, amendments);
         made.private.pins = pins;
         make_private(&folder)?;

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::assess::{Assessment, Measurement};
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::record_set::RecordSet;
@@ -38,6 +39,8 @@ use crate::record_patients::RecordPatients;
 use crate::records::images::MAX_IMAGE;
 use crate::records::{MAX_RECORD, Records, positions};
 use crate::selection::evaluate::{self, Evaluation};
+use crate::selection::refusal::Stop;
+use crate::selection::ways_out::WayOut;
 use crate::settings::Settings;
 use crate::source::Dataset;
 
@@ -151,14 +154,16 @@ pub(crate) fn run(
     register: Option<Sealed>,
     out: &Path,
     settings: &Settings,
-) -> Result<RunResult, JobError> {
+) -> Result<RunResult, Stop> {
     let work =
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
     let facts = Facts { identifiers: identifiers.clone(), register, ..facts };
+    let unmet = facts.unmet.clone();
     let (released, Findings { measurement, register }) =
-        deidentify(work.path(), &settled, facts, purpose, out, settings)?;
+        deidentify(work.path(), &settled, facts, purpose, out, settings)
+            .map_err(|reason| explain(reason, &unmet, purpose.scope))?;
     let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
     check_read_back(&released, out)?;
     check_selected_numbers(&lookups, purpose.scope)?;
@@ -186,6 +191,15 @@ pub(crate) fn run(
     result.register = register;
     result.patients = released_patients(dataset, patients.of, &result.private);
     Ok(result)
+}
+
+/// Gives a refusal its ways out, if it is about a variable that the application lists.
+fn explain(reason: Reason, unmet: &UnmetNeeds, scope: Scope<'_>) -> Stop {
+    let listed = unmet.take().filter(|need| WayOut::new(scope, &need.name, None).is_some());
+    let (Reason::PlanRefused { .. }, Some(need)) = (&reason, listed) else { return reason.into() };
+    tracing::info!("{reason}");
+    let ways = need.changes.into_iter().filter_map(|(name, to)| WayOut::new(scope, &name, to));
+    Stop::Unmet(need.name, ways.collect())
 }
 
 /// Writes the records that consents, classes and the selection admit into the folder `to`.
@@ -375,7 +389,7 @@ pub(crate) fn deidentify(
         *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
-    let register = facts.register.take();
+    let (register, unmet) = (facts.register.take(), facts.unmet.clone());
     let extract = models.extract(|file| settled.contains_key(file), scope, facts);
     let extract = extract.with_comments_withheld(!scope.covers_notes());
     let inputs = [PathBuf::from(input)];
@@ -387,6 +401,7 @@ pub(crate) fn deidentify(
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
             .with_register(register)
+            .with_unmet_needs(unmet)
             .with_extract(extract.with_withheld(scope.withheld()).with_waived(scope.waived(plan))),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
@@ -487,6 +502,9 @@ fn measure(
         0 => records as f64 / (records + dropped).max(1) as f64,
         columns => kept.iter().sum::<f64>() / columns as f64,
     };
+    // A mean would hide that the age or the sex is gone.
+    let least = report.least_retained().filter(|_| Rules::of_plan(plan).keeps_values_true);
+    let utility = least.map_or(utility, |share| share.clamp(0.0, 1.0));
     private.dropped = released
         .dropped
         .iter()

@@ -56,10 +56,10 @@ impl Node {
             let owner =
                 self.latest::<Dataset>(&dataset).await?.map(|found| found.value.organisation);
             // Any member can write to an audit log, so only the owner's entries count.
-            let obstacle = trail
-                .iter()
-                .filter(|entry| Some(entry.value.organisation) == owner)
-                .find_map(|entry| Obstacle::decode(entry.value.details, release, posted + 1));
+            let own = trail.iter().filter(|entry| Some(entry.value.organisation) == owner);
+            let details = own.map(|entry| entry.value.details);
+            let obstacle = details.clone().find_map(|it| Obstacle::decode(it, release, posted + 1));
+            let text = obstacle.map(|it| it.explain(details.rev(), (release, posted + 1)));
             datasets.push(build!(DatasetDelivery {
                 dataset,
                 status: match obstacle {
@@ -69,8 +69,8 @@ impl Node {
                     None => Status::Preparing,
                 },
                 reason: obstacle.map(|obstacle| obstacle.name.to_owned()),
-                detail: obstacle.map(|obstacle| obstacle.text.en.to_owned()),
-                detail_zh: obstacle.map(|obstacle| obstacle.text.zh.to_owned()),
+                detail: text.as_ref().map(|text| text.en.clone()),
+                detail_zh: text.map(|text| text.zh),
             }));
         }
         let status = datasets.iter().map(|part| part.status).max();

@@ -136,8 +136,12 @@ pub(super) fn remedy(look: &Look, code: &str) -> Option<&'static str> {
             "请放宽入组条件，或少申请一些人口学和诊断变量。",
         ),
         "selection_columns" => look.say(
-            "Request the same demographic variables as before, or none.",
-            "人口学变量须与此前获得的相同，或完全不申请。",
+            "Request the same demographic variables as before, or none. Keep the precisions.",
+            "人口学变量须与此前获得的相同，或完全不申请；精度也须不变。",
+        ),
+        "selection_needs" | "selection_plan" => look.say(
+            "Ask for less precision, or widen the cohort.",
+            "请降低所需精度，或放宽入组条件。",
         ),
         "selection_size" => look.say(
             "Widen narrow criteria, and omit any that nearly all patients meet.",

@@ -54,6 +54,7 @@ use crate::register::OpenedRegister;
 use crate::run::Purpose;
 use crate::selection::Selection;
 use crate::selection::evidence::{MAX_ROWS, row_limit};
+use crate::selection::needs::with_needs;
 use crate::source::{place, root};
 
 /// Rows, by file and number.
@@ -653,16 +654,16 @@ impl<'c> Audit<'c> {
         }
     }
 
-    /// Checks that the plan was strengthened for the case that the ledger shows.
+    /// Checks that the plan has the request's needs, and the strength for the case on the ledger.
     fn check_strength(&mut self, context: &Context<'_>) -> Result<(), LedgerError> {
         let Case { grant: Grant { request, obligations, .. }, posted, .. } = self.case;
         let figures = &posted.value.figures;
         let source = (posted.value.dataset, figures.dataset_version);
         let Some(agreed) = named_by(&context.plan, figures.plan) else { return Ok(()) };
         let due = plan_for(self.ledger, agreed, (request, obligations), source)?;
-        if due.digest() != context.plan.digest()
-            || due.case().is_some_and(|case| figures.risk_ppm > case.risk_ppm())
-        {
+        let is_too_risky = due.case().is_some_and(|case| figures.risk_ppm > case.risk_ppm());
+        let due = with_needs(due, context.selection.as_ref());
+        if is_too_risky || !due.is_ok_and(|due| due.digest() == context.plan.digest()) {
             self.find(Verdict::OtherPlan, Fault::Strength, None, None, None);
         }
         Ok(())

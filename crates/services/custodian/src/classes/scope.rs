@@ -32,6 +32,7 @@ impl Scope<'_> {
         if let Some((variable, place)) = file.placed().find(|(it, _)| it.name == column) {
             // The rows of plain items keep their codes if only the values are withheld.
             return self.grants(file, column)
+                && self.lists(file, variable)
                 && (variable.follows_host() || self.covers_hosts(file, place));
         }
         self.selects(file, column) && self.grants(file, column)
@@ -49,7 +50,7 @@ impl Scope<'_> {
             let Some(place) = &variable.place else { continue };
             // One that an amendment has added has the classes of its columns.
             let is_registered = file.completed().entry(&variable.name).is_some();
-            if is_registered && !self.grants(file, &variable.name) {
+            if is_registered && !self.grants(file, &variable.name) || !self.lists(file, variable) {
                 variable.remove = true;
                 // The code of an item tells something too. A run hides that of removed content.
                 if place.item_column().is_some() {
@@ -149,6 +150,10 @@ impl Scope<'_> {
 
     fn selects(&self, file: &SchemaFile, column: &str) -> bool {
         self.selection.is_none_or(|it| it.has_column(file, column) || self.is_link(file, column))
+    }
+
+    fn lists(&self, file: &SchemaFile, variable: &Column) -> bool {
+        self.selection.is_none_or(|selection| selection.lists_variable(file, variable))
     }
 
     fn covers_hosts(&self, file: &SchemaFile, place: &Place) -> bool {

@@ -20,7 +20,7 @@ use rusqlite::params;
 
 use super::Selection;
 use super::members::Draft;
-use super::refusal::{INVALID, QUOTA, Stop, refused};
+use super::refusal::{INVALID, NEEDS, QUOTA, Stop, refused};
 use crate::custodian::{Custodian, reason_digest};
 use crate::delivery::Obstacle;
 use crate::error::{CustodianError, JobError};
@@ -173,14 +173,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(Vec::new());
         }
         let seal = |note: Note| note.seal(selection, ReleaseId::derive(id, dataset));
+        let located = |code: &str, name: &str| {
+            let text = String::from_utf8_lossy(selection.document.content());
+            let start = text.find(name).filter(|_| !name.is_empty());
+            let place = start.map(|at| seal(Note::Place(at as u32, (at + name.len()) as u32)));
+            place.into_iter().chain([refusal(code, id, dataset)]).collect()
+        };
         Ok(match self.count(id, dataset, request, selection) {
             Ok(note) => vec![seal(note)],
-            Err(Stop::Refused((code, ..), name)) => {
-                let text = String::from_utf8_lossy(selection.document.content());
-                let start = text.find(&name).filter(|_| !name.is_empty());
-                let place = start.map(|at| seal(Note::Place(at as u32, (at + name.len()) as u32)));
-                place.into_iter().chain([refusal(code, id, dataset)]).collect()
-            }
+            Err(Stop::Refused((code, ..), name)) => located(code, &name),
+            Err(Stop::Unmet(name, _)) => located(NEEDS.0, &name),
             Err(Stop::Other(JobError::Reason(reason))) => {
                 tracing::warn!(request = %id, %reason, "no feasibility count");
                 vec![refusal(reason.code(), id, dataset)]

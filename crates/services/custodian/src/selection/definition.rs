@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use medveil_cohort::{AnalysisSet, CohortError, TableView};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::needs::Needs;
 use medveil_errors::{Coded, Message, recall, term};
 use medveil_ledger::state::request::Ask;
 use medveil_protocol::document::{Document, DocumentKind};
@@ -17,6 +18,7 @@ use crate::layout::SchemaFile;
 pub struct Selection {
     pub(crate) document: Document,
     pub(super) definition: Definition,
+    pub(super) needs: Needs,
 }
 
 /// Why a text is not a selection.
@@ -41,9 +43,16 @@ pub(super) struct Definition {
     #[serde(default)]
     count_only: bool,
     pub(super) period: Option<Period>,
-    /// By the name of the table or file.
+    /// By the name of the table or file. If it is empty, only the needs limit the release.
+    #[serde(default)]
     pub(super) release: BTreeMap<String, Part>,
     pub(super) analysis_set: Option<AnalysisSet>,
+
+    // The keys of a file of needs. Earlier custodians refuse them as unknown.
+    calendar: Option<toml::Value>,
+    max_waiting: Option<toml::Value>,
+    others: Option<toml::Value>,
+    variables: Option<toml::Value>,
 }
 
 /// Both days are included.
@@ -90,8 +99,9 @@ impl Selection {
             SelectionError::Invalid(term("save the file as UTF-8", "请将文件保存为 UTF-8"))
         })?;
         let definition: Definition = medveil_deid_core::input::parse_toml(text)?;
-        definition.check()?;
-        Ok(Selection { document, definition })
+        let needs = definition.needs()?;
+        definition.check(&needs)?;
+        Ok(Selection { document, definition, needs })
     }
 
     /// The document whose digest is the request's `query`.
@@ -128,12 +138,16 @@ impl Selection {
     }
 
     pub(crate) fn has_file(&self, file: &SchemaFile) -> bool {
-        self.part(file).is_some()
+        (self.definition.release.is_empty() || self.part(file).is_some()) && self.lists_file(file)
     }
 
     pub(crate) fn has_column(&self, file: &SchemaFile, column: &str) -> bool {
         let lists = |names: &Vec<String>| names.iter().any(|name| same_header(name, column));
-        self.part(file).is_some_and(|part| part.columns.as_ref().is_none_or(lists))
+        let is_named = match self.part(file) {
+            Some(part) => part.columns.as_ref().is_none_or(lists),
+            None => self.definition.release.is_empty(),
+        };
+        is_named && self.lists_column(file, column)
     }
 
     /// Whether some of a file's rows may be left out for a selected patient.
@@ -161,14 +175,27 @@ impl std::fmt::Debug for Selection {
 }
 
 impl Definition {
-    fn check(&self) -> Result<(), SelectionError> {
+    fn needs(&self) -> Result<Needs, Message> {
+        let keys = [
+            ("calendar", &self.calendar),
+            ("max-waiting", &self.max_waiting),
+            ("others", &self.others),
+            ("variables", &self.variables),
+        ];
+        let stated =
+            keys.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value.clone()?)));
+        let stated = toml::Table::from_iter(stated);
+        if stated.is_empty() { Ok(Needs::default()) } else { Needs::from_toml(&stated.to_string()) }
+    }
+
+    fn check(&self, needs: &Needs) -> Result<(), SelectionError> {
         self.analysis_set.iter().try_for_each(AnalysisSet::check)?;
         let parts = || self.release.values();
         let mut lists = parts().flat_map(|part| part.columns.iter().chain(part.filters.values()));
         let views = self.analysis_set.iter().flat_map(|set| set.tables.values());
         let mut values = views.clone().flat_map(TableView::filters).flat_map(|(_, values)| values);
         let mut formats = views.flat_map(|view| view.columns.values()).map(toml::Value::try_from);
-        let problem = if self.release.is_empty() {
+        let problem = if self.release.is_empty() && needs.is_empty() {
             term("`release` must name at least one table", "`release` 至少须指定一张表")
         } else if lists.any(Vec::is_empty) {
             term(

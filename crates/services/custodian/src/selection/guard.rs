@@ -7,6 +7,7 @@ use medveil_cohort::{AnalysisSet, ColumnType};
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::needs::Precision;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::rules::Rules;
 use medveil_schema::{Column, ColumnRoles, KnownAs, Role};
@@ -20,6 +21,7 @@ use crate::plans::looks_at_table;
 
 /// Refuses a selection that does not fit the dataset, or reads more than it would release.
 pub(crate) fn check(selection: &Selection, plan: &Plan, scope: Scope<'_>) -> Result<(), Stop> {
+    super::needs::check(&selection.needs, plan, scope)?;
     let guard = Guard { plan, scope };
     let mut seen = BTreeSet::new();
     for (name, part) in &selection.definition.release {
@@ -39,8 +41,8 @@ pub(crate) fn check(selection: &Selection, plan: &Plan, scope: Scope<'_>) -> Res
     selection.definition.analysis_set.iter().try_for_each(|set| guard.check_criteria(set))
 }
 
-/// The names of the demographic columns that a release would have.
-pub(super) fn demographics(plan: &Plan, scope: Scope<'_>) -> BTreeSet<String> {
+/// The names of the demographic columns that a release would have, with their precisions.
+pub(super) fn demographics(plan: &Plan, scope: Scope<'_>) -> BTreeSet<[String; 2]> {
     let mut names = BTreeSet::new();
     for file in scope.schema.iter().filter(|file| !file.is_reference(scope.patient)) {
         for (name, kind) in file.kinds(plan).iter() {
@@ -48,9 +50,20 @@ pub(super) fn demographics(plan: &Plan, scope: Scope<'_>) -> BTreeSet<String> {
                 && scope.covers_column(file, name)
                 && change(plan, file, name) != Some(Change::Removed)
             {
-                names.insert(name.to_lowercase());
+                let need =
+                    scope.selection.and_then(|it| it.needs.precision(&file.path, name, *kind));
+                names
+                    .insert([name.to_lowercase(), need.unwrap_or(&Precision::Default).to_string()]);
             }
         }
+    }
+
+    // A format without columns knows its traits by kind.
+    let has_records = |file: &SchemaFile| {
+        !file.layout().is_some_and(Layout::is_table) && scope.covers_file(file) != Some(false)
+    };
+    if let Some(selection) = scope.selection.filter(|_| scope.schema.iter().any(has_records)) {
+        names.extend(selection.needs.listed().map(|(name, it)| [name.to_owned(), it.to_string()]));
     }
     names
 }

@@ -8,6 +8,7 @@ use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_protocol::document::Document;
 
 use super::evaluate::{Evaluation, Input};
+use super::needs::{calendar, with_needs};
 use super::refusal::{COLUMNS, INVALID, SIZE, Stop, UNAVAILABLE, refused};
 use super::{Selection, guard};
 use crate::classes::scope::Scope;
@@ -131,7 +132,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         {
             candidates = &candidates & before;
         }
-        let (plan, scope) = (self.agreed_plan(grant)?, self.scope(draft)?);
+        let (plan, scope) =
+            (with_needs(self.agreed_plan(grant)?, draft.selection)?, self.scope(draft)?);
         guard::check(selection, &plan, scope)?;
         scope.check_filters(&plan)?;
         scope.check_variables(&plan)?;
@@ -204,7 +206,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let (plan, scope) = (self.agreed_plan(draft.grant)?, self.scope(draft)?);
             let before = Scope { granted: &ask.classes, selection: selection.as_ref(), ..scope };
             let [now, before] = [scope, before].map(|scope| guard::demographics(&plan, scope));
-            if !now.is_empty() && !before.is_empty() && now != before {
+            // True months in one and exact intervals in another would narrow down the days.
+            let has_other_calendar = calendar(selection.as_ref()) != calendar(draft.selection);
+            if has_other_calendar || !now.is_empty() && !before.is_empty() && now != before {
                 return Err(refused(COLUMNS, ""));
             }
         }

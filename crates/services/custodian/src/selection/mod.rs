@@ -9,6 +9,7 @@
 //! | `guard`, `expressions` | what criteria may read; no data are needed |
 //! | `view`, `evaluate` | the selected rows and patients, for owner and auditor alike |
 //! | `members` | the cohort of a release, compared with earlier ones |
+//! | `needs`, `ways_out` | the listed variables with their precisions, and what to change |
 //! | `count` | feasibility counts |
 //! | `evidence` | the rows that an auditor needs |
 
@@ -19,8 +20,10 @@ pub(crate) mod evidence;
 mod expressions;
 pub(crate) mod guard;
 pub(crate) mod members;
+pub(crate) mod needs;
 pub(crate) mod refusal;
 mod view;
+pub(crate) mod ways_out;
 
 pub use count::Feasibility;
 pub(crate) use count::TABLES;

@@ -2,6 +2,7 @@
 
 use medveil_ledger::Text;
 
+use super::ways_out::{WayOut, describe};
 use crate::error::JobError;
 use crate::reason::Reason;
 
@@ -54,8 +55,22 @@ pub(super) const SIZE: Cause = (
 pub(super) const COLUMNS: Cause = (
     "custodian.selection_columns",
     Text::new(
-        "an earlier release of the dataset has other demographic columns",
-        "该数据集此前的发布含有不同的人口学列",
+        "an earlier release of the dataset has other demographic columns or precisions",
+        "该数据集此前的发布含有不同的人口学列或精度",
+    ),
+);
+pub(crate) const NEEDS: Cause = (
+    "custodian.selection_needs",
+    Text::new(
+        "the plan cannot give a variable as precisely as the application needs",
+        "方案无法按申请所需的精度提供某个变量",
+    ),
+);
+pub(super) const NEEDS_PLAN: Cause = (
+    "custodian.selection_plan",
+    Text::new(
+        "the contract's plan is too old for a list of precisions; select columns instead",
+        "合同的方案版本过旧，不支持指定精度；请改为只选择列",
     ),
 );
 pub(crate) const QUOTA: Cause = (
@@ -68,13 +83,15 @@ pub(crate) const QUOTA: Cause = (
 
 /// The causes that end a release.
 pub(crate) const FINAL: &[Cause] =
-    &[INVALID, MISMATCH, CODES, HIDDEN, COMBINED, SIZE, COLUMNS, QUOTA];
+    &[INVALID, MISMATCH, CODES, HIDDEN, COMBINED, SIZE, COLUMNS, NEEDS, NEEDS_PLAN, QUOTA];
 
 /// Why work on a selection has stopped.
 #[derive(Debug)]
 pub(crate) enum Stop {
     /// With the offending name from the selection, which may be empty.
     Refused(Cause, String),
+    /// A need by its name, with the changes that would let the release pass.
+    Unmet(String, Vec<WayOut>),
     Other(JobError),
 }
 
@@ -88,6 +105,7 @@ impl Stop {
         let fault = match self {
             Stop::Refused((_, text), name) if name.is_empty() => text.en.to_owned(),
             Stop::Refused((_, text), name) => format!("`{name}`: {}", text.en),
+            Stop::Unmet(name, ways) => format!("{} (`{name}`)", describe(&ways).en),
             Stop::Other(error) => return error,
         };
         Reason::PlanRefused { fault }.into()
@@ -119,7 +137,7 @@ impl From<Stop> for JobError {
                 tracing::warn!(?name, "{}", text.en);
                 Reason::Ledger { name: code.to_owned() }.into()
             }
-            Stop::Other(error) => error,
+            Stop::Unmet(..) | Stop::Other(_) => stop.explained(),
         }
     }
 }

@@ -34,6 +34,7 @@ mod leak_formats;
 mod linkage;
 mod messages;
 mod models;
+mod needs;
 mod notes;
 mod numbers;
 mod one_engine;

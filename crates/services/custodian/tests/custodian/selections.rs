@@ -127,7 +127,7 @@ fn select(world: &World, text: &str) -> Result<BTreeSet<u8>, &'static str> {
     outcome(world, submit(world, text))
 }
 
-fn count(world: &World, text: &str) -> Feasibility {
+pub fn count(world: &World, text: &str) -> Feasibility {
     let text = format!("count-only = true\n{text}");
     let request = submit(world, &text);
     world.keeper().turn().unwrap();

@@ -113,8 +113,8 @@ pub struct SubmitArgs {
     /// The salt that patient and hospital share, for a consent to one study alone
     #[arg(long, value_name = "HEX", requires = "patient")]
     pub salt: Option<Digest>,
-    /// The criteria, period, tables and columns, in TOML [default: all that the contract gives]
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["patient", "query_of"])]
+    /// The criteria, period, columns and precisions, in TOML [default: all that the contract gives]
+    #[arg(long, alias = "needs", value_name = "FILE", conflicts_with_all = ["patient", "query_of"])]
     pub select: Option<PathBuf>,
     /// A file whose SHA-256 goes on the ledger, so put something random into it; unlike --select,
     /// it does not limit the release

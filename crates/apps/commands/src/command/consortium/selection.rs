@@ -33,8 +33,8 @@ use crate::signer::{SignArgs, Signer};
 pub struct CountArgs {
     /// The contract: OWNER/LABEL or its id
     contract: IdOrLabel,
-    /// The criteria, period, tables and columns, in TOML
-    #[arg(long, value_name = "FILE")]
+    /// The criteria, period, columns and precisions, in TOML
+    #[arg(long, alias = "needs", value_name = "FILE")]
     select: PathBuf,
     #[command(flatten)]
     used: UseArgs,

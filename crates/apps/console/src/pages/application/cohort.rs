@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use medveil_cohort::AnalysisSet;
+use medveil_deid_core::needs::Calendar;
 use medveil_jobs::{Bound, Condition};
 use medveil_protocol::Variable;
 use medveil_words::words;
@@ -13,6 +14,7 @@ use serde_json::{Map, json};
 use super::{
     Offer,
     criteria::{self, Criterion, Scope},
+    precisions::{self, Others, Precisions},
     rows::{self, Row},
     variables::{self, Variables},
 };
@@ -30,6 +32,10 @@ pub(super) const COUNT_ONLY: &str = "count-only = true\n";
 #[derive(Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(super) struct Selection {
+    calendar: Option<Calendar>,
+    others: Option<Others>,
+    #[serde(default, rename = "variables", skip_serializing_if = "Precisions::is_empty")]
+    precisions: Precisions,
     period: Option<Period>,
     release: BTreeMap<String, Part>,
     analysis_set: Option<AnalysisSet>,
@@ -53,12 +59,16 @@ impl Selection {
     pub(super) fn read(look: &Look, variables: &Variables, checked: &mut Checked<'_>) -> Self {
         let criteria = criteria::read(look, variables, checked);
         let period = period(look, variables, checked);
+        let calendar = precisions::read_calendar(look, checked);
+        let precisions = Precisions::read(look, variables, checked);
+        let others = (calendar.is_some() || !precisions.is_empty()).then_some(Others::Keep);
         let mut release = BTreeMap::<String, Part>::new();
         let wanted = variables.read(look, checked, "column");
         // A criterion can read only what is released.
         let is_needed = |variable: &&Variable| {
             let tests = criteria.iter().filter(|it| it.table == variable.table);
             wanted.contains(variable)
+                || precisions.has(variable)
                 || period.as_ref().is_some_and(|(date, _)| date == variable)
                 || tests.flat_map(|it| &it.conditions).any(|it| it.column == variable.name)
         };
@@ -76,11 +86,19 @@ impl Selection {
         });
         let analysis_set = analysis_set(look, &criteria, release.len());
         let analysis_set = analysis_set.map_err(|why| checked.refuse("criteria", why));
-        Self { period, release, analysis_set: analysis_set.ok().flatten() }
+        Self {
+            calendar,
+            others,
+            precisions,
+            period,
+            release,
+            analysis_set: analysis_set.ok().flatten(),
+        }
     }
 
     pub(super) fn parse(text: &str) -> Option<Self> {
-        toml::from_str(text.trim_start_matches(COUNT_ONLY)).ok()
+        let selection: Self = toml::from_str(text.trim_start_matches(COUNT_ONLY)).ok()?;
+        (selection.others.is_some() || selection.precisions.is_empty()).then_some(selection)
     }
 
     fn criteria(&self, look: &Look) -> Option<Vec<(Criterion, Vec<Row>)>> {
@@ -99,6 +117,7 @@ impl Selection {
                 form.push("to", &period.to);
             }
         }
+        let has_precisions = self.precisions.fill(self.calendar, form);
         let Some(found) = self.criteria(look) else { return false };
         let mut number = 0;
         for (criterion, rows) in found {
@@ -112,13 +131,13 @@ impl Selection {
                 form.push(&value, &row.value);
             }
         }
-        number <= criteria::MAX_ROWS
+        has_precisions && number <= criteria::MAX_ROWS
     }
 
-    /// Whether it leaves anything out.
+    /// Whether it leaves anything out, or states a precision.
     pub(super) fn is_partial(&self) -> bool {
         let has_columns = self.release.values().any(|part| part.columns.is_some());
-        has_columns || self.period.is_some() || self.analysis_set.is_some()
+        has_columns || self.others.is_some() || self.period.is_some() || self.analysis_set.is_some()
     }
 
     pub(super) fn has_criteria(&self) -> bool {
@@ -227,6 +246,9 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
                     "不勾选即申请全部变量。变量越少，通常保留的精度越高。\
                      假名编号及筛选用到的变量会一并交付。"
                 )) }
+                @if let Some(calendars) = &offer.calendars {
+                    (precisions::fields(look, variables, calendars, checked))
+                }
                 (criteria::fields(look, variables, checked, false))
                 details open[["date", "from", "to"].iter().any(|it| !form.get(it).is_empty())] {
                     summary { (look.say("Limit the period", "限定时间范围")) }
@@ -255,9 +277,9 @@ pub(crate) fn is_count(criteria: &str) -> bool {
 /// Whether `count` counts the patients of `selection`, whichever variables they release.
 pub(super) fn is_count_of(count: &str, selection: &str) -> bool {
     let patients = |text: &str| {
-        let Selection { period, release, analysis_set } = Selection::parse(text)?;
+        let Selection { calendar, period, release, analysis_set, .. } = Selection::parse(text)?;
         let dates = release.into_iter().filter_map(|(table, part)| Some((table, part.date?)));
-        Some((period, Vec::from_iter(dates), analysis_set.as_ref().map(rows::unnamed)))
+        Some((calendar, period, Vec::from_iter(dates), analysis_set.as_ref().map(rows::unnamed)))
     };
     count.strip_prefix(COUNT_ONLY).is_some_and(|count| {
         count == selection || patients(count).is_some_and(|it| Some(it) == patients(selection))
@@ -301,6 +323,7 @@ pub(crate) fn describe(look: &Look, text: &str) -> Markup {
                 }
             })
         })))
+        @if selection.others.is_some() { (selection.precisions.describe(look, selection.calendar)) }
         details { summary { (look.say("Full definition", "完整定义")) } (source) }
     }
 }
@@ -356,7 +379,8 @@ pub(super) mod tests {
             "column=visits/died&variable-1=visits/code&test-1=starts-with&value-1={}\
              &scope-2=same&variable-2=visits/age&test-2=below&value-2=-6.5\
              &scope-3=exclude&variable-3=labs/item&test-3=from&value-3=2024-01-31\
-             &date=visits/days&from=2024-01-01&to=2024-02-01",
+             &date=visits/days&from=2024-01-01&to=2024-02-01\
+             &calendar=month&precision-visits.age=5+years",
             part("a' AND \"b, c; 糖;")
         );
         let (selection, mut form) = (read(&fields).unwrap(), Form::read(""));
@@ -378,6 +402,19 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn a_precision_is_bound_and_shown_to_the_committee() {
+        assert!(read("calendar=day").unwrap().is_partial());
+        let fields = "column=visits/code&calendar=day&precision-visits.age=5+years";
+        let text = read(fields).unwrap().to_toml();
+        let expected = "calendar = 'day'\nothers = 'keep'\nvariables.'visits.age' = '5 years'
+            release.visits.columns = ['code', 'age']";
+        assert_eq!(text.parse::<toml::Table>(), expected.parse());
+        let page = describe(&Look::default(), &text).into_string();
+        let (words, _) = page.split_once("<details").unwrap();
+        assert!(words.contains("5 years") && words.contains("day"), "{words}");
+    }
+
+    #[test]
     fn a_value_never_becomes_sql() {
         let fields = format!("variable-1=visits/code&value-1={}", part("x') OR ('1"));
         assert_eq!(included(&fields), "c");
@@ -388,6 +425,8 @@ pub(super) mod tests {
         assert!(!read("").unwrap().is_partial());
         for fields in [
             "value-1=E11",
+            "calendar=week",
+            "precision-visits.age=old",
             "variable-1=visits/code",
             "variable-1=visits/gone&value-1=1",
             "variable-1=visits/age&test-1=from&value-1=NaN",

@@ -15,6 +15,7 @@ mod draft;
 mod feasibility;
 mod offer;
 mod outlook;
+mod precisions;
 mod query;
 mod query_fields;
 mod review;

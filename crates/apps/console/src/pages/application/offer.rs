@@ -1,5 +1,6 @@
 //! What a contract offers to the visitor.
 
+use medveil_deid_core::{needs::Calendar, rules::Rules};
 use medveil_ledger::{
     ContractId, DatasetId, OrganisationId,
     answer_rules::{AnswerPlan, AnswerRules},
@@ -32,6 +33,8 @@ pub(super) struct Offer {
     pub(super) takes_documents: bool,
     /// Whether every hospital applies cohort criteria.
     pub(super) takes_selections: bool,
+    /// The calendars that the plan allows; `None` if it takes no precisions.
+    pub(super) calendars: Option<Vec<Calendar>>,
 }
 
 impl Offer {
@@ -67,17 +70,20 @@ impl Offer {
             && !terms.is_about_one_patient();
         let rules = visit.get::<Record<Parameters>>("parameters/current").await?.value.rules;
         let mut variables = Variables::common(described, terms, form, answers.is_some());
+        let mut calendars = None;
         if answers.is_none()
             && let Some(plan) = catalogue::plan(visit, part(id), terms).await?
         {
             variables
                 .0
                 .retain(|variable| catalogue::is_field(variable) || !removes(&plan, variable));
+            calendars = Rules::of_plan(&plan).keeps_values_true.then(|| plan.calendars());
         }
         Ok(Self {
             id: id.parse().map_err(|_| unreadable(visit))?,
             variables,
             takes_selections: takes_documents && rules >= 3,
+            calendars,
             contract,
             answers,
             datasets,

@@ -134,7 +134,10 @@ impl<'a> Outlook<'a> {
 
 impl Columns {
     fn parse(selection: &str) -> Option<Self> {
-        toml::from_str(selection).ok()
+        let all: toml::Table = selection.parse().ok()?;
+        // Only the hospital knows which columns a list of variables denotes.
+        let keeps_others = all.get("others").and_then(toml::Value::as_str) == Some("keep");
+        (keeps_others || !all.contains_key("variables")).then(|| all.try_into().ok())?
     }
 
     /// `None` if this node cannot read the request's selection.

@@ -33,8 +33,8 @@ pub struct PreviewArgs {
     /// The folder of the node that holds the datasets
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// The criteria, period, tables and columns, in TOML [default: all that the contract gives]
-    #[arg(long, value_name = "FILE")]
+    /// The criteria, period, columns and precisions, in TOML [default: all that the contract gives]
+    #[arg(long, alias = "needs", value_name = "FILE")]
     select: Option<PathBuf>,
     #[command(flatten)]
     used: UseArgs,
