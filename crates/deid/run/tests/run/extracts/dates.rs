@@ -161,7 +161,7 @@ fn births_are_pooled_by_the_age_at_the_last_date_but_not_under_safe_harbor() {
         format!("{}-03-{},{death}", if n % 3 == 0 { 1919 } else { 1930 }, 10 + n % 17)
     });
     folder.release(COHORT);
-    assert_eq!(folder.out("t.birth_date")[..3], ["1922", "1930", "<=1936"]);
+    assert_eq!(folder.out("t.birth_date")[..3], ["1922", "1930", "1933"]);
     folder.release("tele-consultation");
     assert_eq!(folder.out("t.birth_date")[..3], ["<=1925", "1930", "<=1936"]);
     folder.release(SAFE_HARBOR);
@@ -176,7 +176,7 @@ fn the_data_dictionary_gives_the_share_of_changed_ages_and_their_error() {
     let share = (100 * errors.iter().filter(|error| **error != 0).count()).div_ceil(errors.len());
     let mean = errors.iter().map(|error| error.abs()).sum::<i64>() as f64 / errors.len() as f64;
     let told = format!(
-        "| {share} % | the mean of a group, off by {mean:.1} years on average; \
+        "| {share} % | off by {mean:.1} years on average; \
          not updated after a patient's first delivery |"
     );
     assert!(trial.entry("age").ends_with(&told), "{}", trial.entry("age"));
