@@ -46,6 +46,7 @@ use crate::image_review::ImageReview;
 use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
+use crate::needs::UnmetNeeds;
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 use crate::record_set::RecordSet;
 use crate::rules::Recorded;
@@ -216,6 +217,7 @@ pub struct Study {
     measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
+    unmet_needs: UnmetNeeds,
     is_registered: bool,
     shares_shifts: bool,
 }
@@ -283,6 +285,7 @@ impl Study {
             publishes_plan: false,
             recipient: Recipient::default(),
             handover: Arc::default(),
+            unmet_needs: UnmetNeeds::default(),
             measurement: Arc::default(),
             workload: None,
             image_review: None,
@@ -602,6 +605,15 @@ impl Study {
 
     pub fn register(&self) -> Option<&Sealed> {
         self.register.as_ref()
+    }
+
+    #[must_use]
+    pub fn with_unmet_needs(self, unmet_needs: UnmetNeeds) -> Self {
+        Study { unmet_needs, ..self }
+    }
+
+    pub fn unmet_needs(&self) -> &UnmetNeeds {
+        &self.unmet_needs
     }
 
     #[must_use]

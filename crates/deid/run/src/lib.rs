@@ -133,6 +133,8 @@ pub use intake::parts::names::table_of_part;
 #[doc(hidden)]
 pub use linked::compare_patients;
 #[doc(hidden)]
+pub use needs::files::format_name as name_in_needs;
+#[doc(hidden)]
 pub use note_files::NOTE_FILES;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;

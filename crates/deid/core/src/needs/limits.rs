@@ -5,7 +5,7 @@ use medveil_schema::{Column, Table};
 use serde::Deserialize;
 
 use super::rules::width_in_days;
-use super::{Calendar, PlaceLevel, Precision};
+use super::{Calendar, Fit, PlaceLevel, Precision};
 use crate::action::{Action, Change};
 use crate::kind::Kind;
 use crate::plan::{Plan, ReleaseModel, Unmatched};
@@ -61,6 +61,17 @@ impl Obstacle {
         }
     }
 
+    /// The same for the formats without columns, which know their variables by kind.
+    pub fn in_records(plan: &Plan, name: &str, need: &Precision) -> Vec<Option<Obstacle>> {
+        let kinds = Kind::ALL.iter().filter(|kind| Fit::of(name, "", "", Some(**kind)).is_some());
+        let obstacles = kinds.map(|kind| {
+            let mut column = Column::default();
+            column.kind = Some(*kind);
+            Obstacle::find(plan, &Table::default(), &column, need)
+        });
+        obstacles.collect()
+    }
+
     pub fn explain(&self, name: &str, need: &Precision) -> Message {
         let cause = match self {
             Obstacle::Unsuitable => phrase!(
@@ -94,6 +105,14 @@ impl Obstacle {
     }
 }
 
+#[doc(hidden)]
+impl Plan {
+    /// The calendars that a study may ask of a plan without needs, the coarsest first.
+    pub fn calendars(&self) -> Vec<Calendar> {
+        Calendar::ALL.into_iter().filter(|calendar| allows(self, *calendar)).collect()
+    }
+}
+
 /// Names a need and its `cause`, which ends in ways out. Analysis at the hospital is always one.
 pub fn unmet(need: &str, cause: &Message) -> Message {
     message!(
@@ -106,7 +125,7 @@ pub fn unmet(need: &str, cause: &Message) -> Message {
 
 /// `plan` has no needs yet.
 pub(super) fn check_calendar(plan: &Plan, calendar: Calendar) -> Result<(), Message> {
-    let allowed = Vec::from_iter(Calendar::ALL.into_iter().filter(|it| allows(plan, *it)));
+    let allowed = plan.calendars();
     let cause = match allowed.last().map(|best| best.name()) {
         _ if allowed.contains(&calendar) => return Ok(()),
         Some(best) => phrase!(

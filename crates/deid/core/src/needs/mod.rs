@@ -43,6 +43,7 @@ mod plan;
 mod precision;
 mod rules;
 mod selection;
+mod unmet_needs;
 
 pub use calendar::Calendar;
 pub use groups::Groups;
@@ -50,6 +51,7 @@ pub use limits::{Obstacle, unmet};
 pub use medveil_anonymity::did_you_mean;
 pub use precision::{PlaceLevel, Precision};
 pub use selection::{NamedItem, Selection};
+pub use unmet_needs::{UnmetNeed, UnmetNeeds};
 
 /// The names by which a list asks for the formats that have records, and no columns.
 pub const RECORD_FORMATS: [&str; 3] = ["fhir", "hl7", "dicom"];
@@ -153,6 +155,12 @@ impl Needs {
     /// How many patients may wait for a later delivery, if the study says so.
     pub fn max_waiting(&self) -> Option<u32> {
         self.max_waiting
+    }
+
+    /// The same precisions, for a caller that withholds the unlisted variables itself.
+    #[must_use]
+    pub fn keeping_others(self) -> Needs {
+        Needs { keeps_others: !self.variables.is_empty(), ..self }
     }
 
     /// Adds or replaces a variable. That never turns the needs into a list.

@@ -13,7 +13,7 @@ use crate::note_files::NOTE_FILES;
 use crate::source::{Source, Sources};
 
 /// The name by which a list asks for a format without columns.
-pub(super) fn format_name(format: Format) -> Option<&'static str> {
+pub fn format_name(format: Format) -> Option<&'static str> {
     let [fhir, hl7, dicom] = RECORD_FORMATS;
     match format {
         Format::Csv | Format::Parquet => None,

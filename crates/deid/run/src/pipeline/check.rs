@@ -205,6 +205,8 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
     if refusals.is_empty() {
         refusals = crate::needs::unmet::emptied(request.plan, &report.files);
     }
+    let unmet = crate::needs::unmet::first(request.plan, recoding.conflicts(), &report.files);
+    request.study.unmet_needs().set(unmet);
     refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
 }
 

@@ -8,7 +8,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::{Calendar, Fit, Precision};
 use medveil_ledger::action::AuditNotarise;
 use medveil_ledger::state::trail::{Reason as Why, Step, TrailEntry};
-use medveil_ledger::{Canonical as _, Digest, ObjectRef, ReleaseId, RequestId, Text};
+use medveil_ledger::{Canonical as _, Digest, ObjectRef, ReleaseId, RequestId};
 use medveil_words::{Words, words};
 
 use super::needs::denotes;
@@ -106,9 +106,9 @@ impl Obstacle {
         &self,
         details: impl Iterator<Item = Digest>,
         release: (ReleaseId, u64),
-    ) -> Text<String> {
+    ) -> Words {
         if self.name != NEEDS.0 {
-            return Text { en: self.text.en.to_owned(), zh: self.text.zh.to_owned() };
+            return Words { en: self.text.en.to_owned(), zh: self.text.zh.to_owned() };
         }
         describe(&Vec::from_iter(details.filter_map(|it| WayOut::decode(it, release))))
     }
@@ -158,11 +158,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 /// The refusal with its ways out. Analysis at the hospital is always one.
-pub(super) fn describe(ways: &[WayOut]) -> Text<String> {
+pub(super) fn describe(ways: &[WayOut]) -> Words {
     let last = words!("apply for a statistical query at the hospital", "申请在医院内运行统计查询");
     let all = ways.iter().map(WayOut::words).chain([last]);
     let (en, zh): (Vec<_>, Vec<_>) = all.map(|way| (way.en, way.zh)).unzip();
-    Text {
+    Words {
         en: format!("{}; {}", NEEDS.1.en, en.join(", or ")),
         zh: format!("{}；可{}", NEEDS.1.zh, zh.join("，或")),
     }

@@ -5,8 +5,8 @@ use std::fs;
 use medveil_custodian::delivery::Obstacle;
 use medveil_custodian::selection::{Feasibility, Selection};
 use medveil_deid_core::plan::builtin;
-use medveil_ledger::state::trail::TrailEntry;
-use medveil_ledger::{ObjectRef, RequestId};
+use medveil_ledger::state::{Record as _, trail::TrailEntry};
+use medveil_ledger::{Canonical as _, ObjectRef, RequestId, Versioned};
 
 use crate::challenge::audited;
 use crate::dictionaries::PLAN;
@@ -46,7 +46,9 @@ fn apply(world: &World, selection: &str) -> Result<RequestId, String> {
     let (release, object) = (world.release_id(request), ObjectRef::request(request));
     let chain = world.chain();
     let last = chain.latest::<TrailEntry>(&object).unwrap();
-    let trail = (1..=last.version).map(|at| chain.version::<TrailEntry>(&object, at).unwrap());
+    let trail =
+        (1..last.version).filter_map(|at| chain.state.get(&TrailEntry::version_key(&object, at)));
+    let trail = trail.map(|bytes| Versioned::<TrailEntry>::decode(bytes).unwrap());
     let obstacle = Obstacle::decode(last.value.details, release, 1).unwrap();
     let text = obstacle.explain(trail.map(|entry| entry.value.details), (release, 1));
     Err(format!("{}: {}", obstacle.name, text.en))
