@@ -6,8 +6,10 @@
 //! | `files` | keeps the tables and formats in the hospital of which nothing is listed |
 //! | `notices` | says what the list and the calendar did |
 //! | `changes` | needs that differ from those of the study's earlier deliveries |
+//! | `ways_out` | hands a conflict to a custodian, who tells the applicant |
 
 pub(crate) mod changes;
 pub(crate) mod files;
 pub(crate) mod notices;
 pub(crate) mod unmet;
+pub(crate) mod ways_out;

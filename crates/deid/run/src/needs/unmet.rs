@@ -1,14 +1,12 @@
 //! Finds the needs that the source lacks, the plan forbids, or the release has lost.
 
 use medveil_deid_core::cell;
-use medveil_deid_core::needs::{
-    Fit, NamedItem, Needs, Obstacle, Precision, UnmetNeed, did_you_mean, unmet,
-};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_you_mean, unmet};
 use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message, phrase};
 use medveil_report::{FileReport, Report};
 use medveil_schema::{Column, Schema, Table};
-use medveil_table::{Conflict, WayOut};
 use medveil_words::Words;
 
 use super::files::format_name;
@@ -17,6 +15,7 @@ use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::request::Request;
 use crate::source::Source;
+use crate::source_dictionary::blank;
 
 /// What an export offers to a study.
 pub(crate) struct Offer<'a> {
@@ -67,7 +66,7 @@ impl Offer<'_> {
             found.push((*need != Precision::Default).then_some(Obstacle::Unsuitable));
         }
         if found.is_empty() && self.has_listed_records() {
-            found = Obstacle::in_records(plan, name, need);
+            found = in_records(plan, name, need);
         }
 
         match found.into_iter().collect::<Option<Vec<_>>>()?.into_iter().max() {
@@ -144,36 +143,27 @@ pub(crate) fn emptied(plan: &Plan, files: &[FileReport]) -> Vec<Words> {
          the list, add patients",
         "为满足方案的风险上限，该变量已被清空；可将它或其他变量移出清单，增加患者"
     );
-    let names = emptied_names(plan, files);
-    names.map(|name| unmet(&name.escape_debug().to_string(), &cause).into()).collect()
-}
-
-/// The first need that the privacy models leave unmet, with its ways out.
-pub(crate) fn first(
-    plan: &Plan,
-    conflicts: &[Conflict],
-    files: &[FileReport],
-) -> Option<UnmetNeed> {
-    let Some(Conflict { variable, ways }) = conflicts.first() else {
-        let name = emptied_names(plan, files).next()?.to_owned();
-        return Some(UnmetNeed { changes: vec![(name.clone(), None)], name });
-    };
-    let changes = ways.iter().filter_map(|way| match way {
-        WayOut::Coarser(name, precision) => Some((name.clone(), Some(precision.parse().ok()?))),
-        WayOut::Without(name) => Some((name.clone(), None)),
-        WayOut::Wait(_) => None,
-    });
-    Some(UnmetNeed { name: variable.clone(), changes: changes.collect() })
-}
-
-fn emptied_names<'a>(plan: &'a Plan, files: &'a [FileReport]) -> impl Iterator<Item = &'a str> {
-    let names = plan.stated_needs().into_iter().flat_map(Needs::listed).map(|(name, _)| name);
-    names.filter(move |name| {
+    let mut refusals = Vec::new();
+    for (name, _) in plan.stated_needs().into_iter().flat_map(Needs::listed) {
         let mut places = files.iter().flat_map(|file| {
             let items = file.items.iter();
             let named = items.filter(|it| Fit::of(name, &file.path, &it.place, it.kind).is_some());
             named.map(|item| file.is_emptied(&item.place))
         });
-        places.next() == Some(true) && places.all(|is_emptied| is_emptied)
-    })
+        if places.next() == Some(true) && places.all(|is_emptied| is_emptied) {
+            refusals.push(unmet(&name.escape_debug().to_string(), &cause).into());
+        }
+    }
+    refusals
+}
+
+/// Formats without columns know their variables by kind.
+fn in_records(plan: &Plan, name: &str, need: &Precision) -> Vec<Option<Obstacle>> {
+    let kinds = Kind::ALL.iter().filter(|kind| Fit::of(name, "", "", Some(**kind)).is_some());
+    let obstacles = kinds.map(|kind| {
+        let mut column = blank("");
+        column.kind = Some(*kind);
+        Obstacle::find(plan, &Table::default(), &column, need)
+    });
+    obstacles.collect()
 }

@@ -197,6 +197,7 @@ fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
+    crate::needs::ways_out::note(request.study, recoding.conflicts());
     let Some(privacy) = &request.plan.privacy else { return };
     let mut refusals = match recoding.refusals() {
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),
@@ -205,8 +206,6 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
     if refusals.is_empty() {
         refusals = crate::needs::unmet::emptied(request.plan, &report.files);
     }
-    let unmet = crate::needs::unmet::first(request.plan, recoding.conflicts(), &report.files);
-    request.study.unmet_needs().set(unmet);
     refusals.into_iter().for_each(|refusal| add_breach(report, Some(refusal)));
 }
 

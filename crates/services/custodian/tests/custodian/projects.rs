@@ -233,10 +233,7 @@ fn labels_stay_through_newcomers_withdrawals_corrections_and_a_restore() {
         let rows = world.released(project, number);
         assert_eq!(rows.len(), patients);
         for row in rows {
-            assert_eq!(
-                labels.entry(row[0].clone()).or_insert((number, row[1..].to_vec())).1,
-                row[1..]
-            );
+            assert_eq!(labels.entry(row[0].clone()).or_insert(row[1..].to_vec())[..], row[1..]);
         }
     };
     deliver(44);
@@ -252,8 +249,9 @@ fn labels_stay_through_newcomers_withdrawals_corrections_and_a_restore() {
     assert_eq!(audited(&world, project, 66).verdict, Verdict::Passed);
     world.withdraw(60);
     deliver(59);
+    // Newcomers join earlier classes, so a class counts over all deliveries.
     assert!(labels.values().all(|own| labels.values().filter(|other| *other == own).count() >= 5));
-    assert!(labels.values().all(|(_, own)| own[0] != "*" && !own[1].is_empty()));
+    assert!(labels.values().all(|own| own[0] != "*" && !own[1].is_empty()));
 }
 
 #[test]
