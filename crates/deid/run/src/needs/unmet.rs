@@ -32,7 +32,8 @@ impl Offer<'_> {
         let request = self.request;
         let reasons = self.unmet().into_iter().map(|it| it.into_string(request.language));
         let reasons: Vec<String> = reasons.collect();
-        if reasons.is_empty() {
+        // A custodian has checked the whole dataset, of which an auditor repeats single files.
+        if reasons.is_empty() || request.is_partial() {
             return Ok(());
         }
         let report = Box::new(Report::new(request.plan, request.study.id(), Vec::new()));

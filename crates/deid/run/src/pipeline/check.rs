@@ -221,6 +221,7 @@ fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
+    crate::needs::ways_out::note(request.study, recoding.conflicts());
     let Some(privacy) = &request.plan.privacy else { return };
     let refusals = match recoding.refusals() {
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),
