@@ -23,7 +23,7 @@ struct Infer {
     content: Unmatched,
     rules: u32,
     confirmed: bool,
-    finest_calendar: Calendar,
+    finest_calendar: Option<Calendar>,
     needs: Option<Needs>,
 }
 
@@ -33,7 +33,7 @@ impl Default for Infer {
             content: Unmatched::Drop,
             rules: UNSTATED,
             confirmed: false,
-            finest_calendar: Calendar::Day,
+            finest_calendar: None,
             needs: None,
         }
     }
@@ -77,10 +77,11 @@ pub(crate) const METHOD: Method = Method {
         Parameter {
             name: "finest-calendar",
             shape: Shape::Choice(&["interval", "season", "month", "day"]),
-            default: Some("\"day\""),
+            default: None,
             doc: Text {
-                en: "the most of the true calendar that a study may ask for",
-                zh: "研究可要求的真实日期的最高精度",
+                en: "the most of the true calendar that a study may ask for; without it, only \
+                     the steward can lift a shift",
+                zh: "研究可要求的真实日期的最高精度；未设置时，只有数据管理员能取消平移",
             },
         },
         Parameter {

@@ -61,7 +61,7 @@ impl TellingColumns<'_> {
                 "{en}: a changing state is not recoded, so k does not cover it, and neither do \
                  the figures for classes. The share of patients found counts its present value, \
                  but not when it changed",
-                "{zh}：属于会变化的状态，不做重编码，不在 k 的保证范围内，也未计入等价类的各项指标；\
+                "{zh}：属于会变化的状态，不做重编码，不在 k 的保证范围内，也未计入等价类指标；\
                  可被找到的患者比例已计入其当前取值，但未计入其变化的时间"
             )
         });

@@ -1,7 +1,7 @@
 //! Judges each listed need by the final account of the release.
 
 use medveil_deid_core::account::{Holder, Variable};
-use medveil_deid_core::needs::{Fit, NamedItem, Needs, Precision, unmet};
+use medveil_deid_core::needs::{Fit, NamedItem, Needs, Precision, UnmetNeed, unmet};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Message, phrase};
 use medveil_report::FileReport;
@@ -39,6 +39,8 @@ impl Delivery<'_> {
             if let Some((percent, cause)) = least
                 && percent > need.tolerated_loss() as u64
             {
+                let lost = UnmetNeed { name: name.into(), changes: vec![(name.into(), None)] };
+                self.request.study.unmet_needs().set(Some(lost));
                 refusals
                     .push(unmet(&name.escape_debug().to_string(), &cause.explain(percent)).into());
             }
@@ -60,8 +62,9 @@ impl Delivery<'_> {
         if report.is_some_and(|file| file.is_emptied(&variable.name)) {
             return (100, Cause::Risk);
         }
-        // An audit repeats a few records, whose losses say nothing about the others.
-        if self.request.is_partial() {
+        // A node empties unlisted items, which is no loss. An audit repeats a few records without
+        // the privacy models, and their losses say nothing about the others.
+        if self.request.is_partial() && !(plan.privacy.is_some() && all.is_gone()) {
             return (0, Cause::Rule);
         }
         let item = report.and_then(|file| file.items.iter().find(|it| it.place == variable.name));

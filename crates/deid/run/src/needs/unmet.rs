@@ -1,9 +1,7 @@
 //! Finds the needs that the source lacks or the plan forbids.
 
 use medveil_deid_core::cell;
-use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_you_mean};
-use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message, phrase};
 use medveil_report::Report;
 use medveil_schema::{Column, Schema, Table};
@@ -14,7 +12,6 @@ use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::request::Request;
 use crate::source::Source;
-use crate::source_dictionary::blank;
 
 /// What an export offers to a study.
 pub(crate) struct Offer<'a> {
@@ -64,7 +61,7 @@ impl Offer<'_> {
             found.push((*need != Precision::Default).then_some(Obstacle::Unsuitable));
         }
         if found.is_empty() && self.has_listed_records() {
-            found = in_records(plan, name, need);
+            found = Obstacle::in_records(plan, name, need);
         }
 
         match found.into_iter().collect::<Option<Vec<_>>>()?.into_iter().max() {
@@ -132,15 +129,4 @@ impl Offer<'_> {
         );
         error.with_help(help)
     }
-}
-
-/// Formats without columns know their variables by kind.
-fn in_records(plan: &Plan, name: &str, need: &Precision) -> Vec<Option<Obstacle>> {
-    let kinds = Kind::ALL.iter().filter(|kind| Fit::of(name, "", "", Some(**kind)).is_some());
-    let obstacles = kinds.map(|kind| {
-        let mut column = blank("");
-        column.kind = Some(*kind);
-        Obstacle::find(plan, &Table::default(), &column, need)
-    });
-    obstacles.collect()
 }

@@ -123,7 +123,7 @@ impl<'a> RecodingProblem<'a> {
     }
 
     /// The least that a class must meet, if that differs. Classes grow beyond the plan's k to lower
-    /// the average risk, so the rarest patients may have smaller ones rather than lose their values.
+    /// the average risk, so the rarest patients may have smaller ones to keep their values.
     pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
         let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
         // Once the risk has left only a few classes, each further one would undo that.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `keys` | pseudonym spaces, integer pseudonyms, lost zeros |
 //! | `dates` | chooses the transform for a column of dates |
-//! | `shift`, `calendar`, `coarsen`, `date_forms` | those transforms; dates as numbers or in parts |
+//! | `shift`, `calendar`, `coarsen`, `date_forms` | those transforms; dates in other forms |
 //! | `births` | the births of the oldest |
 //! | `ages` | age groups |
 //! | `answers` | demographics among results |

@@ -3,6 +3,7 @@
 //! The precisions go into the plan. The list itself narrows the grant's [`Scope`]: a run would
 //! choose its keys by the tables that it is given, and an auditor repeats one table at a time.
 
+use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::needs::{Calendar, Fit, Needs, Obstacle, Precision, RECORD_FORMATS};
 use medveil_deid_core::plan::Plan;
@@ -16,6 +17,13 @@ use super::ways_out::WayOut;
 use crate::classes::scope::Scope;
 use crate::layout::SchemaFile;
 
+/// Whether the owner has agreed to shifted dates, and not to lifting the shift for an applicant.
+fn promises_shift(plan: &Plan) -> bool {
+    let mut actions = plan.rules.iter().map(|rule| &rule.action);
+    actions.clone().any(|action| action.method().change == Change::Shifted)
+        && actions.all(|action| action.parameters()["finest-calendar"].is_null())
+}
+
 /// The contract's plan with the precisions that a selection states.
 pub(crate) fn with_needs(plan: Plan, selection: Option<&Selection>) -> Result<Plan, Stop> {
     let Some(needs) = selection.map(|it| &it.needs).filter(|needs| !needs.is_empty()) else {
@@ -25,6 +33,10 @@ pub(crate) fn with_needs(plan: Plan, selection: Option<&Selection>) -> Result<Pl
         return Err(refused(NEEDS_PLAN, ""));
     }
     let allowed = plan.calendars();
+    if needs.calendar() != Calendar::Interval && promises_shift(&plan) {
+        let ways = vec![WayOut::Calendar(Some(Calendar::Interval))];
+        return Err(Stop::Unmet("calendar".to_owned(), ways));
+    }
     // Only the plan can remove the unlisted traits from a format without columns.
     let needs = if lists_format(needs) { needs.clone() } else { needs.clone().keeping_others() };
     plan.with_needs(needs).map_err(|_| {
@@ -107,7 +119,7 @@ impl Selection {
 }
 
 pub(super) fn denotes(name: &str, model: &Table, column: &Column) -> bool {
-    Fit::of(name, &model.file, &column.name, column.kind).is_some()
+    Fit::in_table(name, model, column).is_some()
 }
 
 /// A variable's name, and the columns that hold it, its unit and its item.

@@ -66,9 +66,19 @@ fn assert_refused(world: &World, selection: &str, expected: &str) {
     assert!(text.contains(expected), "{text}");
 }
 
+fn plan_with_true_months() -> String {
+    research_plan().replace("rules = 6", "rules = 6, finest-calendar = 'month'")
+}
+
+#[test]
+fn an_applicant_cannot_lift_a_shift_unless_the_plan_says_so() {
+    let world = hospital(research_plan());
+    assert_refused(&world, "calendar = 'day'\nothers = 'keep'", "the calendar `interval`");
+}
+
 #[test]
 fn only_the_listed_variables_leave_at_their_precisions() {
-    let world = hospital(research_plan());
+    let world = hospital(&plan_with_true_months());
     let list = "calendar = 'month'
         [variables]
         age = '10 years'
@@ -110,7 +120,7 @@ fn the_contracts_plan_caps_the_needs_and_a_count_names_the_variable() {
 
 #[test]
 fn precisions_cannot_be_collected_release_by_release() {
-    let world = hospital(research_plan());
+    let world = hospital(&plan_with_true_months());
     apply(&world, "variables.age = '10 years'").unwrap();
     assert_refused(&world, "variables.age = '7 years'", "selection_columns");
     assert_refused(&world, "calendar = 'month'\nvariables.visit_date = 'default'", "_columns");

@@ -99,6 +99,23 @@ impl Ages<'_> {
         self.attribute.varies && (are_many || self.attribute.is_needed)
     }
 
+    /// The number of rows that still have the first age a year later. Many show that the dates are
+    /// coarse, such as years alone, and adding to the other rows would then tell the birthdays.
+    fn stalled_rows(&self, place: ColumnRef, origins: &[Option<Origin>]) -> usize {
+        let top = self.problem.settings.top_age.unwrap_or(i64::MAX);
+        self.records(place)
+            .filter(|(_, patient, age, day)| {
+                let (Some([first_age, first_day]), Some(day)) = (origins[*patient], day) else {
+                    return false;
+                };
+                *age == first_age
+                    && i64::from(*age) < top
+                    && first_day != NO_DAY
+                    && day - first_day >= 365
+            })
+            .count()
+    }
+
     /// The rows with another age than the first, each with the years to add if its date tells them.
     fn later_rows(
         &self,
@@ -137,7 +154,8 @@ impl Ages<'_> {
 
         // If the dates are not those of the ages, all rows keep the first age.
         let undated = rows.iter().filter(|(_, years)| years.is_none()).count();
-        let follows = self.problem.settings.has_one_class() && 10 * undated <= rows.len();
+        let follows = self.problem.settings.has_one_class()
+            && 10 * (undated + self.stalled_rows(place, origins)) <= rows.len();
         figures.hierarchy = if follows { "age-band-then-years" } else { "first-age-band" }.into();
         let mut codes = HashMap::default();
         for (row, years) in rows.into_iter().filter(|_| follows) {

@@ -78,14 +78,14 @@ fn of_attribute(
     let delivered = problem.settings.frozen().map_or(0, |earlier| earlier.members.len());
     let all = by_value.values().map(|(all, _)| all).sum::<usize>().max(delivered).max(1);
     let percent = (100 * by_value.values().map(|(_, lost)| lost).sum::<usize>()).div_ceil(all);
-    let tolerated = if attribute.is_strict() { TOLERATED } else { TOLERATED_BY_DEFAULT };
+    let tolerated = need.precision.tolerated_loss();
     if is_new && percent > tolerated {
         return Some(Shortfall { need, percent, is_of_group: false });
     }
     let groups = by_value.values().filter(|(all, _)| *all >= problem.settings.least_class());
     let percent = groups.map(|(all, lost)| 100 * lost / all).max()?;
     let has_groups = matches!(need.precision, Precision::Groups(_));
-    (is_new && has_groups && percent > TOLERATED_BY_DEFAULT).then_some(Shortfall {
+    (is_new && has_groups && percent > Precision::Default.tolerated_loss()).then_some(Shortfall {
         need,
         percent,
         is_of_group: true,
@@ -119,9 +119,3 @@ pub(in crate::local) fn rare_patients(
     })
     .collect()
 }
-
-/// The percentage of values that may be missing under a stated precision. Any cohort has outliers.
-const TOLERATED: usize = 5;
-
-/// The same under the precision `default`, and within each of the study's groups.
-const TOLERATED_BY_DEFAULT: usize = 25;
