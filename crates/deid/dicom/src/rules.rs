@@ -334,6 +334,12 @@ impl<'a> Builder<'a> {
             if vr == VR::TM && shifts && known.is_some_and(|known| !known.options.contains('m')) {
                 decision.fate = Fate::Remove;
             }
+            if shifts
+                && tag.is_some_and(dates::is_shared)
+                && medveil_deid_core::rules::Rules::of_plan(self.plan).keeps_values_true
+            {
+                decision.fate = Fate::Remove;
+            }
             if shifts && tag.is_some_and(dates::is_public) {
                 decision.fate = Fate::Keep;
             }

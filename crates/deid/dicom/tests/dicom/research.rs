@@ -129,6 +129,13 @@ fn dates_that_others_know_are_not_shifted() {
 }
 
 #[test]
+fn a_rule_for_all_dates_shifts_no_calibration_date() {
+    let out = under("research-cohort")(&[element(0x0018_1200, "DA", b"20230601")]);
+    assert_eq!(value(&out, 0x0018_1200).unwrap_or_default(), "");
+    assert_eq!(value(&out, 0x0008_0020).unwrap().len(), 8);
+}
+
+#[test]
 fn a_removed_study_reference_is_empty_only_where_it_is_required() {
     let reference = [sequence(0x0008_1110, &[element(0x0008_1155, "UI", b"1.2.3")])];
     let release = under(RESEARCH);
