@@ -97,7 +97,9 @@ impl<'a> Edit<'a> {
         if self.unknown.contains(&entry.place) {
             return Ok(());
         }
-        let accepts_precaution = entry.is_precaution && given.contains_key(&Aspect::Meaning);
+        let is_demographic = choices.iter().any(|choice| choice.name() == "demographic");
+        let accepts_precaution =
+            entry.is_precaution && (is_demographic || given.contains_key(&Aspect::Meaning));
         let mut answer = self.answers.get(&entry.place).cloned().unwrap_or_default();
         answer.choices.extend(given);
         answer.choices.retain(|aspect, choice| entry.choice(*aspect) != Some(*choice));

@@ -38,6 +38,15 @@ fn names_of_places_and_serial_numbers_demand_an_answer() {
 }
 
 #[test]
+fn to_call_a_column_demographic_accepts_its_precaution() {
+    let mut source = people("etnia", |n| (1 + n * 5 % 12).to_string());
+    let shown = entry(&source, "etnia");
+    assert!(shown.needs_answer);
+    source.answer(|edit| edit.confirm(&shown.id, &[choice("demographic")])).unwrap();
+    assert!(entry(&source, "etnia").choices.contains(&choice("ethnicity")));
+}
+
+#[test]
 fn a_hint_that_the_values_bear_out_is_protected_and_asked_about() {
     for (header, first, meaning) in [
         ("mes_nasc", 1, "birth-part"),
