@@ -76,6 +76,8 @@ pub(crate) struct Population<'a> {
     pub(crate) is_complete: bool,
     /// Whether the month of joining is known only with a visit, and not with demographics.
     pub(crate) intake_is_of_visit: bool,
+    /// Whether recoding may leave no demographic at all, while other columns still hint at them.
+    pub(crate) may_hide_all_traits: bool,
     /// The demographics that are not frozen, such as the age at death.
     pub(crate) changing_states: Vec<ColumnId>,
     /// What derived columns and groups tell of these patients.
@@ -109,6 +111,7 @@ impl<'a> Population<'a> {
             standing,
             is_complete: sample.limit().is_none(),
             intake_is_of_visit: false,
+            may_hide_all_traits: false,
             changing_states: Vec::new(),
             disclosures: Vec::new(),
         }

@@ -69,6 +69,7 @@ pub struct Linker {
     /// By sampled patient; empty unless the study has earlier deliveries.
     arrivals: HashMap<u64, Arrival>,
     intake_is_of_visit: bool,
+    may_hide_all_traits: bool,
     had_disclosures: bool,
     changing_states: BTreeSet<Place>,
     linked: EventSample,
@@ -175,6 +176,7 @@ impl Linker {
             places: Vec::new(),
             arrivals: HashMap::default(),
             intake_is_of_visit: rules.allows_increments,
+            may_hide_all_traits: rules.keeps_values_true && plan.recodes_locally(),
             had_disclosures: false,
             changing_states: schema.map(changing_states).unwrap_or_default(),
             linked: EventSample::default(),
@@ -475,6 +477,7 @@ impl Linker {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
         }
         population.intake_is_of_visit = self.intake_is_of_visit;
+        population.may_hide_all_traits = self.may_hide_all_traits;
         let places = (0..=ColumnId::MAX).zip(&self.places);
         population.changing_states =
             places.filter(|(_, it)| self.changing_states.contains(it)).map(|(at, _)| at).collect();

@@ -109,7 +109,9 @@ impl<'a> PatientSearch<'a> {
 
     /// `None` if the release has no patient, or no column for this knowledge.
     pub(crate) fn grade(&self, knows: Knowledge, echoes: HintColumns<'_>) -> Option<Grade> {
+        let has_hints = self.population.may_hide_all_traits && !self.clues.hints.is_empty();
         let is_offered = match knows {
+            Knowledge::Demographics | Knowledge::OneVisit if has_hints => true,
             _ if !self.knows_unconfirmed => self.labels.offers(knows),
             // No dictionary changes which columns these two mean.
             Knowledge::NamedColumns | Knowledge::Everything => false,

@@ -192,7 +192,7 @@ fn a_mean_birth_year_never_follows_a_death() {
     let patient = |p| format!("P{p:05},F,19{}-03-15,{}-07-15\n", 40 + 6 * p, 1942 + 6 * p);
     let patients: String = (0..9).map(patient).collect();
     home.write("patients.csv", format!("patient_id,sex,birth_date,death_date\n{patients}"));
-    let plan = run(&home, "plan show gbt-37964-controlled").stdout;
+    let plan = run(&home, "plan show gbt-37964-controlled@5").stdout;
     home.write("plan.toml", plan.replace("max-risk = 0.2", ""));
     let said = run(&home, "deid patients.csv --plan plan.toml --out out");
     assert_eq!(said.code, Some(0), "{}", said.stderr);

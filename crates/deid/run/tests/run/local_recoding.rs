@@ -228,7 +228,8 @@ fn recoded_resources_and_messages_lose_the_demographics_among_their_results() {
 #[test]
 fn images_alone_get_the_mean_age_of_their_class() {
     let text = builtin::text("gbt-37964-controlled").unwrap();
-    let exact_ages = text.replace(r#"{ generalize = { to = "5", top = 90 } }"#, r#""keep""#);
+    let ranges = r#"{ generalize = { to = "5", top = 90, life-stages = true } }"#;
+    let exact_ages = text.replace(ranges, r#""keep""#);
     let release = Release::new(&Plan::from_toml(&exact_ages).unwrap(), &images(PATIENTS));
     assert_recoded(&release.images());
 }

@@ -478,7 +478,8 @@ fn birth_dates_that_recoding_removes_are_not_counted_as_generalised() {
 #[test]
 fn fresh_labels_of_visits_are_compared_with_an_earlier_release() {
     let (hospital, plan) = (Hospital::new(), || plan("gbt-37964-controlled"));
-    let [first, second] = [0..60, 0..75].map(|numbers| fhir(&population(numbers)));
+    // A smaller cohort shows no births, so its releases could not differ in them.
+    let [first, second] = [0..160, 0..200].map(|numbers| fhir(&population(numbers)));
     release_visits(&hospital, &first, plan());
     let refusal = hospital.try_release("b", &second, plan(), hospital.after("a")).err().unwrap();
     assert!(refusal.to_string().contains("earlier"), "{refusal}");
