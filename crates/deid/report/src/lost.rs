@@ -84,6 +84,15 @@ impl FileReport {
             .collect()
     }
 
+    /// Whether enough is left of a needed column. The search promises half by its own measure of
+    /// loss, so that measure decides for a column that only the search has changed.
+    fn meets_need(&self, item: &Item) -> bool {
+        let keeps_half = item.action == "keep"
+            && !is_mostly_removed(item)
+            && self.recoding(&item.place).is_some_and(|recoded| recoded.loss <= HALF);
+        item.is_wanted() && (keeps_half || !self.lost_columns().contains(&item.place.as_str()))
+    }
+
     /// Marks the columns that were dropped because the recipient's grant does not cover them.
     #[doc(hidden)]
     pub fn mark_not_granted(&mut self, columns: &BTreeSet<String>) {
@@ -167,9 +176,7 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
             let items = file.items.iter().filter(|item| {
                 same_header(&item.place, name) || item.kind.map(Kind::name) == Some(*name)
             });
-            items.map(move |item| {
-                !item.is_wanted() || file.lost_columns().contains(&item.place.as_str())
-            })
+            items.map(move |item| !file.meets_need(item))
         });
         places.next() == Some(true) && places.all(|is_lost| is_lost)
     };

@@ -127,8 +127,9 @@ impl<'a> RecodingProblem<'a> {
     pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
         let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
         // Once the risk has left only a few classes, each further one would undo that.
+        let are_few = 3 * k >= patients && k > 4 * self.settings.least_class();
         let is_last_resort =
-            k >= patients || 3 * k >= patients && k > 4 * self.settings.least_class();
+            k >= patients || are_few && !self.attributes.iter().any(|own| own.is_needed);
         let applies =
             self.settings.keeps_values_true && self.protected.is_empty() && !is_last_resort;
         applies.then(|| Requirement::new(self.settings.least_class().max(k / 3)))
