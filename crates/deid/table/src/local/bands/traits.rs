@@ -28,7 +28,6 @@ pub(super) struct Trait<'a> {
     marks: HashMap<String, Mark>,
     /// The ranges of ages that a class may show, the narrowest first.
     ranges: Vec<(u8, u8)>,
-    hidden_minority: f64,
 }
 
 /// The labels that at least k patients have been delivered with, whether or not they have left.
@@ -69,8 +68,7 @@ impl<'a> Trait<'a> {
         let texts = attribute.scale.texts().map(str::to_owned);
         let texts = texts.chain(ranges.iter().copied().map(range_text));
         let marks = texts.zip(FIRST_CATEGORY..).collect();
-        let hidden_minority = HIDDEN_MINORITY * if open.is_empty() { 1.0 } else { NEWCOMER };
-        Trait { at, attribute, marks, ranges, hidden_minority }
+        Trait { at, attribute, marks, ranges }
     }
 
     pub(super) fn mark(&self, class: &OpenClass) -> Mark {
@@ -110,7 +108,7 @@ impl<'a> Trait<'a> {
 
         let hidden_loss = match scale.majority.filter(|_| !self.attribute.is_needed) {
             Some(majority) if majority == node => weight * HIDDEN_MAJORITY,
-            Some(_) => weight * self.hidden_minority,
+            Some(_) => weight * HIDDEN_MINORITY,
             None => *weight,
         };
         let is_minority = scale.majority.is_some() && !self.attribute.is_strict();
@@ -171,9 +169,7 @@ const MISSING_NUMBER: f64 = 2.0;
 const MISSING_BIRTH: f64 = 0.25;
 
 /// Comparing ethnic groups needs every minority patient, and can spare some of the others.
-const HIDDEN_MINORITY: f64 = 4.0;
+/// A class that hides minorities also hides those who join it in later deliveries.
+const HIDDEN_MINORITY: f64 = 8.0;
 const HIDDEN_MAJORITY: f64 = 0.3;
 const MERGED_MINORITY: f64 = 0.05;
-
-/// Minorities that vanish only among newcomers confound ethnicity with the length of follow-up.
-const NEWCOMER: f64 = 2.0;
