@@ -246,7 +246,7 @@ impl<'a> Recoding<'a> {
 
     /// On a cluster, `tables` are empty, because the observations stay there.
     fn partition(
-        &self,
+        &mut self,
         tables: Vec<Observations>,
         tightening: &Tightening,
     ) -> Result<LocalRecoding, DatasetError> {
@@ -255,7 +255,9 @@ impl<'a> Recoding<'a> {
         if let Some(cluster) = cluster::of(sources) {
             let named = |at: usize| Some((sources[at].name.as_str(), sources[at].spread()?));
             let tables: Vec<_> = self.bound.tables.order().into_iter().filter_map(named).collect();
-            return cluster.recode_locally(&tables, tightening).map_err(cluster::failed);
+            let local = cluster.recode_locally(&tables, tightening).map_err(cluster::failed)?;
+            self.succession.compare_categories(local.export_categories());
+            return Ok(local);
         }
         let plan = (request.plan, request.folder);
         LocalRecoding::of_plan(tables, plan, request.study, tightening, schema.job)

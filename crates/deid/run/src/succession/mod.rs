@@ -22,7 +22,8 @@ use medveil_report::{FileReport, Warning};
 use medveil_risk::{Attendance, Coverage, Linker, Place};
 use medveil_schema::Table;
 use medveil_table::register::{
-    CategoryChanges, EmptiedColumn, FrozenLabels, Register, Roll, RollCall, Spellings, StudyMemory,
+    CategoryChanges, CategoryColumn, EmptiedColumn, FrozenLabels, Register, Roll, RollCall,
+    Spellings, StudyMemory,
 };
 use medveil_table::{Labelling, LocalRecoding, Observations, SharedFacts, Tightening};
 
@@ -55,6 +56,7 @@ pub(crate) struct Succession {
     /// The study's categories with those of this export, and the columns that disagree.
     spellings: Spellings,
     categories: CategoryChanges,
+    has_compared_categories: bool,
     kept_columns: BTreeSet<String>,
     emptied: BTreeSet<EmptiedColumn>,
     /// If the run empties columns that the recipient already has: the patients found with them.
@@ -130,8 +132,17 @@ impl Succession {
     /// Compares the export's categories with the study's, if the plan freezes them.
     pub(crate) fn observe(&mut self, tables: &[Observations], plan: &Plan) {
         if self.is_cumulative && LocalRecoding::frozen_class_size(plan).is_some() {
-            let columns = Vec::from_iter(tables.iter().flat_map(Observations::categories));
-            self.categories = self.spellings.add(&columns);
+            self.compare_categories(&Vec::from_iter(
+                tables.iter().flat_map(Observations::categories),
+            ));
+        }
+    }
+
+    /// A cluster tells the categories with each recoding, and only the first telling counts.
+    pub(crate) fn compare_categories(&mut self, columns: &[CategoryColumn]) {
+        if self.is_cumulative && !self.has_compared_categories && !columns.is_empty() {
+            self.categories = self.spellings.add(columns);
+            self.has_compared_categories = true;
         }
     }
 

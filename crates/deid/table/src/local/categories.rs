@@ -5,6 +5,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::KnownAs;
 
 use super::observe::{Observations, ObservedColumn};
+use super::{LocalRecoding, Tightening};
 use crate::register::{CategoryColumn, LabelColumn};
 
 impl Observations {
@@ -15,11 +16,11 @@ impl Observations {
 
     /// Of a large table, only the patients that are in memory are listed.
     #[doc(hidden)]
-    pub fn categories(&self) -> impl Iterator<Item = CategoryColumn<'_>> {
+    pub fn categories(&self) -> impl Iterator<Item = CategoryColumn> {
         self.columns.iter().filter(|own| has_categories(own)).map(|own| self.categories_of(own))
     }
 
-    fn categories_of<'a>(&self, column: &'a ObservedColumn) -> CategoryColumn<'a> {
+    fn categories_of(&self, column: &ObservedColumn) -> CategoryColumn {
         use Kind::{DivisionCode, Employer, Geography, Postcode};
         let mut patients = vec![Vec::new(); column.values.len()];
         for row in self.rows() {
@@ -29,13 +30,29 @@ impl Observations {
             own.sort_unstable();
             own.dedup();
         }
-        let values = column.values.iter().map(String::as_str).zip(patients);
+        let values = column.values.iter().cloned().zip(patients);
         CategoryColumn {
             column: LabelColumn::new(&self.file, &column.name, column.kind()),
-            name: &column.name,
+            name: column.name.clone(),
             is_local: matches!(column.kind(), Some(DivisionCode | Employer | Geography | Postcode)),
             values: values.filter(|(value, _)| !is_missing(value)).collect(),
         }
+    }
+}
+
+impl Tightening {
+    /// The categories that a task of a cluster tells its driver, which sees no observations.
+    pub(crate) fn categories_to_compare(&self, tables: &[Observations]) -> Vec<CategoryColumn> {
+        let tables = tables.iter().filter(|_| self.frozen.is_some());
+        tables.flat_map(Observations::categories).collect()
+    }
+}
+
+impl LocalRecoding {
+    /// The categories of the export, if a cluster has recoded it.
+    #[doc(hidden)]
+    pub fn export_categories(&self) -> &[CategoryColumn] {
+        &self.categories
     }
 }
 

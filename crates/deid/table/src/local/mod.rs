@@ -97,6 +97,7 @@ pub use self::settings::Tightening;
 pub use self::timeline::Timelines;
 use crate::generalise::{Generalisation, asked};
 use crate::reader::TableReader;
+use crate::register::CategoryColumn;
 use crate::shared_facts::Terms;
 
 /// A search over all records may take this many times the run's memory, as a query may.
@@ -121,6 +122,7 @@ pub struct LocalRecoding {
     labelling: Option<Labelling>,
     traits: Vec<TraitOutcome>,
     conflicts: Vec<Conflict>,
+    pub(crate) categories: Vec<CategoryColumn>,
 }
 
 impl LocalRecoding {

@@ -159,6 +159,9 @@ impl LocalRecoding {
         self.patients =
             if number == 0 { shard.patients } else { self.patients.min(shard.patients) };
         self.has_dates |= shard.has_dates;
+        if number == 0 {
+            self.categories = shard.categories;
+        }
     }
 }
 

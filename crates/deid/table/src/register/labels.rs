@@ -197,6 +197,10 @@ impl LabelClass {
 }
 
 impl SharedLabels {
+    pub(super) fn new(labels: FrozenLabels) -> SharedLabels {
+        SharedLabels(Arc::new(labels))
+    }
+
     pub(crate) fn to_mut(&mut self) -> &mut FrozenLabels {
         Arc::make_mut(&mut self.0)
     }
@@ -217,14 +221,17 @@ impl Deref for SharedLabels {
     }
 }
 
+/// The encoding between the tasks of a cluster. A register stores the origins last.
 impl BorshSerialize for SharedLabels {
     fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
-        FrozenLabels::serialize(self, writer)
+        (&*self.0, &self.age_origins).serialize(writer)
     }
 }
 
 impl BorshDeserialize for SharedLabels {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Self> {
-        FrozenLabels::deserialize_reader(reader).map(|labels| SharedLabels(Arc::new(labels)))
+        let (labels, age_origins): (FrozenLabels, _) =
+            BorshDeserialize::deserialize_reader(reader)?;
+        Ok(SharedLabels::new(FrozenLabels { age_origins, ..labels }))
     }
 }

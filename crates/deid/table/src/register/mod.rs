@@ -69,7 +69,7 @@ impl Register {
 impl BorshSerialize for Register {
     fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
         (self.deliveries, self.has_other_labels, self.has_unidentified).serialize(writer)?;
-        (&self.roll, &self.labels, &self.kept_columns).serialize(writer)?;
+        (&self.roll, &*self.labels, &self.kept_columns).serialize(writer)?;
         let origins = &self.labels.age_origins;
         match (self.shifts.is_empty(), self.memory.is_empty() && origins.is_empty()) {
             (true, true) => Ok(()),
@@ -88,7 +88,7 @@ impl BorshDeserialize for Register {
             has_other_labels,
             has_unidentified,
             roll,
-            labels,
+            labels: SharedLabels::new(labels),
             kept_columns: read_if_present(reader)?,
             shifts: read_if_present(reader)?,
             memory: read_if_present(reader)?,

@@ -4,6 +4,7 @@
 //! sex. Only the source knows which values mean the same, so they are never mapped.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -26,13 +27,14 @@ struct KnownCategory {
 }
 
 /// A column of categories in one export.
-pub struct CategoryColumn<'a> {
+#[derive(BorshSerialize, BorshDeserialize)]
+pub struct CategoryColumn {
     pub(crate) column: LabelColumn,
-    pub(crate) name: &'a str,
+    pub(crate) name: String,
     /// Whether a new site may bring quite other values, as it does for places.
     pub(crate) is_local: bool,
     /// The sorted patients of each value.
-    pub(crate) values: BTreeMap<&'a str, Vec<u64>>,
+    pub(crate) values: BTreeMap<String, Vec<u64>>,
 }
 
 /// The names of the columns whose categories differ from those of earlier exports.
@@ -45,7 +47,7 @@ pub struct CategoryChanges {
 
 impl Spellings {
     /// Adds the categories of an export, and compares them with the earlier ones.
-    pub fn add(&mut self, export: &[CategoryColumn<'_>]) -> CategoryChanges {
+    pub fn add(&mut self, export: &[CategoryColumn]) -> CategoryChanges {
         let columns = Vec::from_iter(export.iter().map(|own| own.column.clone()));
         let positions = LabelColumn::locate(&mut self.columns, &columns);
         self.categories.resize_with(self.columns.len(), BTreeMap::new);
@@ -53,12 +55,12 @@ impl Spellings {
         for (column, at) in export.iter().zip(positions) {
             let known = &mut self.categories[at as usize];
             if column.is_respelt(known) {
-                changes.respelt.insert(column.name.to_owned());
+                changes.respelt.insert(column.name.clone());
             } else if column.most_unseen(known) > 0 && column.vanished(known).next().is_some() {
-                changes.doubtful.insert(column.name.to_owned());
+                changes.doubtful.insert(column.name.clone());
             }
             for (value, patients) in column.values.iter().filter(|(_, own)| !own.is_empty()) {
-                let category = known.entry((*value).to_owned()).or_default();
+                let category = known.entry(value.clone()).or_default();
                 if patients.len() as u64 >= category.patients.min(WITNESSES as u64) {
                     category.witnesses = patients.iter().copied().take(WITNESSES).collect();
                 }
@@ -69,11 +71,11 @@ impl Spellings {
     }
 }
 
-impl CategoryColumn<'_> {
+impl CategoryColumn {
     /// Whether an established category has vanished, and another value has taken its place.
     fn is_respelt(&self, known: &BTreeMap<String, KnownCategory>) -> bool {
         let mut new = Vec::from_iter(&self.values);
-        new.retain(|(value, _)| known.get(**value).is_none_or(|old| old.patients < FEWEST as u64));
+        new.retain(|(value, _)| known.get(*value).is_none_or(|old| old.patients < FEWEST as u64));
         let new_names = BTreeSet::from_iter(new.iter().map(|(value, _)| plain(value)));
         let patients: usize = self.values.values().map(Vec::len).sum();
         let has_common_new =
@@ -107,8 +109,15 @@ impl CategoryColumn<'_> {
     /// The patients of the most common value that no earlier export has had, except for places.
     fn most_unseen(&self, known: &BTreeMap<String, KnownCategory>) -> usize {
         let unseen =
-            self.values.iter().filter(|(value, _)| !self.is_local && !known.contains_key(**value));
+            self.values.iter().filter(|(value, _)| !self.is_local && !known.contains_key(*value));
         unseen.map(|(_, patients)| patients.len()).max().unwrap_or(0)
+    }
+}
+
+/// Shows no values, because they are patient data.
+impl fmt::Debug for CategoryColumn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("CategoryColumn").finish_non_exhaustive()
     }
 }
 

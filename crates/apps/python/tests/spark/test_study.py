@@ -1,0 +1,46 @@
+"""A study on Spark has the needs, increments and guards of one machine."""
+
+import shutil
+
+import medveil
+import medveil.spark
+import pyarrow
+import pytest
+from releases import written
+
+pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")
+PATIENTS = range(200)
+
+
+def visits_in(year, sexes=("F", "M")):
+    return pyarrow.table(
+        {
+            "patient_id": [f"P{patient:06}" for patient in PATIENTS],
+            "sex": [sexes[patient % 2] for patient in PATIENTS],
+            "age": [year - 1980 + patient // 10 for patient in PATIENTS],
+            "visit_date": [f"{year}-03-{1 + patient % 28:02}" for patient in PATIENTS],
+            "glucose": [4.5 + patient % 7 for patient in PATIENTS],
+        }
+    )
+
+
+def test_increments_of_needed_variables_equal_those_of_one_machine(spread, key, tmp_path):
+    needs = tmp_path / "needs.toml"
+    needs.write_text('[variables]\nage = "10 years"\nsex = "exact"\nvisit_date = "default"\n')
+    plan = medveil.Plan("research-cohort").with_needs(needs)
+    # A copy of the key has its own record of the study.
+    other_key = shutil.copy(key, tmp_path / "other.key")
+    terms = {"study": "ageing", "exports": "increments"}
+    youngest = []
+    for year in (2020, 2024):
+        visits, out = visits_in(year), tmp_path / str(year)
+        medveil.spark.deidentify({"visits": spread(visits)}, plan, key, out=out, **terms)
+        rows = written(out / "visits.parquet")
+        assert rows == plan.apply({"visits": visits}, key=other_key, **terms).tables["visits"]
+        assert "glucose" not in rows.column_names
+        youngest.append(min(float(age) for age in rows["age"].to_pylist()))
+    assert youngest[1] - youngest[0] == 4
+
+    respelt = {"visits": spread(visits_in(2025, ("Female", "Male")))}
+    with pytest.raises(medveil.DataError, match="spelt or grouped differently"):
+        medveil.spark.deidentify(respelt, plan, key, out=tmp_path / "respelt", **terms)
