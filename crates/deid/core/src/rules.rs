@@ -135,6 +135,13 @@ pub struct RecordRules {
     pub renumbers_uids: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
     pub uses_first_text_model: bool,
+    /// Whether a field's own guard comes before the rule for its kind: a city does not pass for the
+    /// state of the same name, and a required HL7 field is never left empty.
+    #[doc(hidden)]
+    pub guards_fields: bool,
+    /// Whether cleaned texts keep doses, thresholds and exposures, and past ages as bands.
+    #[doc(hidden)]
+    pub keeps_clinical_facts: bool,
 }
 
 /// What a receipt tells about the rules of its run, beyond its plan. The default is a new run.
@@ -203,6 +210,8 @@ impl Rules {
                 resolves_conditional_references: version >= 3,
                 judges_content: version >= 4,
                 renumbers_uids: version >= 4,
+                guards_fields: version >= 6,
+                keeps_clinical_facts: version >= 6,
                 uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             },
             follows_dictionary: version >= 5,

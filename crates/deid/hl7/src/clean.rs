@@ -59,6 +59,8 @@ pub struct Executor {
     repeats: Option<Repeats>,
     /// Whether the lines of a report are cleaned as one text.
     joins_lines: bool,
+    /// Whether a required field gets a constant when its value is removed.
+    fills_required: bool,
     /// Whether the lines around messages are written. They are only if no message is dropped or
     /// moved.
     keeps_batches: bool,
@@ -116,6 +118,7 @@ impl Executor {
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
         let rules = Rules::new(plan, study, false)?;
+        let version = medveil_deid_core::rules::Rules::of_run(plan, study);
         let drops = |rule: &medveil_deid_core::plan::Rule| {
             rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
         };
@@ -129,15 +132,11 @@ impl Executor {
             amendments: None,
             labeller: None,
             sink: None,
-            protects_answers: medveil_deid_core::rules::Rules::of_run(plan, study)
-                .hides_implied_values,
+            protects_answers: version.hides_implied_values,
             patients: study.patients().cloned(),
-            repeats: medveil_deid_core::rules::Rules::of_run(plan, study)
-                .resolves_identity
-                .then(|| Repeats::new(plan)),
-            joins_lines: medveil_deid_core::rules::Rules::of_run(plan, study)
-                .records
-                .judges_content,
+            repeats: version.resolves_identity.then(|| Repeats::new(plan)),
+            joins_lines: version.records.judges_content,
+            fills_required: version.records.guards_fields,
             keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
             letters,
         })

@@ -78,6 +78,7 @@ mod recent;
 mod recode;
 mod records;
 mod relabel;
+mod required;
 mod rules;
 mod separators;
 mod survey;

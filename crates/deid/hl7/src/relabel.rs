@@ -12,6 +12,7 @@ use crate::message::{Line, Message, find_lines, is_header, is_of_batch};
 use crate::model::{Field, Meaning, Model, Name};
 use crate::people::{pieces, read};
 use crate::recode::join;
+use crate::required::{MASKED, detail_placeholder};
 
 /// `visits` has the patient and the visit of each PID segment.
 pub(crate) fn message(
@@ -137,21 +138,8 @@ impl Rewriter<'_> {
 
     /// Puts a constant into a field that the labels have emptied, if the standard requires it.
     fn or_placeholder(&self, number: usize, value: Vec<u8>) -> Vec<u8> {
-        match (&self.name, number) {
-            _ if !value.is_empty() => value,
-            (b"MSH", 7)
-            | (b"EVN" | b"PRB", 2)
-            | (b"FT1", 4)
-            | (b"PR1", 5)
-            | (b"RXA", 3 | 4)
-            | (b"RXD", 3) => NO_DATE.into(),
-            (b"FT1" | b"RXA", 6)
-            | (b"PR1", 2 | 6)
-            | (b"RXC", 2)
-            | (b"RXD", 4)
-            | (b"RXE", 3 | 5)
-            | (b"RXG", 5 | 7)
-            | (b"RXO", 2 | 4) => NULL.into(),
+        match detail_placeholder(&self.name, number) {
+            Some(constant) if value.is_empty() => constant.into(),
             _ => value,
         }
     }
@@ -235,12 +223,3 @@ impl Rewriter<'_> {
 
 /// The field of DG1 and PR1 that names the code, or stands for it.
 const DESCRIPTION: usize = 4;
-
-/// The null flavour for a withheld value, with its coding system (HL7 table 0396).
-pub(crate) const MASKED: [&[u8]; 3] = [b"MSK", b"masked", b"NULLFL"];
-
-/// The explicit null, which a field of any type may hold.
-pub(crate) const NULL: &str = "\"\"";
-
-/// What a required date holds when it is removed.
-pub(crate) const NO_DATE: &str = "19000101000000";

@@ -7,7 +7,9 @@
 
 use std::collections::HashMap;
 
-use medveil_deid_core::action::{Change, Effect, Method, Reads, Site, Takes, Transform};
+use medveil_deid_core::action::{
+    Change, Effect, GENERALIZE, Method, Reads, Site, Takes, Transform,
+};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
@@ -174,6 +176,17 @@ impl Rules {
     }
 }
 
+/// All that a bound action depends on.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Binding {
+    rule: usize,
+    kind: Option<Kind>,
+    /// The attribute, if local recoding covers it.
+    recoded: Option<&'static str>,
+    /// Whether it generalises the state of an address.
+    is_state: bool,
+}
+
 struct Builder<'a> {
     plan: &'a Plan,
     study: &'a Study,
@@ -183,8 +196,8 @@ struct Builder<'a> {
     places: Vec<Option<Place>>,
     fields: Vec<FieldRule>,
     actions: Vec<Prepared>,
-    /// Actions by rule, kind and recoded attribute.
-    bound: HashMap<(usize, Option<Kind>, Option<&'static str>), u16>,
+    /// The number of each action that is bound.
+    bound: HashMap<Binding, u16>,
     /// Rules of fields that no rule names by place. Fields with the same type and meaning share
     /// them.
     alike: HashMap<(&'static str, Meaning), u16>,
@@ -381,11 +394,11 @@ impl<'a> Builder<'a> {
             Meaning::Kind(Kind::Age) if field.ty == "SN" => Form::Number,
             _ => Form::Any,
         };
-        let decision = self.decide(place, part.meaning, part.beside)?;
+        let decision = self.decide(place, field, part.meaning, part.beside)?;
         let alone = if part.alone == part.meaning {
             decision
         } else {
-            self.decide(place, part.alone, part.beside)?
+            self.decide(place, field, part.alone, part.beside)?
         };
         let by_place = self
             .plan
@@ -401,6 +414,7 @@ impl<'a> Builder<'a> {
     fn decide(
         &mut self,
         place: &Place,
+        field: &Field,
         meaning: Meaning,
         beside: bool,
     ) -> Result<Decision, PlanFault> {
@@ -427,10 +441,12 @@ impl<'a> Builder<'a> {
             if !matches || self.plan.skips(rule, "", recoded.unwrap_or_default(), kind) {
                 continue;
             }
+            let is_state = action == GENERALIZE
+                && matches!((field.ty, place.component), ("XAD", 4) | ("DLN", 2));
             let fate = match (keeps, removes()) {
                 (true, _) => Fate::Keep,
                 (_, true) => Fate::Remove,
-                _ => Fate::Apply(self.bind(number, kind, recoded)?),
+                _ => Fate::Apply(self.bind(Binding { rule: number, kind, recoded, is_state })?),
             };
             return Ok(Decision { fate, rule: u16::try_from(number).unwrap_or(NO_RULE) });
         }
@@ -441,17 +457,13 @@ impl<'a> Builder<'a> {
         Ok(Decision { fate, rule: NO_RULE })
     }
 
-    fn bind(
-        &mut self,
-        rule: usize,
-        kind: Option<Kind>,
-        recoded: Option<&'static str>,
-    ) -> Result<u16, PlanFault> {
-        if let Some(known) = self.bound.get(&(rule, kind, recoded)) {
+    fn bind(&mut self, binding: Binding) -> Result<u16, PlanFault> {
+        let Binding { rule, kind, recoded, is_state } = binding;
+        if let Some(known) = self.bound.get(&binding) {
             return Ok(*known);
         }
         let found = &self.plan.rules[rule];
-        let label = found.matcher.to_string();
+        let label = if is_state { "state".to_owned() } else { found.matcher.to_string() };
         let site = Site { study: self.study, kind, label: &label };
         let transform = match recoded {
             Some(name) => self.plan.prepare_unpooled(&*found.action, name, &site),
@@ -473,7 +485,7 @@ impl<'a> Builder<'a> {
             },
         });
         let at = u16::try_from(self.actions.len() - 1).map_err(|_| self.too_many())?;
-        self.bound.insert((rule, kind, recoded), at);
+        self.bound.insert(binding, at);
         Ok(at)
     }
 }

@@ -38,8 +38,9 @@ use super::{
     Refusal, Shape, Site, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
-use crate::code::{address, icd10, postcode, zip3};
+use crate::code::{address, icd10, postcode, us_state, zip3};
 use crate::kind::{Kind, Text};
+use crate::rules::Rules;
 
 /// Replaces a value by its class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -55,6 +56,8 @@ pub struct Generalize {
     other: Option<String>,
     as_needed: bool,
     life_stages: bool,
+    #[serde(skip)]
+    guards_fields: bool,
 }
 
 impl Default for Generalize {
@@ -70,6 +73,7 @@ impl Default for Generalize {
             other: None,
             as_needed: false,
             life_stages: false,
+            guards_fields: false,
         }
     }
 }
@@ -238,6 +242,8 @@ pub(super) const METHOD: Method = Method {
 enum Generalizer {
     Date(DateClass, Option<OldestBirthYears>),
     Division(address::Level),
+    /// The same in a field where `Washington` may be a town or a county.
+    Locality(address::Level),
     Postcode(postcode::Keep),
     /// A level of divisions that postcodes don't have.
     NoPostcodeLevel,
@@ -410,12 +416,16 @@ impl Action for Generalize {
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         crate::identity::inline::check(site, self.map.keys().map(String::as_str))?;
-        Ok(Box::new(
-            self.generalizer(
-                site.kind,
-                super::day_of_reckoning("as-of", &self.as_of, site.study)?,
-            )?,
-        ))
+        let as_of = super::day_of_reckoning("as-of", &self.as_of, site.study)?;
+        let may_hold_towns = self.guards_fields && !place::holds_states(site.label);
+        Ok(Box::new(match self.generalizer(site.kind, as_of)? {
+            Generalizer::Division(level) if may_hold_towns => Generalizer::Locality(level),
+            other => other,
+        }))
+    }
+
+    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
+        Some(Box::new(Generalize { guards_fields: rules.records.guards_fields, ..self.clone() }))
     }
 }
 
@@ -433,7 +443,10 @@ impl Transform for Generalizer {
         };
         match self {
             Generalizer::Date(class, oldest) => class.generalize(text, oldest.as_ref(), out),
-            Generalizer::Division(level) => {
+            Generalizer::Locality(_) if us_state::is_state(text.trim()) => {
+                Err(Refusal::Unknown("division or address"))
+            }
+            Generalizer::Division(level) | Generalizer::Locality(level) => {
                 known(address::generalize(code(), *level, out), "division or address")
             }
             Generalizer::Postcode(keep) => {

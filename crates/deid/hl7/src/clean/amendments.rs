@@ -8,7 +8,7 @@ use medveil_deid_core::account::Amendments;
 use super::Executor;
 use crate::message::{Message, find_lines, is_header};
 use crate::people::pieces;
-use crate::relabel::{MASKED, NO_DATE, NULL};
+use crate::required::{MASKED, NO_DATE, NULL};
 use crate::rules::{Decision, Fate, NO_RULE};
 
 /// Each value with its rule.

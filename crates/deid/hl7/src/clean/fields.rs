@@ -10,7 +10,7 @@ use crate::model::{Name, kind_of_number};
 use crate::place::Place;
 use crate::rules::{Decision, Fate, FieldRule, PartRule, Parts};
 use crate::separators::Separators;
-use crate::{people, recode};
+use crate::{people, recode, required};
 
 /// The last field that is counted by its own number, so that the counts stay small.
 const LAST_FIELD: usize = 99;
@@ -87,9 +87,12 @@ impl Walk<'_, '_> {
                 if number == 2 {
                     value_type = &shape[at..end];
                 }
+                let is_empty = self.copied == end && self.out.len() == first;
                 if let Some(kind) = content_kind(name, number, value_type) {
-                    let is_empty = self.copied == end && self.out.len() == first;
                     self.scratch.content.count(kind, is_empty);
+                }
+                if is_empty && self.executor.fills_required {
+                    self.fill_if_required(name, number);
                 }
                 if self.misplaced > 0 {
                     let field = if number <= LAST_FIELD { number } else { 0 };
@@ -108,6 +111,15 @@ impl Walk<'_, '_> {
             self.scratch.flat.segments.push(row);
         }
         Ok(())
+    }
+
+    fn fill_if_required(&mut self, name: &Name, number: usize) {
+        // The labels of visits would take the constant for a code.
+        let is_labelled = self.executor.labeller.is_some()
+            && Segment::main_field(name).is_some_and(|(main, _)| main == number);
+        if let Some(constant) = required::placeholder(name, number).filter(|_| !is_labelled) {
+            self.out.extend_from_slice(constant.as_bytes());
+        }
     }
 
     #[inline]

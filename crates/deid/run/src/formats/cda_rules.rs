@@ -28,6 +28,8 @@ use crate::request::Request;
 /// The first rule for each kind.
 pub(super) struct CdaRules {
     by_kind: BTreeMap<Kind, BoundRule>,
+    /// The rule for places, bound to the one element in which `Washington` is no town.
+    state: Option<BoundRule>,
     /// Whether ages are recoded with their dates.
     is_recoded: bool,
     unmatched: Unmatched,
@@ -80,6 +82,7 @@ impl CdaRules {
         }
         Ok(CdaRules {
             by_kind,
+            state: state_rule(request, false)?,
             is_recoded: false,
             unmatched: request.plan.head.unmatched,
             invalid: request.plan.head.invalid,
@@ -108,6 +111,7 @@ impl CdaRules {
             self.by_kind.remove(&kind);
             self.by_kind.extend(rule.map(|rule| (kind, rule)));
         }
+        self.state = state_rule(request, is_recoded)?;
         self.is_recoded = is_recoded;
         Ok(())
     }
@@ -131,8 +135,9 @@ impl CdaRules {
             outcome: CdaOutcome { patient: patient.to_owned(), ..CdaOutcome::default() },
         };
         let mut after = people.attributes.clone();
-        for (value, (_, kind)) in after.iter_mut().zip(ATTRIBUTES).filter(|(v, _)| !v.is_empty()) {
-            *value = pass.transform(kind, value).unwrap_or_default();
+        for (value, (name, kind)) in after.iter_mut().zip(ATTRIBUTES).filter(|(v, _)| !v.is_empty())
+        {
+            *value = pass.transform(kind, name, value).unwrap_or_default();
         }
         if let Some(recoder) = recoder.filter(|_| !pass.is_dropped) {
             let cleaned = after.clone();
@@ -222,7 +227,7 @@ impl DocumentPass<'_> {
             return self.remove();
         }
         let Some(kind) = field.kind else { return Some(field.value.to_owned()) };
-        let new = self.transform(kind, field.value)?;
+        let new = self.transform(kind, field.place[1], field.value)?;
         let is_issuer = field.is_code && kind == Kind::UniqueId;
         if class == Class::DirectIdentifier
             && field.is_of_patient
@@ -259,8 +264,9 @@ impl DocumentPass<'_> {
         None
     }
 
-    fn transform(&mut self, kind: Kind, value: &str) -> Option<String> {
-        let (rule, mut new) = (self.rules.by_kind.get(&kind), String::new());
+    fn transform(&mut self, kind: Kind, element: &str, value: &str) -> Option<String> {
+        let own = self.rules.state.as_ref().filter(|_| kind == Kind::Geography && element == STATE);
+        let (rule, mut new) = (own.or(self.rules.by_kind.get(&kind)), String::new());
         let effect = match rule {
             _ if self.rules.keeps(kind) => Ok(Effect::Kept),
             Some(rule) => self.run(rule, kind, value, &mut new),
@@ -307,6 +313,18 @@ impl DocumentPass<'_> {
         let subject = Some(Secret(&self.outcome.patient));
         rule.action
             .apply(&Cell { value: Secret(&value), subject, record: self.record, occurrence }, out)
+    }
+}
+
+const STATE: &str = "state";
+
+fn state_rule(request: &Request<'_>, is_recoded: bool) -> Result<Option<BoundRule>, DatasetError> {
+    if !request.rules().records.guards_fields {
+        Ok(None)
+    } else if is_recoded {
+        BoundRule::unpooled(request, Kind::Geography, STATE)
+    } else {
+        BoundRule::new(request, Kind::Geography, STATE)
     }
 }
 

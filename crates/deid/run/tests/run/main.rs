@@ -14,6 +14,7 @@ mod fhir_plans;
 mod fhir_properties;
 mod fhir_rules;
 mod fhir_values;
+mod field_guards;
 mod folders;
 mod increments;
 mod later_years;

@@ -66,6 +66,15 @@ pub fn may_be_address(text: &str) -> bool {
         })
 }
 
+/// Whether the name of a field says that it holds states, and nothing smaller. The value cannot
+/// tell, because nearly every state has a town or a county of its name.
+pub(super) fn holds_states(field: &str) -> bool {
+    let field = field.to_lowercase();
+    let has = |list: &str| list.split(' ').any(|word| field.contains(word));
+    let is_abbreviated = field.split(|c: char| !c.is_alphabetic()).any(|word| word == "st");
+    (is_abbreviated || has(STATE_FIELDS)) && !has(SMALLER_FIELDS)
+}
+
 fn place(text: &str, level: Level) -> Option<String> {
     let mut division = String::new();
     if address::generalize(text, level, &mut division) {
@@ -106,6 +115,9 @@ fn is_number(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+const STATE_FIELDS: &str = "state province territory region estado 州 省";
+const SMALLER_FIELDS: &str = "city town county district village borough parish municipal 市 县";
+
 const LONGEST_NAME: usize = 60;
 const LONGEST_POSTCODE: usize = 10;
 
@@ -138,6 +150,14 @@ mod tests {
             assert_eq!(city.label(address), None, "{address}");
         }
         assert_eq!(city.label("南京鼓楼区汉口路22号").unwrap(), "江苏省南京市");
+    }
+
+    #[test]
+    fn only_its_name_shows_that_a_field_holds_states() {
+        let states = ["STATE", "homeState", "addr_st", "省份", "Patient.address.state"];
+        assert!(states.into_iter().all(holds_states));
+        let others = ["city", "birthplace", "v7", "city_state", "Address.state | Address.city"];
+        assert!(!others.into_iter().any(holds_states));
     }
 
     #[test]
