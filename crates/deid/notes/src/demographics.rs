@@ -10,6 +10,7 @@ use medveil_identifiers::kind_set::KindSet;
 use medveil_identifiers::name::is_han;
 
 use crate::cues::{Cues, Outline, Phrase, Scanner, cues, is_digit, is_numeral, leading, trailing};
+use crate::facts::ages::is_threshold;
 use crate::informal::places::is_inside_word;
 use crate::{Finding, Kind, terms};
 
@@ -81,6 +82,18 @@ pub(crate) fn add(outline: &Outline<'_>, kinds: KindSet, found: &mut Vec<Finding
 pub fn concerns_relative(text: &str, finding: &Finding) -> bool {
     let before = text.get(..finding.start).unwrap_or_default();
     RELATIVE.find(trailing(before, 30, |c| !"。；，.;,\n".contains(c))).is_some()
+}
+
+/// The text with a mark for each threshold, as in 年龄≥65岁. Those are nobody's age.
+pub fn without_age_thresholds(text: &str) -> String {
+    let (mut rest, mut at) = (String::new(), 0);
+    for age in Outline::new(text).numbers.into_iter().filter_map(age) {
+        if age.start >= at && is_threshold(age) {
+            rest.extend([&text[at..age.start], "*"]);
+            at = age.end;
+        }
+    }
+    rest + &text[at..]
 }
 
 /// The number of an age, with its fraction or its months: `1.5`, `sixty-four`, 2岁3个月.

@@ -37,6 +37,8 @@
 //! | [`model`], `token` | the trained model; the tokens that it reads |
 //! | `context`, `terms` | the rules of model 2; its lists of words, names and medical terms |
 //! | `informal`, `demographics`, `cues` | abbreviated dates and places; age, sex and the like |
+//! | `shorthand` | dates, people and hospitals in the telegraphic style of ward notes |
+//! | `facts` | the doses, scores, past ages and exposures that stay |
 //! | `coordinates` | latitudes and longitudes |
 //! | `record`, `characters` | a patient's own details; pinyin and traditional characters |
 //! | `spelling` | whether an unlisted word is spelt like a term or like a name |
@@ -55,6 +57,7 @@ mod coordinates;
 pub mod corpus;
 mod cues;
 mod demographics;
+mod facts;
 mod finding;
 mod informal;
 mod known;
@@ -69,6 +72,7 @@ mod plain;
 mod reason;
 mod record;
 pub mod score;
+mod shorthand;
 mod site;
 mod spelling;
 mod squeezed;
@@ -86,7 +90,7 @@ pub use context::{heading_kind, is_everyday_label, named_in_label};
 #[doc(hidden)]
 pub use coordinates::has_coordinates;
 #[doc(hidden)]
-pub use demographics::{DEMOGRAPHICS, concerns_relative};
+pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};
 pub use finding::{Finding, Layer};
 #[doc(hidden)]
 pub use informal::short_dates::Days;

@@ -17,6 +17,8 @@ pub struct Guide {
     pub(crate) separates_columns: bool,
     /// Whether all of a text is searched for age and sex, and not only its opening.
     pub(crate) reads_whole_texts: bool,
+    /// Whether cleaned texts keep thresholds of age, which tell nobody's own.
+    pub(crate) skips_thresholds: bool,
     /// An age or a year of birth counts as shown if it is off by at most so many years.
     pub(crate) year_tolerance: u32,
     /// Whether a word such as `wife`, in any column, counts as telling a hidden sex.

@@ -164,6 +164,7 @@ impl Linker {
                 seed,
                 separates_columns: rules.follows_dictionary,
                 reads_whole_texts: rules.follows_dictionary,
+                skips_thresholds: rules.records.keeps_clinical_facts,
                 // A narrow band hides just one year, which other columns may give back.
                 year_tolerance: u32::from(!rules.keeps_values_true),
                 reads_gendered_words: rules.describes_variables,

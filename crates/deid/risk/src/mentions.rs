@@ -1,6 +1,7 @@
 //! Finds demographics in the opening of a note, as in "a 63-year-old married farmer".
 
 use medveil_anonymity::fingerprint::{SEED, push};
+use medveil_deid_core::detect::without_age_thresholds;
 
 /// The number of characters that are read. Notes describe the patient first.
 const OPENING: usize = 120;
@@ -87,6 +88,12 @@ pub(crate) fn has_informal_age(text: &str) -> bool {
         || text
             .match_indices('岁')
             .any(|(at, _)| text[..at].ends_with(|c| "一二两三四五六七八九十".contains(c)))
+}
+
+/// Whether all ages of a text are limits of scores or guidelines, such as 年龄≥65岁.
+pub(crate) fn has_only_thresholds(text: &str) -> bool {
+    let rest = without_age_thresholds(text);
+    !has_age(&rest.to_ascii_lowercase()) && !has_informal_age(&rest)
 }
 
 /// Whether a pronoun, a title or an organ gives the patient's sex away.

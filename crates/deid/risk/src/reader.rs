@@ -542,6 +542,8 @@ impl<'a> Reader<'a> {
         facts.extend(sex.copied().filter(|_| mentions::implies_sex(text)).map(mention));
         let has_age = mentions::has_age(&opening)
             || is_thorough && (mentions::has_age(text) || mentions::has_informal_age(text));
+        let has_age =
+            has_age && !(self.guide.skips_thresholds && mentions::has_only_thresholds(text));
         facts.extend(has_age.then(|| mention((Kind::Age as u8, ANY_AGE))));
     }
 }

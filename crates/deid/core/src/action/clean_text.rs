@@ -223,6 +223,7 @@ impl Action for CleanText {
         let cleaner = cleaner.with_corrections(self.rules.is_corrected);
         let cleaner = cleaner.with_informal_forms(reads_records).with_demographics(hidden);
         let cleaner = cleaner.with_coordinates(self.rules.finds_coordinates);
+        let cleaner = cleaner.with_clinical_facts(self.rules.keeps_facts);
         let shifted = self.shifted_dates.as_ref();
         let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
         let dates = match self.rules.shift {

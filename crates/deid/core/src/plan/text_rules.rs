@@ -21,6 +21,8 @@ pub struct TextRules {
     pub(crate) reads_records: bool,
     /// Whether geographic coordinates count as addresses.
     pub(crate) finds_coordinates: bool,
+    /// See [`crate::rules::RecordRules::keeps_clinical_facts`].
+    pub(crate) keeps_facts: bool,
     /// The demographics that become tags, because the tables may hide them.
     pub(crate) hidden: KindSet,
     /// The plan's [shift](Plan::common_shift), for surrogates of dates.
@@ -60,6 +62,7 @@ impl Plan {
             is_corrected,
             reads_records,
             finds_coordinates: rules.describes_variables,
+            keeps_facts: rules.records.keeps_clinical_facts,
             hidden,
             shift,
             shifts_in_columns,

@@ -8,7 +8,7 @@ use medveil_identifiers::kind_set::KindSet;
 
 /// Everything besides the text on which the built-in model's findings depend: the caution, the
 /// kinds that are kept, the demographics that are not, and the optional rules.
-pub(super) type Setting = (u8, [KindSet; 2], [bool; 3]);
+pub(super) type Setting = (u8, [KindSet; 2], [bool; 4]);
 
 /// Together these bound the memory to about two megabytes a thread.
 const MAX_TEXTS: usize = 14_000;

@@ -15,13 +15,14 @@ use medveil_identifiers::{Span, find_spans};
 use crate::chinese::{cuts_word, in_name_fields};
 use crate::context::{Context, with_year};
 use crate::cues::Outline;
+use crate::facts::ages::Ages;
 use crate::finding::{Finding, merged, touches};
 use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
 use crate::plain::Plain;
 use crate::squeezed::Squeezed;
 use crate::token::Sort;
-use crate::{Model, Reason, StandIns, demographics, informal, lexicon, markup};
+use crate::{Model, Reason, StandIns, demographics, facts, informal, lexicon, markup, shorthand};
 
 /// Finds and replaces what identifies people in texts.
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +35,7 @@ pub struct Cleaner<'a> {
     is_corrected: bool,
     finds_informal_forms: bool,
     finds_coordinates: bool,
+    keeps_facts: bool,
     demographics: KindSet,
 }
 
@@ -74,6 +76,7 @@ impl<'a> Cleaner<'a> {
             is_corrected: false,
             finds_informal_forms: false,
             finds_coordinates: false,
+            keeps_facts: false,
             demographics: KindSet::EMPTY,
         }
     }
@@ -109,6 +112,14 @@ impl<'a> Cleaner<'a> {
     #[must_use]
     pub fn with_coordinates(self, finds_coordinates: bool) -> Self {
         Cleaner { finds_coordinates, ..self }
+    }
+
+    /// Keeps doses, scores, thresholds and exposures, and writes past ages as bands. With informal
+    /// forms, it also reads the shorthand of ward notes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_clinical_facts(self, keeps_facts: bool) -> Self {
+        Cleaner { keeps_facts, ..self }
     }
 
     /// Finds these [demographics](crate::DEMOGRAPHICS) too.
@@ -180,7 +191,12 @@ impl<'a> Cleaner<'a> {
             && self.language.is_none()
             && self.has_rules()
             && std::ptr::eq(self.model, Model::built_in());
-        let rules = [self.is_corrected, self.finds_informal_forms, self.finds_coordinates];
+        let rules = [
+            self.is_corrected,
+            self.finds_informal_forms,
+            self.finds_coordinates,
+            self.keeps_facts,
+        ];
         let setting = (self.caution, [self.kept, self.demographics], rules);
         let earlier_terms = terms.len();
         if is_repeatable && harmless::contains(text, setting) {
@@ -193,13 +209,14 @@ impl<'a> Cleaner<'a> {
         found
     }
 
-    /// Adds the findings of patterns, rules and models to the known values that were `found`.
+    /// Adds the findings of patterns, rules and models to those of the `known` values.
     fn beside_known(
         &self,
         text: &str,
-        mut found: Vec<Finding>,
+        known: Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
+        let mut found = known.clone();
         let context =
             self.has_rules().then(|| Context::new(text).with_corrections(self.is_corrected));
         let context = context.as_ref();
@@ -254,6 +271,16 @@ impl<'a> Cleaner<'a> {
             found.extend(missed);
         }
         found.extend(meant);
+        self.apply_optional_rules(text, found, known)
+    }
+
+    /// Completes the findings by the rules that later plans added.
+    fn apply_optional_rules(
+        &self,
+        text: &str,
+        mut found: Vec<Finding>,
+        known: Vec<Finding>,
+    ) -> Vec<Finding> {
         let outline = LazyCell::new(|| Outline::new(text));
         if self.finds_informal_forms {
             informal::revise(&outline, &mut found);
@@ -263,6 +290,16 @@ impl<'a> Cleaner<'a> {
         }
         if !self.demographics.is_empty() {
             demographics::add(&outline, self.demographics, &mut found);
+        }
+        if self.keeps_facts {
+            if self.finds_informal_forms {
+                shorthand::add(text, &mut found);
+            }
+            found.retain(|finding| !self.kept.contains(finding.kind));
+            found = merged(found);
+            facts::restore(text, &mut found);
+            // A restored term may have covered a known name.
+            found.extend(known);
         }
         found.retain(|finding| !self.kept.contains(finding.kind));
         merged(found)
@@ -322,6 +359,9 @@ impl<'a> Cleaner<'a> {
         let mut decide = |text: &str| {
             let (found, mut own) = (self.decide(text, known, &mut terms), mentions(text));
             own.retain(|finding| !self.kept.contains(finding.kind));
+            if self.keeps_facts {
+                facts::restore(text, &mut own);
+            }
             if own.is_empty() { found } else { merged([found, own].concat()) }
         };
         let found = match markup::hidden(text) {
@@ -330,6 +370,8 @@ impl<'a> Cleaner<'a> {
         };
         terms.retain(|term| !touches(&found, term.start, term.end));
         let chinese = text.chars().any(is_han);
+        let bands_ages = self.keeps_facts && self.demographics.contains(Kind::Age);
+        let ages = Ages::new(text, if bands_ages { &found } else { &[] });
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
         for finding in &found {
             let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
@@ -338,7 +380,14 @@ impl<'a> Cleaner<'a> {
             let dated = is_date.then(|| with_year(&previous, between, piece)).flatten();
             previous = dated.map_or(piece.into(), Cow::Owned);
             let start = out.len();
-            stand_ins.write(finding.kind, &previous, chinese, out);
+            if bands_ages
+                && finding.kind == Kind::Age
+                && let Some(band) = ages.band(finding)
+            {
+                out.push_str(&band);
+            } else {
+                stand_ins.write(finding.kind, &previous, chinese, out);
+            }
             if self.has_rules() && !out[start..].contains(LAYOUT) {
                 out.extend(piece.matches(LAYOUT));
             }

@@ -52,7 +52,7 @@ pub(super) fn by_ending(ending: Phrase<'_>) -> Option<Phrase<'_>> {
     (is_title_case(first) && is_in_sentence && is_own && !names_thing(name)).then_some(name)
 }
 
-fn names_thing(name: Phrase<'_>) -> bool {
+pub(crate) fn names_thing(name: Phrase<'_>) -> bool {
     let next = leading(name.after().trim_start_matches(' '), 20, char::is_alphabetic);
     terms::english(next) & (HEAD | DRUG) != 0 || matches!(next, "point" | "stand" | "A" | "B")
 }
@@ -105,7 +105,7 @@ fn words(name: Phrase<'_>) -> impl Iterator<Item = &str> {
     name.as_str().split([' ', '-', '\'', '’']).filter(|word| word.starts_with(char::is_uppercase))
 }
 
-fn is_generic(word: &str) -> bool {
+pub(crate) fn is_generic(word: &str) -> bool {
     ENGLISH_GENERIC.contains(word) || terms::english(word) & SERVICE != 0
 }
 

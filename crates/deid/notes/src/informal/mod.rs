@@ -4,12 +4,12 @@
 //! words around it.
 
 mod calendar;
-mod english;
+pub(crate) mod english;
 pub(crate) mod places;
 mod prose;
 pub(crate) mod short_dates;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::sync::LazyLock;
 

@@ -24,7 +24,7 @@ impl Days {
         self.0 |= 1 << Days::period(date.month(), date.day());
     }
 
-    pub(super) fn from_texts<'a>(dates: impl Iterator<Item = &'a str>) -> Days {
+    pub(crate) fn from_texts<'a>(dates: impl Iterator<Item = &'a str>) -> Days {
         let mut days = Days::default();
         for parsed in dates.filter_map(Date::parse).filter(|it| it.precision == Precision::Day) {
             days.insert(parsed.date);
@@ -33,7 +33,7 @@ impl Days {
     }
 
     /// Whether a day is within about three weeks of one of these.
-    fn is_near(self, month: u8, day: u8) -> bool {
+    pub(crate) fn is_near(self, month: u8, day: u8) -> bool {
         let period = Days::period(month, day) + Days::PERIODS;
         (period - 3..=period + 3).any(|near| self.0 >> (near % Days::PERIODS) & 1 == 1)
     }
@@ -94,22 +94,22 @@ pub(super) fn is_measurement(phrase: Phrase<'_>) -> bool {
 }
 
 /// Whether a text begins with something that happens on a day.
-pub(super) fn begins_event(text: &str) -> bool {
+pub(crate) fn begins_event(text: &str) -> bool {
     EVENT.begins(text) || EXAMINATION.find(leading(text, 9, char::is_alphabetic)).is_some()
 }
 
 /// Two numbers that could be a month and a day.
-struct Pair<'a> {
-    phrase: Phrase<'a>,
-    month: u8,
-    day: u8,
-    separator: char,
+pub(crate) struct Pair<'a> {
+    pub(crate) phrase: Phrase<'a>,
+    pub(crate) month: u8,
+    pub(crate) day: u8,
+    pub(crate) separator: char,
     /// Whether it has a leading zero that no measurement would have.
-    is_padded: bool,
+    pub(crate) is_padded: bool,
 }
 
 impl<'a> Pair<'a> {
-    fn parse(text: &'a str, start: usize) -> Option<Self> {
+    pub(crate) fn parse(text: &'a str, start: usize) -> Option<Self> {
         let (first, rest) = two_digits(&text[start..])?;
         let mut chars = rest.chars();
         let separator = separator(chars.next()?)?;
@@ -131,7 +131,7 @@ impl<'a> Pair<'a> {
         Some(Pair { phrase, month, day, separator, is_padded })
     }
 
-    fn next(&self) -> Option<Self> {
+    pub(crate) fn next(&self) -> Option<Self> {
         let is_link = |c| "、及和与至到~～—–-".contains(c) && c != self.separator;
         let rest = self.phrase.after().trim_start_matches(' ').strip_prefix(is_link)?;
         let start = self.phrase.followed_by(rest.trim_start_matches(' ')).end;
@@ -272,12 +272,12 @@ fn is_chinese(phrase: Phrase<'_>) -> bool {
     phrase.before().chars().rev().take(16).chain(phrase.after().chars().take(16)).any(is_han)
 }
 
-fn has_unit(after: &str) -> bool {
+pub(crate) fn has_unit(after: &str) -> bool {
     let word = leading(after, 12, |c| c.is_ascii_alphabetic());
     (UNIT.begins(after) || terms::english(word) & terms::UNIT != 0) && !NOT_UNIT.begins(after)
 }
 
-fn continues_number(after: &str) -> bool {
+pub(crate) fn continues_number(after: &str) -> bool {
     let rest = after.strip_prefix(['.', '-', '~', '～', '–', '—', ':']);
     after.starts_with('/') || rest.is_some_and(|rest| rest.starts_with(is_digit))
 }

@@ -35,7 +35,7 @@ fn marked(cleaner: Cleaner<'_>, record: &[(Kind, &str)], text: &str) -> String {
 }
 
 #[track_caller]
-fn assert_finds(cleaner: Cleaner<'_>, record: &[(Kind, &str)], expected: &[&str]) {
+pub(crate) fn assert_finds(cleaner: Cleaner<'_>, record: &[(Kind, &str)], expected: &[&str]) {
     let found = expected.iter().map(|text| marked(cleaner, record, &text.replace(['{', '}'], "")));
     let wrong: Vec<String> = found.filter(|text| !expected.contains(&text.as_str())).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");

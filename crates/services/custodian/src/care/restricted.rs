@@ -14,6 +14,19 @@ const SNOMED_CODES: [&str; 5] = ["86406008", "62479008", "165816005", "76272004"
 
 const CLAUSE_ENDS: [char; 7] = ['，', ',', '。', '.', '；', ';', '\n'];
 
+/// What marks a clause as one about a test.
+const TESTS: &str = "抗体 抗原 试验 筛查 检测 查 阴性 正常 未见异常 (-) （-） test screen serolog \
+    antibod antigen negative nonreactive non-reactive";
+
+/// What follows from a positive test, and would give it away.
+const CONSEQUENCES: &str = "cd4 载量 滴度 确证 疾控 上报 传染 感染科 性病 皮肤科 抗病毒 驱梅 苄星 \
+    长效青霉素 阻断 性伴 隔离 暴露 load copies titer titre confirmatory blot retroviral haart \
+    benzathine partner infectious";
+
+const OTHER_SUBJECTS: &str = "术 麻 入院 出院 病理 切口 引流 出血 输血 心电图 超 胸片 胸部 腹部 头颅 \
+    常规 肝功 肾功 凝血 血压 体温 mol/l g/l g/dl 10^ mmhg underwent surgery operat tomy plasty \
+    anesthe anaesthe admitted discharged x-ray ultrasound ecg";
+
 /// Whether a resource, or a component of one, is about such a disease as a whole.
 pub(super) fn is_about_restricted(resource: &Value) -> bool {
     let labels = items(&resource["securityLabel"]).iter().flat_map(|label| items(&label["coding"]));
@@ -42,8 +55,8 @@ pub(super) fn has_disease_codes(kind: &str) -> bool {
         .contains(&kind)
 }
 
-/// The text with a mark in the place of each sentence that names such a disease; `None` if none
-/// does.
+/// The text with a mark in the place of each sentence that names such a disease, or only of the
+/// clauses about a test for one. `None` if the text names none.
 pub(super) fn mask_sentences(text: &str) -> Option<String> {
     if !is_named(text) {
         return None;
@@ -56,13 +69,58 @@ pub(super) fn mask_sentences(text: &str) -> Option<String> {
 fn mask(sentences: Vec<&str>) -> String {
     let mut masked = String::new();
     for sentence in sentences {
-        if is_named(sentence) {
-            masked.push_str(&sentence.replacen(sentence.trim(), WITHHELD, 1));
-        } else {
+        if !is_named(sentence) {
             masked.push_str(sentence);
+        } else if let Some(rest) = mask_tests(sentence) {
+            masked.push_str(&rest);
+        } else {
+            masked.push_str(&withheld(sentence));
         }
     }
     masked
+}
+
+/// Masks the clauses about tests, since one sentence may tell a whole stay. `None` if the sentence
+/// has a diagnosis or a drug, on which its other clauses are likely to comment.
+fn mask_tests(sentence: &str) -> Option<String> {
+    let clauses = Vec::from_iter(sentence.split_inclusive(['，', ',']));
+    if clauses.iter().any(|clause| is_named(clause) && !has_any(clause, TESTS)) {
+        return None;
+    }
+    let is_telling = |clause: &&str| is_named(clause) || has_any(clause, CONSEQUENCES);
+    let mut hidden = Vec::from_iter(clauses.iter().map(is_telling));
+
+    // The result may follow in a clause of its own. And without the `negative` that it shares with
+    // the test, an item of a list would read as a diagnosis.
+    for at in 1..clauses.len() {
+        hidden[at] |= hidden[at - 1] && !stands_alone(clauses[at]);
+    }
+    for at in (1..clauses.len()).rev() {
+        let has_value = clauses[at - 1].contains(char::is_numeric);
+        hidden[at - 1] |= hidden[at] && !stands_alone(clauses[at - 1]) && !has_value;
+    }
+
+    let marked = Vec::from_iter(clauses.into_iter().zip(hidden));
+    let mut masked = String::new();
+    for run in marked.chunk_by(|a, b| a.1 == b.1) {
+        let text: String = run.iter().map(|(clause, _)| *clause).collect();
+        masked.push_str(&if run[0].1 { withheld(&text) } else { text });
+    }
+    Some(masked).filter(|masked| !is_named(masked))
+}
+
+/// Whether a clause turns to an operation, another examination or another measurement.
+fn stands_alone(clause: &str) -> bool {
+    has_any(clause, OTHER_SUBJECTS)
+}
+
+fn has_any(clause: &str, words: &str) -> bool {
+    let clause = clause.to_lowercase();
+    words.split(' ').any(|word| clause.contains(word))
+}
+
+fn withheld(text: &str) -> String {
+    text.replacen(text.trim(), WITHHELD, 1)
 }
 
 /// A heading or a question stays with its answer. A clause about an allergy counts as a sentence,
@@ -137,6 +195,23 @@ mod tests {
         assert!(!is_withheld(Section::Results, "Potassium", "B2101"));
         assert!(!is_withheld(Section::Diagnoses, "Hives; uses hearing aids", "L50.9"));
         assert!(!is_withheld(Section::Diagnoses, "肺炎；梅毒", ""));
+    }
+
+    #[test]
+    fn a_test_hides_its_clause_and_what_depends_on_it() {
+        for (note, masked) in [
+            (
+                "急诊入院，查HIV抗体阴性，全麻下行脾切除术，恢复好。",
+                "急诊入院，[withheld]全麻下行脾切除术，恢复好。",
+            ),
+            ("查梅毒抗体，阳性，行清创术，予苄星青霉素。", "[withheld]行清创术，[withheld]"),
+            ("HIV test negative, underwent colectomy.", "[withheld] underwent colectomy."),
+            ("Negative for HIV, hepatitis B, and tuberculosis.", "[withheld]"),
+            ("Hepatitis B, HIV negative.", "[withheld]"),
+            ("确诊艾滋病，为此入院。", "[withheld]"),
+        ] {
+            assert_eq!(mask_sentences(note).as_deref(), Some(masked));
+        }
     }
 
     #[test]

@@ -174,5 +174,6 @@ pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Fa
     Ok(Cleaner::new(Model::built_in(), caution)
         .with_language_model(language)
         .with_corrections(true)
+        .with_clinical_facts(true)
         .with_informal_forms(true))
 }

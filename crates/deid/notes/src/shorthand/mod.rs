@@ -1,0 +1,13 @@
+//! Identifiers in the telegraphic style of ward notes: `Foley out 2/3`, `Okafor aware`, `UAB ED`.
+
+mod dates;
+mod names;
+
+use crate::Finding;
+
+/// Adds them to the findings of the other rules. The new ones may overlap those.
+pub(crate) fn add(text: &str, found: &mut Vec<Finding>) {
+    let dates = dates::find(text, found);
+    found.extend(dates);
+    found.extend(names::find(text));
+}
