@@ -19,7 +19,7 @@ use medveil_node::folder::read_genesis;
 use medveil_node::{Folder, Members, clock};
 use medveil_protocol::{Block, Included, Transaction};
 use medveil_run::Stage;
-use medveil_synth::{csv, fhir};
+use medveil_synth::{Hospital, csv, fhir};
 use medveil_words::words;
 use serde_json::{Value, json};
 
@@ -248,7 +248,7 @@ fn prepare(
     for ((organisation, ..), seed) in hospitals.zip(1..) {
         let out = args.dir.join(organisation).join(PATIENTS);
         if args.patients() > 0 && !out.exists() {
-            synthesise(&out, args.patients(), seed).map_err(Failure::unusable)?;
+            synthesise(&out, args.patients(), seed, console).map_err(Failure::unusable)?;
         }
         name_dataset(&args.dir.join(organisation), console)?;
     }
@@ -328,11 +328,13 @@ fn members(http: u16, ports: &[u16]) -> String {
     list
 }
 
-fn synthesise(out: &Path, patients: u64, seed: u64) -> Result<(), String> {
+fn synthesise(out: &Path, patients: u64, seed: u64, console: &Console) -> Result<(), String> {
+    let hospital = Hospital::new(seed).in_english(console.say(true, false));
     let stage = Stage::new(out, &[], false).map_err(|error| error.to_string())?;
-    csv::write_all(stage.path(), patients, seed, &mut |_| {}).map_err(|error| error.to_string())?;
+    csv::write(stage.path(), patients, &hospital, &mut |_| {})
+        .map_err(|error| error.to_string())?;
     crate::genotypes::write(stage.path(), seed).map_err(|error| error.to_string())?;
-    fhir::write_all(stage.path(), patients, seed, fhir::Layout::Ndjson, &mut |_| {})
+    fhir::write(stage.path(), patients, &hospital, fhir::Layout::Ndjson, &mut |_| {})
         .map_err(|error| error.to_string())?;
     stage.publish_raw_data().map_err(|error| error.to_string())
 }

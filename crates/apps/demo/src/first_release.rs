@@ -2,12 +2,11 @@
 //! and compares the release with its source.
 
 use std::collections::HashSet;
-use std::mem::take;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use comfy_table::{Table, presets};
-use csv_core::ReadFieldResult;
+use medveil_commands::command::sample_visit::{Csv, show_visit};
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
 
@@ -51,56 +50,6 @@ fn medveil(folder: &Path, command: &str, console: &Console) -> Result<(), Failur
     Err(Failure::Refused(console.text("the command above failed", "上述命令执行失败").to_owned()))
 }
 
-/// Prints every column of one visit before and after.
-pub fn show_visit(source: &Path, release: &Path, console: &Console) -> Result<(), Failure> {
-    let (before, after) = (Csv::read(source, "visits")?, Csv::read(release, "visits")?);
-    // The release is shuffled, but the plan keeps results, so unique ones find the same visit.
-    let (results, released_results) = (before.results()?, after.results()?);
-    let (row, released_row) = results
-        .iter()
-        .enumerate()
-        .filter(|(_, (_, hba1c))| !hba1c.is_empty())
-        .filter(|(_, own)| results.iter().filter(|other| other == own).count() == 1)
-        .find_map(|(row, own)| Some((row, released_results.iter().position(|other| other == own)?)))
-        .ok_or_else(|| {
-            Failure::unusable(
-                console
-                    .text("too few visits: increase --patients", "就诊记录太少：请增大 --patients"),
-            )
-        })?;
-    let mut table = Table::new();
-    table.load_style(presets::NOTHING).set_header([
-        console.text("One visit", "一次就诊"),
-        console.text("in the hospital", "原始数据"),
-        console.text("in the release", "发布数据"),
-    ]);
-    let mut unchanged = Vec::new();
-    for name in before.header() {
-        // A release lacks the columns that its request did not ask for.
-        let released = after.column(name).map_or("", |cells| cells[released_row]);
-        match (before.column(name)?[row], released) {
-            (value, released) if value == released => unchanged.push(name),
-            (value, released) => {
-                let removed = console.text("(removed)", "（已删除）");
-                let released = if released.is_empty() { removed } else { released };
-                table.add_row([name, &shortened(value), released]);
-            }
-        }
-    }
-    console.print("")?;
-    table.lines().try_for_each(|line| console.print(format_args!("  {}", line.trim_end())))?;
-    let label = console.text("Unchanged: ", "未改动：");
-    console.paragraph(format_args!("   {label}{}", unchanged.join(", ")), 5)
-}
-
-/// Cuts a Chinese address to the width of an identity number.
-fn shortened(value: &str) -> String {
-    match value.char_indices().nth(9) {
-        Some((end, _)) if !value.is_ascii() => format!("{}...", &value[..end]),
-        _ => value.to_owned(),
-    }
-}
-
 /// Prints the result of the same analysis on the source and on the release.
 fn show_analysis(source: &Path, release: &Path, console: &Console) -> Result<(), Failure> {
     let mut table = Table::new();
@@ -141,58 +90,6 @@ fn fasting_glucose(folder: &Path) -> Result<[Vec<f64>; 2], Failure> {
         }
     }
     Ok(groups)
-}
-
-/// A small CSV file in memory. The first row is its header.
-struct Csv {
-    path: PathBuf,
-    rows: Vec<Vec<String>>,
-}
-
-impl Csv {
-    fn read(folder: &Path, table: &str) -> Result<Csv, Failure> {
-        let path = folder.join(table).with_extension("csv");
-        let bytes = std::fs::read(&path)
-            .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
-        let (mut reader, mut rest) = (csv_core::Reader::new(), &bytes[..]);
-        let (mut rows, mut row, mut field) = (Vec::new(), Vec::new(), Vec::new());
-        let mut buffer = [0; 256];
-        loop {
-            let (result, read, written) = reader.read_field(rest, &mut buffer);
-            rest = &rest[read..];
-            field.extend_from_slice(&buffer[..written]);
-            match result {
-                ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => {}
-                ReadFieldResult::Field { record_end } => {
-                    row.push(String::from_utf8(take(&mut field)).map_err(Failure::unusable)?);
-                    if record_end {
-                        rows.push(take(&mut row));
-                    }
-                }
-                ReadFieldResult::End => return Ok(Csv { path, rows }),
-            }
-        }
-    }
-
-    fn header(&self) -> impl Iterator<Item = &str> {
-        self.rows.first().into_iter().flatten().map(String::as_str)
-    }
-
-    /// The glucose and the HbA1c of each visit.
-    fn results(&self) -> Result<Vec<(&str, &str)>, Failure> {
-        Ok(std::iter::zip(self.column("glucose")?, self.column("hba1c")?).collect())
-    }
-
-    fn column(&self, name: &str) -> Result<Vec<&str>, Failure> {
-        self.header()
-            .position(|column| column == name)
-            .and_then(|at| {
-                self.rows[1..].iter().map(|row| row.get(at).map(String::as_str)).collect()
-            })
-            .ok_or_else(|| {
-                Failure::unusable(format!("{}: no column `{name}`", self.path.display()))
-            })
-    }
 }
 
 const TABLES: [&str; 5] = ["patients", "visits", "diagnoses", "labs", "medications"];

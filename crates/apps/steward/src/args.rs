@@ -13,6 +13,9 @@ use medveil_deid_core::utility::Task;
 use medveil_errors::term;
 use medveil_table::{Encoding, Hints};
 
+/// The plan of `review` and `deid`, unless another is named.
+const DEFAULT_PLAN: &str = "research-cohort";
+
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]
 pub struct RunArgs {
@@ -149,10 +152,10 @@ pub struct DeidArgs<LinkArgs: Args> {
     #[arg(required = true)]
     pub inputs: Vec<PathBuf>,
     /// A plan file, or the name of a built-in plan
-    #[arg(long)]
+    #[arg(long, default_value = DEFAULT_PLAN)]
     pub plan: String,
     /// The output folder
-    #[arg(long)]
+    #[arg(long, short, value_name = "DIR", default_value = "release")]
     pub out: PathBuf,
     /// Also write the released tables to a database: odbc:DSN=..
     #[arg(long, value_name = "DATABASE")]
@@ -245,6 +248,10 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// [default: OUT.steward.html]
     #[arg(long, value_name = "FILE")]
     pub steward_report: Option<PathBuf>,
+    /// Also print each variable's loss, every measured risk and the GB/T 42460 level
+    #[doc(hidden)]
+    #[arg(long, short)]
+    pub verbose: bool,
     /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
@@ -271,7 +278,7 @@ pub struct ReviewArgs {
     #[arg(required = true)]
     pub inputs: Vec<PathBuf>,
     /// The plan of the release: a file, or the name of a built-in plan
-    #[arg(long)]
+    #[arg(long, default_value = DEFAULT_PLAN)]
     pub plan: String,
     /// The source dictionary that keeps the answers; it is created or rewritten
     #[arg(long, value_name = "FILE")]
@@ -312,6 +319,19 @@ pub struct ReviewArgs {
     /// Release TABLE.COLUMN although the check objects; the reason appears in the report
     #[arg(long, value_name = "COLUMN=REASON", requires = "by")]
     pub overrule: Vec<String>,
+    /// Say what the codes of TABLE.COLUMN mean to a doctor, such as 1:final,9:cancelled
+    #[doc(hidden)]
+    #[arg(long, value_name = "COLUMN=CODES", requires = "by")]
+    pub codes: Vec<String>,
+    /// Name the column in which TABLE.COLUMN finds its report, order or code, or `nothing`
+    #[doc(hidden)]
+    #[arg(long, value_name = "COLUMN=PARENT", requires = "by")]
+    pub belongs_to: Vec<String>,
+    /// Show one patient's entries as a doctor would get them, instead of the sheet
+    #[doc(hidden)]
+    #[arg(long, value_name = "PATIENT", requires = "schema", conflicts_with = "write_sheet")]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    pub preview: Option<String>,
     /// Write the sheet to a new .xlsx or .csv file, with masked examples
     #[arg(long, value_name = "FILE")]
     pub write_sheet: Option<PathBuf>,
@@ -713,6 +733,10 @@ pub struct SynthArgs {
     /// Split the patients over three hospitals: Chinese tables, FHIR and OMOP
     #[arg(long, conflicts_with = "formats")]
     pub split: bool,
+    /// Write the clinical content of csv and fhir in English; names and addresses stay Chinese
+    #[doc(hidden)]
+    #[arg(long, conflicts_with = "split")]
+    pub english: bool,
     /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,

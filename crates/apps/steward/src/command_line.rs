@@ -78,6 +78,9 @@ At a terminal, the first form asks line by line. The output shows patient data."
   medveil deliveries --key hospital.key
   medveil deliveries --key hospital.key --study heart --deletions 2 > delete.csv")]
     Deliveries(DeliveriesArgs),
+    /// Host a study: run R or Python here, and release only reviewed outputs
+    #[command(subcommand)]
+    Enclave(command::enclave::EnclaveCommand),
     /// Generalise one table to k-anonymity or another privacy model
     #[command(after_help = "Examples:
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
@@ -175,6 +178,7 @@ pub fn run<P: Program>(
         Command::Assess(args) => command::assess::run(&args, console),
         Command::Plan(args) => command::plan::run(&args, console),
         Command::Deliveries(args) => command::deliveries::run(&args, console),
+        Command::Enclave(step) => command::enclave::run(step, console),
         Command::Key(args) => command::key::run(&args, console),
         Command::Reidentify(args) => command::reidentify::run(&args, console),
         Command::CleanText(args) => command::clean_text::run(&args, console),
@@ -192,9 +196,9 @@ pub fn run<P: Program>(
 /// The end of both programs' help.
 pub const EXAMPLE: &str = "Example, from synthetic data to a verified release:
   medveil synth --patients 1000 --seed 1 --out hospital
-  medveil scan hospital/visits.csv
+  medveil review hospital/visits.csv --schema dictionary.toml
   medveil key new --out hospital.key
-  medveil deid hospital/visits.csv --plan research-cohort --key hospital.key --out release
+  medveil deid hospital/visits.csv --schema dictionary.toml --key hospital.key
   medveil verify release/receipt.json
 
 Exit codes: 0 success, 1 refusal or failed check, 2 invalid usage or input, 3 verification needs \

@@ -39,12 +39,25 @@ impl Lang {
 #[derive(Clone, Copy, Debug)]
 pub struct Console {
     lang: Lang,
+    verbosity: Verbosity,
+}
+
+/// What a command prints as a step of another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verbosity {
+    Silent,
+    Results,
+    All,
 }
 
 impl Console {
     /// Uses `lang`, or the language of the locale.
     pub fn new(lang: Option<Lang>) -> Self {
-        Console { lang: lang.unwrap_or_else(Lang::of_locale) }
+        Console { lang: lang.unwrap_or_else(Lang::of_locale), verbosity: Verbosity::All }
+    }
+
+    pub(crate) fn limited_to(self, verbosity: Verbosity) -> Self {
+        Console { verbosity, ..self }
     }
 
     /// The language.
@@ -77,6 +90,9 @@ impl Console {
 
     /// Prints a message to stderr.
     pub fn note(&self, message: impl std::fmt::Display) {
+        if self.verbosity != Verbosity::All {
+            return;
+        }
         // A closed stderr is not a reason to fail.
         let _ = writeln!(io::stderr(), "{message}");
     }
@@ -134,6 +150,9 @@ impl Console {
 
     /// Prints a result to stdout.
     pub fn print(&self, text: impl std::fmt::Display) -> Result<(), Failure> {
+        if self.verbosity == Verbosity::Silent {
+            return Ok(());
+        }
         match writeln!(io::stdout().lock(), "{text}") {
             // The reader has closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),

@@ -24,7 +24,8 @@ impl ChineseHelp {
 
     /// Every command with its texts.
     pub fn texts(self) -> impl Iterator<Item = &'static Texts> {
-        TEXTS.iter().chain(self.0.iter().copied().flatten().copied().flatten())
+        let own = TEXTS.iter().chain(crate::command::enclave::help::TEXTS);
+        own.chain(self.0.iter().copied().flatten().copied().flatten())
     }
 }
 
@@ -88,9 +89,9 @@ const TEXTS: &[Texts] = &[
             "after",
             "示例，从零开始到一份经过核验的发布包：
   medveil synth --patients 1000 --seed 1 --out hospital
-  medveil scan hospital/visits.csv
+  medveil review hospital/visits.csv --schema dictionary.toml
   medveil key new --out hospital.key
-  medveil deid hospital/visits.csv --plan research-cohort --key hospital.key --out release
+  medveil deid hospital/visits.csv --schema dictionary.toml --key hospital.key
   medveil verify release/receipt.json
 
 退出码：0 完成；1 被拒绝或核验不通过；2 用法有误或输入无法读取；3 须由其他版本判定。",
@@ -148,6 +149,9 @@ const TEXTS: &[Texts] = &[
             ("confirm", "按建议确认：表、表.列、`tables`、`bulk` 或 `all`；不含可能识别个人的列"),
             ("overrule", "不采纳核查意见，仍发布 表.列；理由会写入报告"),
             ("write_sheet", "将确认表写入新的 .xlsx 或 .csv 文件，示例值已遮盖"),
+            ("codes", "说明某列各代码的临床含义，如 1:final,9:cancelled"),
+            ("belongs_to", "指定某列指向的报告、医嘱或字典表中的列；nothing 表示没有"),
+            ("preview", "不显示确认表，改为预览医生将看到的一名患者的记录"),
             ("with_values", "在该文件中写入真实的示例值；文件因此属于患者数据"),
             ("read_sheet", "采用确认表中所作的修改，并逐项列出"),
             (
@@ -182,6 +186,7 @@ const TEXTS: &[Texts] = &[
             ),
             ("plan", "方案文件，或内置方案的名称"),
             ("out", "发布包写入此文件夹"),
+            ("verbose", "同时列出各变量的损失、各项实测风险和 GB/T 42460 级别"),
             ("into", "同时把发布的表写入数据库：odbc:DSN=.."),
             ("by_patient", "按发布后的患者编号，将图像写为 患者/检查/序列/实例.dcm"),
             ("stdout", "同时把发布的数据写到标准输出（仅限单个文件）"),
@@ -456,6 +461,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ),
             ("patients", "患者人数"),
             ("seed", "种子：相同的种子生成相同的医院"),
+            ("english", "csv 和 fhir 的临床内容使用英文；姓名和地址仍为中文"),
             ("split", "将患者分到三家医院，数据分别为中文表、FHIR 和 OMOP"),
             ("out", "写入此文件夹"),
             (

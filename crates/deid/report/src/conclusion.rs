@@ -7,7 +7,7 @@ use medveil_deid_core::account::Variable;
 use medveil_deid_core::assess::{
     Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
 };
-use medveil_deid_core::plan::ReleaseModel;
+use medveil_deid_core::plan::{Plan, ReleaseModel};
 use medveil_words::{Text, Words, counted, words};
 use serde::{Deserialize, Serialize};
 
@@ -129,6 +129,47 @@ impl Conclusion {
         conclusion
     }
 
+    /// What must be feared of a release that nobody has measured: every patient is found.
+    pub(crate) fn worst_case(plan: &Plan, is_draft: bool) -> Conclusion {
+        let (knows, lower_guess) = (Knowledge::assumed_by(plan), is_draft.then_some(1.0));
+        let known = std::collections::BTreeSet::from([
+            knows,
+            knows.max(Knowledge::OneVisit),
+            Knowledge::Everything,
+        ]);
+        let grades = known.into_iter().map(|knows| Grade {
+            knows,
+            guess: 1.0,
+            lower_guess,
+            interval: [0.0, 1.0],
+            certain: 1.0,
+            highest: 1.0,
+            exposed: 1.0,
+            sought: 0,
+            complete: true,
+        });
+        let step = match plan.head.release_model {
+            ReleaseModel::Public => NextStep::JudgePublication,
+            ReleaseModel::Controlled | ReleaseModel::Enclave => NextStep::RequireControls,
+        };
+        Conclusion {
+            draft: is_draft.then_some(Draft { tables: 0, columns: 0 }),
+            knows,
+            guess: Some(1.0),
+            lower_guess,
+            limit: plan.privacy.as_ref().and_then(|privacy| privacy.max_risk),
+            grades: grades.collect(),
+            usefulness: Vec::new(),
+            variables: Vec::new(),
+            lost_columns: 0,
+            not_measured: Vec::new(),
+            open_questions: 0,
+            next_steps: vec![step],
+            keeps_identifiers: false,
+            enclave: plan.head.release_model == ReleaseModel::Enclave,
+        }
+    }
+
     fn steps(&self, report: &Report) -> Vec<NextStep> {
         let model = report.plan.release_model;
         let is_exposed = |grade: &Grade| grade.exceeds(convention(model).threshold);
@@ -236,20 +277,23 @@ impl Conclusion {
 
     /// That grade in words.
     pub fn further_risk(&self) -> Option<Words> {
-        let grade = self.further_grade()?;
+        self.further_grade().map(|grade| self.risk_from(grade))
+    }
+
+    pub(crate) fn risk_from(&self, grade: &Grade) -> Words {
         let (Text { en, zh }, found) = (knowledge(grade.knows), found(grade, None));
         let scope = self.scope();
-        Some(Words {
+        Words {
             en: format!("Someone who knows {en} can find {} of 100{}.", found.en, scope.en),
             zh: format!("若掌握{zh}，则{}{}。", found.zh, scope.zh),
-        })
+        }
     }
 
     /// What the upper ends assume, if any figure is a range.
     pub fn ranges(&self) -> Option<Words> {
         self.grades.iter().find_map(range).map(|_| {
             words(
-                "The upper end of a range assumes that they also know every unconfirmed column.",
+                "The upper ends assume that they also know every unconfirmed column.",
                 "区间的上限假定对方还掌握所有未确认的列。",
             )
         })
@@ -309,15 +353,9 @@ impl Conclusion {
         })
     }
 
-    /// What to do, beyond what the [headline](Conclusion::headline) says.
-    pub fn advice(&self) -> impl Iterator<Item = Words> {
-        let steps = self.next_steps.iter().filter(|step| **step != NextStep::Withhold);
-        steps.map(|step| Words::from(step.text()))
-    }
-
-    /// The sentences on risk and usefulness.
+    /// The sentences on risk, on needs, and on the analyses whose results change.
     pub fn findings(&self) -> impl Iterator<Item = Words> {
-        self.risks().chain(self.losses())
+        self.risks().chain(self.needs()).chain(changed_analyses(&self.usefulness))
     }
 
     /// The findings and all next steps, for a place without the headline.
@@ -344,7 +382,6 @@ pub fn percent_found(grade: &Grade) -> String {
     }
 }
 
-/// How many of 100 patients are found. An estimate from a sample is no upper bound.
 fn limit_of_hundred(limit: f64) -> f64 {
     (limit * 1000.0).round() / 10.0
 }
@@ -381,13 +418,11 @@ impl NextStep {
                 zh: "请勿依据该方案共享此发布包。",
             },
             NextStep::RequireControls => Text {
-                en: "The release is still personal data. Share it only under a contract that names \
-                     its users and purpose, forbids re-identification, linkage and passing on, and \
-                     requires access control, audits and deletion. Where that is not enough, use \
-                     federated queries (`medveil job`), which release no records.",
-                zh: "发布的数据仍属个人信息，须签订协议后方可共享：明确使用人和用途，禁止重标识、\
-                     关联和转交，并要求访问控制、审计和到期删除。若这些措施仍不够，\
-                     请改用不输出个体记录的联邦查询（`medveil job`）。",
+                en: "The release is still personal data. Its contract must name the users and the \
+                     purpose, forbid re-identification, linkage and passing on, and require access \
+                     control, audits and deletion.",
+                zh: "发布的数据仍属个人信息。协议须明确使用人和用途，禁止重标识、关联和转交，\
+                     并要求访问控制、审计和到期删除。",
             },
             NextStep::JudgePublication => Text {
                 en: "The release is not shown to be anonymous, even if it follows a legal rule. \

@@ -12,7 +12,7 @@
 //! warnings, `leaving` makes the report for the release, and `html` writes the pages. `grading`
 //! finds the level under GB/T 42460, `lost` the lost columns and `treated` the changed ones.
 //! `manifest` lists everything that leaves. `recoding` describes local recoding, and `variables`
-//! what is left of each variable.
+//! what is left of each variable. `needs` and `risks` arrange both for those who decide.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
@@ -42,7 +42,9 @@ pub mod html;
 mod leaving;
 mod lost;
 mod manifest;
+mod needs;
 mod recoding;
+mod risks;
 mod rule_names;
 mod search;
 mod sharing;

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
 use medveil_deid_core::assess::{Measurement, PatientCount};
+use medveil_deid_core::plan::Plan;
+use medveil_words::Text;
 use serde::{Deserialize, Serialize};
 
 use crate::treated::{Treatment, table_name};
@@ -49,6 +51,24 @@ pub struct ManifestColumn {
     pub treatment: Treatment,
     #[serde(default, skip_serializing_if = "Not::not")]
     pub unconfirmed: bool,
+}
+
+impl Statement {
+    /// What introduces the [worst case](Statement::worst_case).
+    pub const UNTRIED: Text = Text::new(
+        "The cohort is too small for a reliable trial, so this is the worst case. A release with a \
+         higher risk is refused, and so few patients may lose most of their demographic detail.",
+        "队列人数太少，无法可靠地试运行，以下是最坏情形。风险更高的发布会被拒绝；\
+         患者这么少，人口学信息可能所剩无几。",
+    );
+
+    /// The statement on a plan that was not tried. The caller adds its contents and its bounds.
+    pub fn worst_case(plan: &Plan, is_draft: bool) -> Statement {
+        Statement {
+            conclusion: Conclusion::worst_case(plan, is_draft),
+            manifest: Manifest::default(),
+        }
+    }
 }
 
 impl Manifest {

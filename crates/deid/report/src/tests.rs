@@ -351,12 +351,67 @@ fn the_first_page_has_the_verdict_the_pictures_and_the_signatures() {
     let csv = small().replace("k2\n", "other\n");
     let report = run(&plan("[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]"), &csv);
     let page = first_page(&measured(&report, 0.17));
-    for part in ["low enough to share", "<strong>17 %", "<li class=\"lost\"", "Privacy officer"] {
+    for part in ["low enough to share", "up to 17 of 100", "Mostly lost", "Privacy officer"] {
         assert!(page.contains(part), "{part}");
     }
     let (_, found) = page.split_once("class=\"found\" d=\"").unwrap();
     assert_eq!(found.split('"').next().unwrap().matches('M').count(), 17);
     assert!(page.contains(&hex::encode([2; 32])), "the signature binds the data");
+}
+
+#[test]
+fn equal_risks_are_drawn_once_and_the_appendix_is_closed() {
+    use medveil_deid_core::assess::{Grade, Knowledge};
+    let mut document = measured(&run(&plan(ASKED), &small()), 0.3);
+    let grades = &mut document.conclusion.as_mut().unwrap().grades;
+    for knows in [Knowledge::OneVisit, Knowledge::TwoDates, Knowledge::Everything] {
+        grades.push(Grade { knows, guess: 1.0, ..grades[0] });
+    }
+    let page = first_page(&document);
+    let (limited, beyond) = page.split_once("What only the contract protects against").unwrap();
+    assert_eq!([limited, beyond].map(|part| part.matches("class=\"found\"").count()), [1, 1]);
+    assert!(beyond.contains("With demographics and two dates: 100."));
+    assert!(page.contains("<details id=\"appendix\">"));
+}
+
+#[test]
+fn a_need_is_met_only_within_the_loss_that_its_precision_tolerates() {
+    use medveil_deid_core::account::{Difference, Entry, Holder, Outcomes, Variable};
+    let mut conclusion = measured(&run(&plan(ASKED), &small()), 0.1).conclusion.unwrap();
+    assert_eq!(conclusion.needs(), None);
+    for (need, changed, emptied, is_met) in [
+        ("default", 50, 25, true),
+        ("default", 0, 26, false),
+        ("5 years", 90, 5, true),
+        ("5 years", 90, 6, false),
+        ("exact", 6, 0, false),
+    ] {
+        let all =
+            Outcomes { exact: 100 - changed - emptied, changed, emptied, ..Outcomes::default() };
+        conclusion.variables = vec![Variable {
+            source: "t.csv".into(),
+            name: "age".into(),
+            name_zh: None,
+            kind: Some(Kind::Age),
+            holder: Holder::Table,
+            is_wanted: true,
+            need: Some(need.into()),
+            difference: Difference::Coarser,
+            unit: None,
+            entry: Entry { all, ..Entry::default() },
+        }];
+        assert_eq!(conclusion.needs().unwrap().en.ends_with("are met."), is_met, "{need}");
+        assert_eq!(html::verdict_panel(&conclusion, Language::En).0.contains(">Met<"), is_met);
+    }
+}
+
+#[test]
+fn a_note_that_needs_no_action_is_no_warning() {
+    let mut report = run(&plan(ASKED), &small());
+    report.files[0].warnings = vec![Warning::known_shift()];
+    let document = measured(&report, 0.1);
+    assert!(document.checklist().is_empty() && !first_page(&document).contains("Before you sign"));
+    assert!(document.to_html(Language::En).contains("as if dates were not shifted"));
 }
 
 #[test]
@@ -367,7 +422,7 @@ fn no_claim_on_risk_extends_to_an_unmeasured_file() {
     let note = FileReport { path: "note.txt".to_owned(), ..report.files[0].clone() };
     report.files.push(note);
     let page = first_page(&measured(&report, 0.1));
-    for claim in ["of 100 patients", "can be found", "are met"] {
+    for claim in ["of 100 patients", "are met"] {
         assert!(page.contains(&format!("{claim} (in the measured data only)")), "{claim}");
     }
 }

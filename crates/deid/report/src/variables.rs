@@ -12,15 +12,20 @@ impl Conclusion {
     /// A line for each variable that is needed or has lost detail. The needed ones come first, and
     /// among them those that lose most. Only the steward's conclusion has any.
     pub fn variable_lines(&self) -> Vec<Words> {
-        let mut shown = Vec::from_iter(self.variables.iter().filter(|it| is_notable(it)));
-        shown.sort_by(|a, b| {
-            a.need.is_none().cmp(&b.need.is_none()).then(loss(b).total_cmp(&loss(a)))
-        });
+        let shown = self.notable_variables();
         let mut uses: BTreeMap<&str, usize> = BTreeMap::new();
         for variable in &shown {
             *uses.entry(&variable.name).or_default() += 1;
         }
         shown.iter().map(|variable| line(variable, uses[variable.name.as_str()] > 1)).collect()
+    }
+
+    pub(crate) fn notable_variables(&self) -> Vec<&Variable> {
+        let mut shown = Vec::from_iter(self.variables.iter().filter(|it| is_notable(it)));
+        shown.sort_by(|a, b| {
+            a.need.is_none().cmp(&b.need.is_none()).then(loss(b).total_cmp(&loss(a)))
+        });
+        shown
     }
 }
 

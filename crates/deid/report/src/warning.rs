@@ -51,6 +51,7 @@ impl Warning {
         "implied-ages",
         "common-dates",
         "needs",
+        Self::NEEDS_FOLLOWED,
         "date-shift",
         "stay-dates",
         "zeros-restored",
@@ -107,6 +108,56 @@ impl Warning {
     /// The code of the note on how a delivery relates to the earlier ones.
     #[doc(hidden)]
     pub const DELIVERY: &str = "delivery";
+
+    /// The code of the note on what a study's list and calendar did.
+    #[doc(hidden)]
+    pub const NEEDS_FOLLOWED: &str = "needs-followed";
+
+    /// The note that the stated risk does not rely on the date shifts.
+    #[doc(hidden)]
+    pub fn known_shift() -> Warning {
+        let words = words!(
+            "a recipient can often compute a patient's date shift, from the extract's period, a \
+             closing day or later deliveries; the risk is graded as if dates were not shifted",
+            "接收方往往能根据数据的起止时间、随访截止日或后续交付算出患者的日期平移量；\
+             风险按日期未平移评估"
+        );
+        Warning { code: "date-shift", words }
+    }
+
+    /// Whether a person must check or decide something. The others only say what the run did.
+    #[doc(hidden)]
+    pub fn needs_action(&self) -> bool {
+        const NOTES: &[&str] = &[
+            Warning::JOIN_CHECKED,
+            Warning::GUESSED,
+            Warning::RECODED,
+            Warning::LOOSE_KEY,
+            Warning::STUDY_FOLLOWED,
+            Warning::NEEDS_FOLLOWED,
+            Warning::DELIVERY,
+            "estimated",
+            "implied-ages",
+            "patients-recoded",
+            "unmatched-dropped",
+            "zeros-restored",
+        ];
+        !NOTES.contains(&self.code) && *self != Warning::known_shift()
+    }
+
+    /// Whether it is about the file that carries it. Those on a whole release are with its first.
+    #[doc(hidden)]
+    pub fn is_about_its_file(&self) -> bool {
+        !matches!(
+            self.code,
+            "changing-states"
+                | "date-shift"
+                | "derived-columns"
+                | "needs"
+                | Self::NEEDS_FOLLOWED
+                | "patient-groups"
+        )
+    }
 
     /// Whether the warning says whom the figures count. They can't be understood without it.
     pub fn is_about_persons(&self) -> bool {

@@ -36,12 +36,7 @@ pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> O
             "日期未截断（截断须设置 `truncate`，且表格数据的时间跨度足够长），\
              因此数据的起止时间会缩小平移量的范围。表格的风险已计入这一点，但未计入后续交付的影响"
         ),
-        None => words!(
-            "a recipient can often compute a patient's date shift, from the extract's period, a \
-             closing day or later deliveries; the risk is graded as if dates were not shifted",
-            "接收方往往能根据数据的起止时间、随访截止日或后续交付算出患者的日期平移量；\
-             风险按日期未平移评估"
-        ),
+        None => return Some(Warning::known_shift()),
     };
     Some(Warning { code: "date-shift", words })
 }

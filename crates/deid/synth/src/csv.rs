@@ -26,8 +26,18 @@ pub fn write_all(
     seed: u64,
     progress: &mut dyn FnMut(u64),
 ) -> Result<(), Error> {
+    write(dir, patients, &Hospital::new(seed), progress)
+}
+
+/// Like [`write_all`], for a given hospital.
+#[doc(hidden)]
+pub fn write(
+    dir: &Path,
+    patients: u64,
+    hospital: &Hospital,
+    progress: &mut dyn FnMut(u64),
+) -> Result<(), Error> {
     std::fs::create_dir_all(dir).map_err(|source| Error::new(dir, source))?;
-    let hospital = Hospital::new(seed);
     let mut files = Vec::with_capacity(TABLES.len());
     for (name, header) in TABLES {
         let path = dir.join(name);
@@ -43,7 +53,7 @@ pub fn write_all(
             for index in job * RUN..last {
                 rows(&hospital.patient(index), &mut tables);
             }
-            (last, tables)
+            (last, tables.map(|table| hospital.localise(table)))
         },
         |(done, tables)| {
             for ((path, file), table) in files.iter_mut().zip(&tables) {

@@ -47,13 +47,24 @@ pub fn write_all(
     layout: Layout,
     progress: &mut dyn FnMut(u64),
 ) -> Result<(), Error> {
+    write(dir, patients, &Hospital::new(seed), layout, progress)
+}
+
+/// Like [`write_all`], for a given hospital.
+#[doc(hidden)]
+pub fn write(
+    dir: &Path,
+    patients: u64,
+    hospital: &Hospital,
+    layout: Layout,
+    progress: &mut dyn FnMut(u64),
+) -> Result<(), Error> {
     let dir = dir.join("fhir");
     std::fs::create_dir_all(&dir).map_err(|source| Error::new(&dir, source))?;
-    let hospital = Hospital::new(seed);
     match layout {
-        Layout::Ndjson => write_ndjson(&dir, patients, &hospital, progress),
-        Layout::Collections => write_bundles(&dir, patients, &hospital, "collection", progress),
-        Layout::Transactions => write_bundles(&dir, patients, &hospital, "transaction", progress),
+        Layout::Ndjson => write_ndjson(&dir, patients, hospital, progress),
+        Layout::Collections => write_bundles(&dir, patients, hospital, "collection", progress),
+        Layout::Transactions => write_bundles(&dir, patients, hospital, "transaction", progress),
     }
 }
 
@@ -89,10 +100,10 @@ fn write_ndjson(
             let last = patients.min((job + 1) * RUN);
             (job * RUN..last)
                 .for_each(|index| resources(hospital, &hospital.patient(index), &mut by_kind));
-            (last, by_kind)
+            (last, by_kind.0.map(|lines| hospital.localise(lines)))
         },
         |(done, by_kind)| {
-            for ((path, file), lines) in files.iter_mut().zip(&by_kind.0) {
+            for ((path, file), lines) in files.iter_mut().zip(&by_kind) {
                 file.write_all(lines).map_err(|source| Error::new(path, source))?;
             }
             progress(done);
@@ -132,7 +143,7 @@ fn bundle(hospital: &Hospital, patient: &Patient, kind: &'static str) -> Vec<u8>
     let mut entries = Entries { out, transaction: kind == "transaction", first: true };
     resources(hospital, patient, &mut entries);
     entries.out.put("]}\n");
-    entries.out
+    hospital.localise(entries.out)
 }
 
 /// The resource types, in the order in which they are written.

@@ -11,7 +11,7 @@ use crate::patient::{Patient, Social};
 use crate::person;
 use crate::place::{Catchment, Place};
 use crate::visit::{self, Reasons};
-use crate::{note, prescribe, words};
+use crate::{english, note, prescribe, words};
 
 /// A hospital whose patients are made on demand, each only from the seed and its index.
 pub struct Hospital {
@@ -21,6 +21,7 @@ pub struct Hospital {
     catchment: Catchment,
     reasons: Reasons,
     doctors: Vec<String>,
+    is_english: bool,
 }
 
 impl Hospital {
@@ -37,7 +38,19 @@ impl Hospital {
             })
             .collect();
         let name = format!("{}市第一人民医院", catchment.city().city());
-        Self { seed, name, names, catchment, reasons: Reasons::new(), doctors }
+        Self { seed, name, names, catchment, reasons: Reasons::new(), doctors, is_english: false }
+    }
+
+    /// Chooses English for the clinical content of its tables and FHIR resources.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_english(self, is_english: bool) -> Self {
+        Self { is_english, ..self }
+    }
+
+    /// Written records in the hospital's language.
+    pub(crate) fn localise(&self, records: Vec<u8>) -> Vec<u8> {
+        if self.is_english { english::translate(&records) } else { records }
     }
 
     /// The name, such as 南京市第一人民医院.
@@ -75,7 +88,9 @@ impl Hospital {
             visit.doctor.push_str(self.doctor(visit.department, &mut dice));
             visit.measurements = physiology.measure(&patient, visit, &mut dice);
             visit.prescriptions = prescribe::for_visit(visit, &mut dice);
-            visit.note = note::write(&patient, visit, &mut dice);
+            // The Chinese note is always drawn, so that later visits are the same in English.
+            let chinese = note::write(&patient, visit, &mut dice);
+            visit.note = if self.is_english { english::note(&patient, visit) } else { chinese };
         }
         patient.visits = visits;
         patient

@@ -35,6 +35,7 @@
 //! | `prescribe`, `drug`, `note` | prescriptions, and the physician's note of a visit |
 //! | [`csv`], [`fhir`], [`hl7v2`], [`dicom`] | write the patients in each format |
 //! | [`notes`] | notes whose identifiers are labelled, for training and measuring |
+//! | `english` | the clinical content of tables and FHIR in English |
 //! | `split` | one population as three hospitals with different shapes of data |
 //! | [`tumours`] | a small tumour registry |
 //! | `dice`, `date` | random choices; days |
@@ -51,6 +52,7 @@ mod dice;
 pub mod dicom;
 mod disease;
 mod drug;
+mod english;
 pub mod fhir;
 pub mod hl7v2;
 mod hospital;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use medveil_deid_core::assess::{Accuracy, Grade, PatientCount};
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, ReleaseModel};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Handover;
@@ -82,6 +83,34 @@ pub(crate) fn blur(mut statement: Statement, patients: Option<u64>) -> Statement
     let manifest = &mut statement.manifest;
     manifest.patients = patients.map(|count| PatientCount { count, accuracy: Accuracy::Estimate });
     manifest.contents.iter_mut().for_each(|entry| entry.records = None);
+    statement
+}
+
+/// The statement on a cohort that is too small for a trial. It depends on no patient's values.
+pub(crate) fn worst_case(
+    patients: Option<u64>,
+    limit: f64,
+    plan: &Plan,
+    scope: Scope<'_>,
+) -> Statement {
+    let (mut is_draft, mut keeps_identifiers) = (false, false);
+    for file in scope.schema.iter().filter(|file| scope.covers_file(file) != Some(false)) {
+        let kinds = file.kinds(plan);
+        for column in planned(file, plan, scope).columns {
+            let class = kinds.get(column.name.as_str()).copied().flatten().map(Kind::class);
+            is_draft |= column.unconfirmed;
+            keeps_identifiers |=
+                column.treatment == Treatment::Unchanged && class == Some(Class::DirectIdentifier);
+        }
+    }
+    let mut statement = blur(Statement::worst_case(plan, is_draft), patients);
+    statement.conclusion.keeps_identifiers = keeps_identifiers;
+    let limit = match statement.conclusion.limit {
+        _ if keeps_identifiers => 1.0,
+        Some(of_plan) => of_plan.min(limit),
+        None => limit,
+    };
+    bound(&mut statement, limit, plan, scope);
     statement
 }
 

@@ -23,6 +23,8 @@ pub mod syndromes;
 #[cfg(feature = "consortium")]
 mod syndromes_contract;
 
+#[doc(hidden)]
+pub use medveil_steward::command::sample_visit;
 pub use medveil_steward::command::{
     anonymize, assess, clean_text, cores, key, plan, plan_file, random, read_key, reidentify,
     review, scan, synth, write_new,

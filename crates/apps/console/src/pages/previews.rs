@@ -65,10 +65,11 @@ fn section(
     if datasets.is_empty() && !pending && unavailable.is_empty() {
         return html! {};
     }
+    let is_tried = |preview: &ReleasePreview| preview.verdict != PreviewVerdict::Untried;
     html! {
         section #release-preview {
             h2 { (look.say("Trial run", "试运行结果")) }
-            @if !is_exact { p .note { (look.say(
+            @if !is_exact && datasets.iter().any(is_tried) { p .note { (look.say(
                 "With criteria or row filters, the trial uses random patients; the release may \
                  differ.",
                 "若设有入组条件或行筛选，试运行使用随机抽取的患者，实际发布的结果可能不同。"
@@ -83,8 +84,9 @@ fn section(
                 }
                 @let stated = preview.statement.as_ref().and_then(statement::decode);
                 @if let Some(stated) = &stated {
+                    @if !is_tried(preview) { p { strong { (look.text(&Statement::UNTRIED)) } } }
                     (statement::section(look, stated, Some(handover)))
-                    @if !is_exact { p .note { (look.say(
+                    @if !is_exact && is_tried(preview) { p .note { (look.say(
                         "Risks are rounded up. If the application has criteria, risks and columns \
                          are the most that any cohort could have, so that they reveal no patient.",
                         "风险已向上取整。若申请设有入组条件，所示风险和列是任何队列可能达到的上限，\
@@ -135,7 +137,7 @@ fn figures(
         (None, None) => return html! {},
     };
     let obstacle = preview.obstacle.as_ref().map(|obstacle| obstacle.reason.as_str());
-    let risk = match preview.risk_ppm {
+    let risk = match preview.risk_ppm.or(stated.map(|_| terms.max_risk_ppm)) {
         Some(risk) => format!("{}{}", qualifier("at most ", "不超过 "), percent(risk)),
         None if obstacle == Some("custodian.risk") => look.say("too high", "超过上限").to_owned(),
         None => look.say("not measured", "未测量").to_owned(),

@@ -271,11 +271,9 @@ fn figures(look: &Look, figures: &Figures, knows: Text) -> Markup {
     let noun = parts::noun(look, figures.records, "record", "records", "条记录");
     let records = html! { (parts::number(figures.records)) " " (noun) };
     let risk = html! { (assuming(look, knows)) };
-    let utility = html! { (look.say("of the information is retained", "信息保留比例")) };
     parts::figures([
         (look.say("Patients", "患者数"), parts::number(figures.patients), records),
         (look.say("Risk on the ledger", "账本登记的风险"), percent(figures.risk_ppm), risk),
-        (look.say("Utility", "数据效用"), percent(figures.utility_ppm), utility),
     ])
 }
 

@@ -2,14 +2,17 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
+use medveil_deid_core::loss::Loss;
 use medveil_ledger::{
     ObjectRef,
     action::RequestCancel,
+    answer_rules::AnswerPlan,
     state::{
         contract::Contract,
         job::Job,
         request::{Request, RequestStatus, Subject},
     },
+    terms::Terms,
 };
 use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
 
@@ -140,6 +143,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let outlook = super::application::before_approval(&visit, id, value).await;
     let terms = &contract.value.terms;
     let previews = super::previews::before_voting(&visit, &names, id, value, terms).await;
+    let has_budget = value.ask.epsilon > 0 && may_add_noise(&visit, value, terms).await;
     // These hold only digests. The status above says what they mean.
     let (notes, history): (Vec<_>, Vec<_>) =
         history.into_iter().partition(|event| event.kind == "audit.notarised");
@@ -162,7 +166,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if is_staff { (dossier) (outlook) (previews) (question) }
         h2 { (look.say("Requested data", "申请内容")) }
         (datasets)
-        (facts(look, &names, value))
+        (facts(look, &names, value, has_budget))
         (assumptions)
         @if is_staff {
             (ballot::section(look, &names, id, value, &contract.value.terms, actor.as_ref()))
@@ -182,7 +186,18 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     }))
 }
 
-fn facts(look: &Look, names: &Names, request: &Request) -> Markup {
+/// Whether a request may spend its privacy budget. A plan that releases exact records does not.
+async fn may_add_noise(visit: &Visit, request: &Request, terms: &Terms) -> bool {
+    if AnswerPlan::parse(terms.plan).is_some() {
+        return true;
+    }
+    let plan = super::catalogue::plan(visit, request.ask.contract, terms).await.ok().flatten();
+    plan.is_none_or(|plan| {
+        plan.rules.iter().any(|rule| Loss::of_parameters(&rule.action.parameters()).is_some())
+    })
+}
+
+fn facts(look: &Look, names: &Names, request: &Request, has_budget: bool) -> Markup {
     let ask = &request.ask;
     let flag = |is: bool| {
         html! { @if is { (look.say(
@@ -200,7 +215,7 @@ fn facts(look: &Look, names: &Names, request: &Request) -> Markup {
         (look.say("Transfer abroad", "数据出境"), flag(ask.abroad.is_some())),
         (look.say("Ethics approval", "伦理批件"), dossier::ethics(look, ask.ethics)),
     ];
-    if ask.epsilon > 0 {
+    if has_budget {
         facts.push((
             look.say("Privacy budget (ε)", "隐私预算（ε）"),
             html! { (fields::decimal(ask.epsilon)) },

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use medveil_ledger::state::request::Request;
 use medveil_protocol::ReleaseStatement;
-use medveil_report::html::{manifest_table, verdict_panel};
+use medveil_report::html::decision;
 use medveil_report::{Conclusion, Statement, knowledge, percent_found};
 use tokio::time::{Duration, Instant, timeout_at};
 
@@ -47,10 +47,7 @@ pub(super) fn section(look: &Look, statement: &Statement, handover: Option<&Hand
     let mut manifest = statement.manifest.clone();
     manifest.recipient = handover.map(|to| to.recipient.clone());
     manifest.purpose = handover.map(|to| to.purpose.clone());
-    html! {
-        (verdict_panel(&statement.conclusion, look.language))
-        @if !manifest.contents.is_empty() { (manifest_table(&manifest, look.language)) }
-    }
+    decision(&statement.conclusion, &manifest, look.language)
 }
 
 /// The figures of the verdict, for a cell of a list.

@@ -387,9 +387,10 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
 });
 
 task("17b", "an owner reviews a doubtful answer", async ({ actAs, lang, say, unique }) => {
+  const [male, female] = process.env.DEMO_LANG === "zh" ? ["男", "女"] : ["male", "female"];
   file("set.toml", `name = "people"
     from = "visits"
-    variables = [{ name = "sex", levels = ["男", "女"], missing = "level" }]
+    variables = [{ name = "sex", levels = ["${male}", "${female}"], missing = "level" }]
     tables.visits.columns = { sex = "text" }`);
   const query = file("query.toml", `kind = "table"
     title = "Patients by sex"
@@ -404,7 +405,7 @@ task("17b", "an owner reviews a doubtful answer", async ({ actAs, lang, say, uni
   await reviewer.eventually(["to review", "待审核"]);
   await reviewer.within(["to review", "待审核"]).click(/./);
   await reviewer.see(["Why it was held", "暂扣原因"]);
-  const count = (await reviewer.within(/^\s*女/).text()).match(/\d+/)?.[0] ?? "missing";
+  const count = (await reviewer.within(/^\s*(女|female)/).text()).match(/\d+/)?.[0] ?? "missing";
   await reviewer.click(["Release the result", "不予放行"]);
   await reviewer.sign();
   const fetch = () => run(lang, ["job", "fetch", job, ...secret, "--out", unique, "--wait", "2m"]);

@@ -63,8 +63,7 @@ pub(super) fn released(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         }
         let (patients, records, suppressed) =
             (figures.patients, figures.records, figures.suppressed);
-        let (risk, utility) =
-            (percent(figures.risk_ppm.into()), percent(figures.utility_ppm.into()));
+        let risk = percent(figures.risk_ppm.into());
         let epsilon = budget::format_epsilon(figures.epsilon);
         let consenting = tour.wallets[&owner].len() as u64;
         tour.must(
@@ -78,12 +77,12 @@ pub(super) fn released(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said.push(tour.say(
             format!(
                 "{hospital}: {patients} of {consenting} patients, {records} records ({suppressed} \
-                 suppressed), risk {risk}, utility {utility}, epsilon {epsilon}; {seconds:.1} s \
+                 suppressed), risk {risk}, epsilon {epsilon}; {seconds:.1} s \
                  after the grant"
             ),
             format!(
                 "{hospital}：{consenting} 名患者中的 {patients} 名，\
-                 {records} 条记录（抑制 {suppressed} 条），风险 {risk}，效用 {utility}，\
+                 {records} 条记录（抑制 {suppressed} 条），风险 {risk}，\
                  epsilon {epsilon}；批准后 {seconds:.1} 秒"
             ),
         ));

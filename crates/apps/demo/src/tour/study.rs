@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use medveil_commands::command::sample_visit::show_visit;
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
 use medveil_report::Conclusion;
@@ -15,7 +16,6 @@ use super::{
     patients, release, request, withdrawal,
 };
 use crate::cluster::Cluster;
-use crate::first_release::show_visit;
 use crate::layout::PATIENTS;
 
 pub(super) const PLAN: &str = "research-cohort";

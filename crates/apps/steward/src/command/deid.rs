@@ -23,7 +23,7 @@ use serde_json::json;
 
 use super::explanation::Explanation;
 use super::plan_file::{load_needs, load_plan, load_schema, plan_folder, version_of_study};
-use super::{extract_summary, image_review};
+use super::{extract_summary, image_review, next_command};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
 use crate::console::{Console, interruptible, wrap};
@@ -167,46 +167,50 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "resources": Resources::since(start),
         }));
     }
-    extract_summary::draft(&document, console);
-    summary(&released, &document, plan, console);
+    choices(args, plan, console);
+    summary(&released, plan, console);
+    extract_summary::columns(&document, args.verbose, console);
     extract_summary::losses(&document, console);
-    console.note("");
-    if warnings(&released, plan, console) {
-        console.note("");
+    if args.verbose {
+        details(&document, plan, study, console);
     }
-    extract_summary::risk(&document, console);
-    places(args, plan, study, (&steward, sheet.as_deref()), console);
+    warnings(&released, plan, console);
     extract_summary::conclusion(&document, &released.report, console);
-    next_step(&document, args, &steward, console);
+    places(args, (&steward, sheet.as_deref()), console);
+    next_step(&document, args, console);
     Ok(())
 }
 
-/// Prints where the release and the steward's files are, and what a later run must know.
-fn places(
-    args: &DeidArgs<impl Args>,
-    plan: &Plan,
-    study: &Study,
-    (steward, sheet): (&Path, Option<&Path>),
-    console: &Console,
-) {
+/// Names the plan and the folder, both of which have defaults.
+fn choices(args: &DeidArgs<impl Args>, plan: &Plan, console: &Console) {
+    let (name, out) = (&plan.head.name, args.out.display());
+    console.warn(console.say(
+        format!("Written to the folder `{out}`, under the plan `{name}`:"),
+        format!("已按方案 `{name}` 写入文件夹 `{out}`："),
+    ));
+}
+
+/// Prints what `--verbose` adds.
+fn details(document: &Document, plan: &Plan, study: &Study, console: &Console) {
+    extract_summary::variables(document, console);
+    if plan.reckons_ages() {
+        let label = console.text("ages are calculated as of", "年龄计算基准日：");
+        console.note(format_args!("{label} {}", study.day().to_iso()));
+    }
     console.note("");
+    extract_summary::risk(document, console);
+}
+
+/// Prints where the steward's files are, and what a later run must know.
+fn places(args: &DeidArgs<impl Args>, (steward, sheet): (&Path, Option<&Path>), console: &Console) {
     if args.key.is_none() {
         console.wrapped(console.text(
-            "no key file was given: this release cannot be extended, restored or proven later",
-            "未提供密钥文件：此发布包日后无法追加、还原或证明",
+            "Without --key, this release cannot be extended, restored or proven later.",
+            "未提供密钥文件（--key），此发布包日后无法追加、还原或证明。",
         ));
     }
-    if plan.reckons_ages() {
-        console.note(format_args!(
-            "{} {}",
-            console.text("ages are calculated as of", "年龄计算基准日："),
-            study.day().to_iso(),
-        ));
-    }
-    console.note(format_args!("{} {}", console.text("release:", "发布包："), args.out.display()));
-    let label =
-        console.text("confidential report, for the steward only:", "内部报告（请勿外传）：");
-    console.warn(format_args!("{label} {}", steward.display()));
+    let label = console.text("Report, not for the recipient: ", "内部报告（请勿外传）：");
+    console.warn(format_args!("{label}{}", steward.display()));
     if let Some(sheet) = sheet {
         let label =
             console.text("images to review, with patient data:", "待审核的图像（含患者数据）：");
@@ -220,40 +224,29 @@ fn places(
     }
 }
 
-fn next_step(document: &Document, args: &DeidArgs<impl Args>, steward: &Path, console: &Console) {
+fn next_step(document: &Document, args: &DeidArgs<impl Args>, console: &Console) {
+    if document.sharing().is_refusal() {
+        return console.wrapped(console.text(
+            "Next: read the report, change the plan, and run again.",
+            "下一步：阅读报告，修改方案后重新运行。",
+        ));
+    }
     let has_questions = document.conclusion.as_ref().is_some_and(|found| found.open_questions > 0);
-    let (steward, out) = (steward.display(), args.out.display());
-    let (en, zh) = if document.sharing().is_refusal() {
-        (
-            format!("Next: read {steward}, change the plan, and run again."),
-            format!("下一步：阅读 {steward}，修改方案后重新运行。"),
-        )
-    } else if document.draft {
-        (
-            "Next: confirm the columns with `medveil review` or at the desk, and run again."
-                .to_owned(),
-            "下一步：用 `medveil review` 或在工作台确认各列，再重新运行。".to_owned(),
-        )
-    } else if has_questions && args.key.is_some() {
-        (
-            "Next: answer the questions with `medveil review` and the same --key and --study, and \
-             run again."
-                .to_owned(),
-            "下一步：用 `medveil review` 答复问题（指定相同的 --key 和 --study），再重新运行。"
-                .to_owned(),
-        )
-    } else if has_questions {
-        (
-            "Next: answer the questions with `medveil review`, and run again.".to_owned(),
-            "下一步：用 `medveil review` 答复问题，再重新运行。".to_owned(),
-        )
+    let command = if document.draft || has_questions {
+        console.wrapped(console.text(
+            "Next: confirm the columns, then repeat this run with --schema and --overwrite:",
+            "下一步：用以下命令确认各列，再加上 --schema 和 --overwrite 重新运行：",
+        ));
+        let beside = || beside_release(&args.out, ".dictionary.toml");
+        next_command::review(args, &args.schema.clone().unwrap_or_else(beside))
     } else {
-        (
-            format!("Next: have {steward} signed before you hand over {out}."),
-            format!("下一步：请负责人签署 {steward}，之后才可交付 {out}。"),
-        )
+        console.wrapped(console.text(
+            "Next: have the report signed, and hand over the folder. Anyone can check it:",
+            "下一步：请负责人签署报告，再交付该文件夹。任何人都可以核验它：",
+        ));
+        next_command::verify(&args.out)
     };
-    console.note(wrap(console.text(&en, &zh), 0));
+    console.note(format_args!("  {command}"));
 }
 
 fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
@@ -376,8 +369,8 @@ fn refused(
     Failure::refusal(Message::verbatim(message).or_code("release.refused"))
 }
 
-/// Prints what the run did to files and columns. The report has the details.
-fn summary(released: &Released, document: &Document, plan: &Plan, console: &Console) {
+/// Prints what the run did to the files. The report has the details.
+fn summary(released: &Released, plan: &Plan, console: &Console) {
     extract_summary::records(released, console);
     for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
         console.wrapped(note.words.in_language(console.language()));
@@ -409,16 +402,11 @@ fn summary(released: &Released, document: &Document, plan: &Plan, console: &Cons
     }
     idle_rules(&released.unused, plan, console);
     super::left_out::print_unreleased(released, console);
-    console.note("");
-    for (title, names) in document.treated_columns() {
-        let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
-        let names = Vec::from_iter(names.iter().map(|name| name.in_language(console.language())));
-        console.wrapped(format_args!("{title}{colon}{}", console.list(&names, 40)));
-    }
+    extract_summary::notes(&released.report, console);
 }
 
-/// Prints what the steward must look at. Returns whether there was anything.
-fn warnings(released: &Released, plan: &Plan, console: &Console) -> bool {
+/// Prints what the steward must look at.
+fn warnings(released: &Released, plan: &Plan, console: &Console) {
     let mut lines = urgent(&released.report, console);
     lines.extend(extract_summary::attention(&released.report, console));
     lines.extend(extract_summary::remarks(released, console));
@@ -443,10 +431,9 @@ fn warnings(released: &Released, plan: &Plan, console: &Console) -> bool {
     }
     lines.extend(extract_summary::unsettled(&released.report, console));
     if !lines.is_empty() {
-        console.note(console.text("Check before you sign:", "签署前请核对："));
+        console.note(console.text("\nCheck before you sign:", "\n签署前请核对："));
     }
     lines.iter().for_each(|line| console.warn(format_args!("  {line}")));
-    !lines.is_empty()
 }
 
 /// Whether the name of a file seems to be that of a person, or holds an identifier.

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::assess::{Grade, Knowledge};
 use medveil_report::{
     Conclusion, Document, FileReport, IDENTIFIERS_REMOVED, Item, LocalRecoding, NextStep, Report,
-    Verdict, Warning, knowledge, of_hundred, percent_found,
+    Treatment, Verdict, Warning, knowledge, of_hundred, percent_found,
 };
 use medveil_run::Released;
 
@@ -27,10 +28,37 @@ pub(super) fn review(report: &Report) -> BTreeMap<&str, Vec<&Warning>> {
     files.map(|file| (file.path.as_str(), file.warnings.iter().filter(counts).collect())).collect()
 }
 
-/// Says that the release is a draft, if it is one.
-pub(super) fn draft(document: &Document, console: &Console) {
-    if let Some(draft) = document.conclusion.as_ref().and_then(|conclusion| conclusion.draft) {
-        console.wrapped(draft.notice().in_language(console.language()));
+/// Prints the columns by their treatment. Unless it is verbose, long lists are cut.
+pub(super) fn columns(document: &Document, is_verbose: bool, console: &Console) {
+    for (title, names) in document.treated_columns() {
+        let is_unchanged = title == Treatment::Unchanged.title();
+        let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
+        let names = Vec::from_iter(names.iter().map(|name| name.in_language(console.language())));
+        let shown = match (is_verbose, is_unchanged) {
+            (true, _) => names.len(),
+            // A column that should not leave would be among these.
+            (false, true) => 40,
+            (false, false) => fitting(&names),
+        };
+        console.wrapped(format_args!("{title}{colon}{}", console.list(&names, shown)));
+    }
+}
+
+/// The number of names that fit into two lines after a title.
+fn fitting(names: &[impl AsRef<str>]) -> usize {
+    const ROOM: usize = 130;
+    let ends = names.iter().scan(0, |end, name| {
+        *end += console::measure_text_width(name.as_ref()) + 2;
+        Some(*end)
+    });
+    ends.take_while(|end| *end <= ROOM).count().max(1)
+}
+
+/// Prints the changes to the data that need no action.
+pub(super) fn notes(report: &Report, console: &Console) {
+    let is_note = |warning: &Warning| !warning.needs_action() && *warning != Warning::known_shift();
+    for line in first_of_each_sort(report, is_note, console) {
+        console.warn(line);
     }
 }
 
@@ -67,10 +95,9 @@ pub(super) fn joins(report: &Report, console: &Console) {
     }
 }
 
-/// The first warnings of each sort.
+/// The first warnings of each sort that need an action.
 pub(super) fn attention(report: &Report, console: &Console) -> Vec<String> {
-    let first = |code: &&str| shortened(warnings(report, code, console), 2, console);
-    Warning::ATTENTION.iter().flat_map(first).collect()
+    first_of_each_sort(report, Warning::needs_action, console)
 }
 
 /// The remarks on single files. Of many tables, only the columns with unreadable values are named.
@@ -163,27 +190,34 @@ pub(super) fn more(count: usize, console: &Console) -> Option<String> {
     (count > 0).then(|| format!("+{count} {place}"))
 }
 
-/// Prints the lost columns, what is left of others, and the effect on the study's own analyses.
+/// Prints the lost columns, and the effect on the study's own analyses.
 pub(super) fn losses(document: &Document, console: &Console) {
-    let lost = lost_columns(&document.lost_columns);
+    let lost = Vec::from_iter(lost_columns(&document.lost_columns));
     if !lost.is_empty() {
         let title = console.text("Lost most of their information", "丢失大部分信息的列");
-        let names = console.list(&Vec::from_iter(&lost), 40);
+        let names = console.list(&lost, fitting(&lost));
         console.wrapped(format_args!("{title} ({}): {names}", lost.len()));
     }
+    for (file, result) in &document.workload {
+        for line in result.lines() {
+            console.warn(format_args!("{file}: {}", line.in_language(console.language())));
+        }
+    }
+}
+
+/// Prints what is left of each variable, and of the usual analyses.
+pub(super) fn variables(document: &Document, console: &Console) {
     let lines = document.conclusion.iter().flat_map(Conclusion::variable_lines);
     let lines = Vec::from_iter(lines.map(|line| line.in_language(console.language()).to_owned()));
     if !lines.is_empty() {
         let title = medveil_report::VARIABLES_TITLE.in_language(console.language());
         console.note(format_args!("{title}{}", console.text(":", "：")));
     }
-    for line in shortened(lines, 8, console) {
+    for line in lines {
         console.note(wrap(&format!("  {line}"), 4));
     }
-    for (file, result) in &document.workload {
-        for line in result.lines() {
-            console.warn(format_args!("{file}: {}", line.in_language(console.language())));
-        }
+    if let Some(losses) = document.conclusion.as_ref().and_then(Conclusion::losses) {
+        console.wrapped(losses.in_language(console.language()));
     }
 }
 
@@ -206,7 +240,11 @@ pub(super) fn risk(document: &Document, console: &Console) {
 /// Prints the share of patients who are found with each knowledge. The bars are plain characters,
 /// so they need no colour, and a narrow terminal does without them.
 pub(super) fn grades(conclusion: &Conclusion, console: &Console) {
-    if !conclusion.grades.is_empty() {
+    bars(conclusion, &conclusion.grades, console);
+}
+
+fn bars(conclusion: &Conclusion, grades: &[Grade], console: &Console) {
+    if !grades.is_empty() {
         let scope = conclusion.scope().in_language(console.language());
         console.wrapped(console.say(
             format!("Patients who can be found{scope} by someone who knows:"),
@@ -214,7 +252,7 @@ pub(super) fn grades(conclusion: &Conclusion, console: &Console) {
         ));
     }
     let digits = if conclusion.ranges().is_some() { 6 } else { 3 };
-    for grade in &conclusion.grades {
+    for grade in grades {
         let knows = knowledge(grade.knows).in_language(console.language());
         let (found, [low, high]) = (percent_found(grade), grade.interval.map(of_hundred));
         let interval = if grade.complete { String::new() } else { format!(" ({low}-{high})") };
@@ -242,24 +280,43 @@ pub(super) fn conclusion(document: &Document, report: &Report, console: &Console
         ));
     } else if let Some(conclusion) = &document.conclusion {
         findings(conclusion, console);
+        if let Some(caveat) = report.shift_caveat() {
+            console.wrapped(format_args!("- {}", caveat.in_language(console.language())));
+        }
+        // Employers, insurers and neighbours often know a visit, so that risk is always shown.
+        let further = conclusion.further_grade();
+        let mut grades = conclusion.grades.clone();
+        grades.retain(|grade| grade.knows == Knowledge::OneVisit || Some(grade) == further);
+        bars(conclusion, &grades, console);
     }
 }
 
-/// Prints the sentences of a conclusion. The terms of a contract are left to the report.
+/// Prints the sentences of a conclusion. Further risks are left to the bars.
 pub(super) fn findings(conclusion: &Conclusion, console: &Console) {
     let is_new =
         |step: &&NextStep| matches!(step, NextStep::UseNoisyTables | NextStep::UseResearchCohort);
     let steps = conclusion.next_steps.iter().filter(is_new).map(|step| step.text().into());
-    for sentence in conclusion.findings().chain(steps) {
+    let drawn = conclusion.further_risk();
+    for sentence in conclusion.findings().filter(|it| Some(it) != drawn.as_ref()).chain(steps) {
         console.note(wrap(&format!("- {}", sentence.in_language(console.language())), 2));
     }
 }
 
-fn warnings(report: &Report, code: &str, console: &Console) -> Vec<String> {
-    let line = |(file, warning): (&str, &Warning)| {
-        format!("{file}: {}", warning.words.in_language(console.language()))
-    };
-    report.warnings(code).map(line).collect()
+fn first_of_each_sort(
+    report: &Report,
+    test: fn(&Warning) -> bool,
+    console: &Console,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    for code in Warning::ATTENTION {
+        let found = report.warnings(code).filter(|(_, warning)| test(warning));
+        let found = found.map(|(file, warning)| {
+            let text = warning.words.in_language(console.language());
+            if warning.is_about_its_file() { format!("{file}: {text}") } else { text.to_owned() }
+        });
+        lines.extend(shortened(found.collect(), 2, console));
+    }
+    lines
 }
 
 /// The columns of tables that pass a test, as `table.column`.

@@ -19,20 +19,23 @@ pub mod anonymize;
 pub mod assess;
 pub mod clean_text;
 pub mod deid;
-#[cfg(feature = "desk")]
 pub mod deliveries;
+#[cfg(feature = "desk")]
 pub mod desk;
+pub mod enclave;
 mod explanation;
 pub mod extract_summary;
 mod image_review;
 pub mod key;
 mod known;
 pub mod left_out;
+mod next_command;
 pub mod plan;
 pub mod plan_file;
 pub mod quickstart;
 pub mod reidentify;
 pub mod review;
+pub mod sample_visit;
 pub mod scan;
 mod scan_summary;
 pub mod synth;

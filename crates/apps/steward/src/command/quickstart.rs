@@ -6,7 +6,8 @@ use std::{env, fs, io};
 use clap::Args;
 use medveil_errors::Coded as _;
 
-use crate::console::Console;
+use super::sample_visit::show_visit;
+use crate::console::{Console, Verbosity};
 use crate::failure::Failure;
 use crate::program::Program;
 
@@ -19,28 +20,29 @@ pub struct QuickstartArgs {
     out: Option<PathBuf>,
 }
 
-/// The commands of a first release, as a user would type them.
-const STEPS: [&str; 5] = [
-    "synth --patients 200 --seed 1 --formats csv --out extract",
-    "key new --out hospital.key",
-    "review extract --plan research-cohort --schema dictionary.toml --by quickstart \
-     --set diagnoses.note=remove --confirm all",
-    "deid extract --plan research-cohort --schema dictionary.toml --require-confirmed \
-     --key hospital.key --out release",
-    "verify release/receipt.json --raw extract --key hospital.key",
-];
-
 /// Shows and runs each step in a new folder, which becomes the working directory.
 pub fn run<P: Program>(args: &QuickstartArgs, console: &Console) -> Result<(), Failure> {
     let folder = args.out.clone().unwrap_or_else(unused_folder);
     enter_new(&folder).map_err(|error| Failure::invalid(error.located(folder.display())))?;
     console.note(format_args!("$ cd {}", folder.display()));
-    let program = P::command();
-    for step in STEPS {
-        let line = format!("{} {step}", program.get_name());
-        console.note(format_args!("\n$ {line}"));
-        P::try_parse_from(line.split(' ')).map_err(Failure::unusable)?.run(console)?;
+    let language = console.text(" --english", "");
+    for step in [
+        &format!("synth --patients 500 --seed 1 --formats csv --out extract{language}"),
+        "key new --out hospital.key",
+        "review extract/visits.csv --schema dictionary.toml --by quickstart --confirm all",
+        "deid extract/visits.csv --schema dictionary.toml --key hospital.key",
+        "verify release/receipt.json --raw extract/visits.csv --key hospital.key",
+    ] {
+        let line = format!("{} {step}", P::command().get_name());
+        console.note(format_args!("$ {line}"));
+        let voice = match step.split(' ').next() {
+            Some("deid") => *console,
+            Some("verify") => console.limited_to(Verbosity::Results),
+            _ => console.limited_to(Verbosity::Silent),
+        };
+        P::try_parse_from(line.split(' ')).map_err(Failure::unusable)?.run(&voice)?;
     }
+    show_visit(Path::new("extract"), Path::new("release"), console)?;
     console.print(format_args!(
         "\n{}{}",
         console.text("Open the report in a browser: ", "请用浏览器打开报告："),

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use medveil_run::Stage;
-use medveil_synth::{Format, csv, dicom, fhir, hl7v2, notes, split};
+use medveil_synth::{Format, Hospital, csv, dicom, fhir, hl7v2, notes, split};
 use serde_json::json;
 
 use crate::args::SynthArgs;
@@ -22,17 +22,18 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
         .collect::<Result<Vec<_>, _>>()?;
     let stage = Stage::recognising(&args.out, &[], args.overwrite, &medveil_synth::is_output);
     let stage = stage.map_err(Failure::unusable)?;
+    let hospital = Hospital::new(args.seed).in_english(args.english);
     let bar = console.progress(0);
     bar.set_length(args.patients * formats.len() as u64);
     for (i, format) in formats.iter().enumerate() {
         let done_before = i as u64 * args.patients;
         let mut progress = |done: u64| bar.set_position(done_before + done);
         let written = match format {
-            Format::Csv => csv::write_all(stage.path(), args.patients, args.seed, &mut progress),
-            Format::Fhir => fhir::write_all(
+            Format::Csv => csv::write(stage.path(), args.patients, &hospital, &mut progress),
+            Format::Fhir => fhir::write(
                 stage.path(),
                 args.patients,
-                args.seed,
+                &hospital,
                 fhir::Layout::Ndjson,
                 &mut progress,
             ),

@@ -93,7 +93,7 @@ mod tests {
         for (line, problem) in [
             ("medveil deidd", "没有 `deidd` 这个命令；是否想用 `deid`"),
             ("medveil scan x --fulll", "没有 `--fulll` 这个参数；是否想用 `--full`"),
-            ("medveil deid x --out y", "缺少必需的参数：`--plan <PLAN>`"),
+            ("medveil synth --patients 1 --out y", "缺少必需的参数：`--seed <SEED>`"),
             ("medveil scan x --full --full", "`--full` 只能给出一次"),
             (
                 "medveil scan x --date-order year",

@@ -19,8 +19,11 @@ impl Group {
     }
 }
 
-const COMMON_COMMANDS: Group =
-    Group::new("Common commands", "常用命令", "desk demo scan review deid verify key plan");
+const COMMON_COMMANDS: Group = Group::new(
+    "Common commands",
+    "常用命令",
+    "quickstart desk demo scan review deid verify key plan",
+);
 
 const COMMANDS: &[Group] = &[
     Group::new("Getting started", "快速上手", "quickstart demo desk synth"),
@@ -31,7 +34,7 @@ const COMMANDS: &[Group] = &[
     ),
     Group::new("Data sharing", "数据共享", "dataset contract request project release omop vault"),
     Group::new("Patients", "患者", "patient consent care vitals"),
-    Group::new("Privacy computing", "隐私计算", "job study linkage genomics proof budget"),
+    Group::new("Privacy computing", "隐私计算", "enclave job study linkage genomics proof budget"),
     Group::new("Public health", "公共卫生", "syndromes outbreaks"),
     Group::new(
         "Oversight",

@@ -100,7 +100,9 @@ fn arguments() -> impl Iterator<Item = OsString> {
 }
 
 /// Replaces `--stdin` by `-`, which stands for standard input in place of a file.
-fn with_stdin(arguments: impl Iterator<Item = OsString>) -> impl Iterator<Item = OsString> {
+pub(crate) fn with_stdin(
+    arguments: impl Iterator<Item = OsString>,
+) -> impl Iterator<Item = OsString> {
     let mut options = true;
     arguments.map(move |argument| {
         options &= argument != "--";

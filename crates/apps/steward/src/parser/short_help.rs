@@ -62,7 +62,11 @@ fn with_hint(command: Command, hint: &str) -> Command {
 const USUAL_OPTIONS: &[(&str, &str)] = &[
     ("scan", "write-plan schema evidence overwrite"),
     ("review", "plan schema by set confirm write-sheet read-sheet key study"),
-    ("deid", "key study overwrite schema require-confirmed need recipient-name purpose"),
+    (
+        "deid",
+        "plan out key study overwrite schema require-confirmed need needs recipient-name purpose \
+         verbose",
+    ),
     ("verify", "raw key genesis"),
     ("anonymize", "hierarchies quasi-identifiers sensitive model suppression local out overwrite"),
     ("dataset add", "label dir schema mapping plan title description dry-run node account"),

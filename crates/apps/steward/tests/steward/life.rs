@@ -246,11 +246,7 @@ fn the_key_holder_restores_what_is_reversible_and_nobody_else_does() {
 fn a_release_without_a_key_file_says_what_that_costs_and_still_verifies() {
     let home = Home::with_hospital();
     let said = home.ok(&["deid", "raw/visits.csv", "--plan", "hipaa-safe-harbor", "--out", "out"]);
-    assert!(
-        said.stdout.is_empty() && said.stderr.contains("no key file was given"),
-        "{}",
-        said.all()
-    );
+    assert!(said.stdout.is_empty() && said.stderr.contains("Without --key"), "{}", said.all());
     home.ok(&["verify", "out/receipt.json"]);
 }
 

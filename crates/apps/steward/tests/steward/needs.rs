@@ -63,7 +63,7 @@ fn deid(home: &Home, options: &str) -> (Option<i32>, String) {
 /// Releases the export, and repeats that from the receipt alone.
 fn release(home: &Home, plan: &str, needs: &str) -> String {
     home.write("needs.toml", needs);
-    let (code, said) = deid(home, &format!("{plan} --needs needs.toml"));
+    let (code, said) = deid(home, &format!("{plan} --needs needs.toml --verbose"));
     assert_eq!(code, Some(0), "{said}");
     home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
     said
@@ -93,6 +93,30 @@ fn only_listed_variables_leave_with_the_keys_that_join_them() {
     assert_eq!(headers(&home), ["visit_id,item,value", "patient_id,sex", "visit_id,patient_id"]);
     assert_eq!(home.column("out/labs.csv", "item"), ["GLU"; PATIENTS]);
     assert_eq!(values(&home, "labs", "visit_id"), values(&home, "visits", "visit_id"));
+}
+
+#[test]
+fn an_item_leaves_although_its_family_of_codes_is_not_listed() {
+    let home = export();
+    let labs = home.text("raw/labs.csv");
+    home.write("raw/labs.csv", labs.replace("GLU", "LAB:GLU").replace("CD4", "LAB:CD4"));
+    let (plan, needs) = (format!("{COHORT} --schema d.toml"), ["sex", "labs.value[LAB:GLU]"]);
+    home.write("needs.toml", list("", &needs));
+    let review = format!("review raw --plan {plan} --needs needs.toml --by Lin");
+    run(&home, &format!("{review} --where labs.test=suffix(item,LAB:)"));
+    run(&home, &format!("{review} --confirm all"));
+    assert!(home.text("d.toml").contains("suffix(item"));
+
+    release(&home, &plan, &list("", &needs));
+    assert_eq!(home.column("out/labs.csv", "item"), ["LAB:GLU"; PATIENTS]);
+}
+
+#[test]
+fn an_unlisted_age_does_not_refuse_a_table_with_few_patients() {
+    let home = export();
+    home.write("raw/biopsies.csv", "patient_id,age,size_mm\nP500100,40,7.5\nP500137,47,3.5\n");
+    release(&home, COHORT, &list("", &["sex", "size_mm"]));
+    assert_eq!(values(&home, "biopsies", "size_mm"), ["3.5", "7.5"]);
 }
 
 /// Results that stand in two columns, of which only the numbers are confirmed. Returns the options.

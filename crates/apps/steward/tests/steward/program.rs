@@ -8,9 +8,40 @@ fn the_quickstart_verifies_a_release_and_names_its_report() {
     home.write("medveil-quickstart", "taken");
     let said = home.ok(&["quickstart"]);
     assert!(said.stdout.contains("The release is exactly"), "{}", said.all());
+    assert!(said.stdout.contains("in the release") && said.stdout.contains("male"));
+    assert_eq!(said.all().matches("only under a contract").count(), 1);
     let report = said.stdout.split_whitespace().last().unwrap();
     assert_eq!(report, "medveil-quickstart-2/release.steward.html");
     assert!(home.text(report).contains("research-cohort"));
+}
+
+#[test]
+#[cfg(unix)]
+fn a_file_alone_is_enough_and_each_next_command_runs_as_printed() {
+    let (home, file) = (Home::new(), "Lin's patients.csv");
+    let row = |n: usize| format!("P{n:04},{},{},5.{}\n", ["F", "M"][n % 2], 40 + n % 3, n % 7);
+    home.write(
+        file,
+        format!("patient_id,sex,age,glucose\n{}", String::from_iter((0..60).map(row))),
+    );
+    let follow = |printed: &str, more: &str| {
+        assert!(printed.lines().count() <= 24, "{printed}");
+        let line = format!("{} {more}", printed.lines().last().unwrap());
+        let mut shell = std::process::Command::new("sh");
+        let done = shell.args(["-c", &line]).current_dir(home.path(".")).output().unwrap();
+        assert!(done.status.success(), "{line}: {done:?}");
+    };
+    let alone = home.ok(&["deid", file]).stderr;
+    assert!(alone.contains("folder `release`, under the plan `research-cohort`"), "{alone}");
+    follow(&alone, "");
+    assert_eq!(home.run(&["deid", file]).code, Some(2), "the release is not replaced");
+
+    let draft = home.ok(&["deid", file, "-o", "b", "--delimiter", ",", "--study", "s"]).stderr;
+    assert!(draft.ends_with("--schema b.dictionary.toml --delimiter ,\n"), "{draft}");
+    follow(&draft, "--by Lin --confirm all");
+    let confirmed = home.ok(&["deid", file, "--schema", "b.dictionary.toml", "--overwrite"]).stderr;
+    assert!(confirmed.ends_with(" verify release/receipt.json\n"), "{confirmed}");
+    follow(&confirmed, "");
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn released_report(home: &Home) -> Value {
 #[test]
 fn the_level_depends_on_the_recipient() {
     let home = home();
-    let printed = deid(&home, "").stderr;
+    let printed = deid(&home, "--verbose").stderr;
     let figures = "level 2 of 4: overall risk R = 10.0 %";
     assert!(printed.contains(figures) && printed.contains("--recipient"), "{printed}");
     let answer = deid(&home, &format!("--json {TRUSTED}")).json();
@@ -77,8 +77,9 @@ fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
     home.ok(&["synth", "--patients", "60", "--seed", "7", "--formats", "csv", "--out", "raw"]);
     let run = |line: &str| {
         let said = home.ok(&line.split(' ').collect::<Vec<_>>()).all();
-        // A warning is wrapped only on a terminal.
-        let mut lines = said.lines().filter(|line| !line.starts_with("  diagnoses.csv: "));
+        // A warning is wrapped only on a terminal, and a command never.
+        let parts = said.split("\n\n").filter(|part| !part.starts_with("Check before"));
+        let mut lines = parts.flat_map(str::lines).filter(|line| !line.contains(crate::PROGRAM));
         assert!(lines.all(|line| line.chars().count() <= 80), "{said}");
         said.split_whitespace().collect::<Vec<_>>().join(" ")
     };
@@ -87,7 +88,7 @@ fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
     assert!(run("scan raw/patients.csv --evidence").contains("(+50)"));
     let released = run("deid raw --plan research-cohort --key k.key --out out");
     let (work, conclusion) = released.split_once("only under a contract").unwrap();
-    assert!(work.starts_with("Draft: ") && work.contains("Unchanged: "), "{work}");
+    assert!(work.contains("Draft: ") && work.contains("Unchanged: "), "{work}");
     assert!(work.contains("Removed: ") && work.contains("resident_id"), "{work}");
     assert!(conclusion.contains("the plan allows 20") && conclusion.contains("Next: "));
     assert!(run("verify out/receipt.json").contains("The release matches its receipt"));

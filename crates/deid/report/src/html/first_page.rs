@@ -1,22 +1,27 @@
 //! The first page of a report: all that a privacy officer needs in order to sign.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
 
 use super::section::{fact, hash, release_model};
+use super::voice::Voice;
 use super::warnings::Checklist;
-use super::{losses, name, names, pictogram, say, statement, text, words};
-use crate::{Conclusion, Document, Report, Sharing, Treatment, Verdict};
+use super::{name, names, needs, pictogram, say, statement, text, words};
+use crate::{Conclusion, Document, Report, Sharing, Verdict};
 
 pub(super) fn page(document: &Document) -> Markup {
-    let (report, checklist) = (&document.report, Checklist::new(document));
+    let checklist = Checklist::new(document);
+    let lost = BTreeSet::from_iter(document.lost_columns.values().flatten().map(String::as_str));
     html! { div .first {
         (header(document))
         (verdict(document, &checklist))
-        @if let Some(conclusion) = &document.conclusion { (pictogram::section(conclusion)) }
-        (losses::section(document))
-        h2 { (say("What leaves", "发布的内容")) }
-        (statement::manifest(&document.manifest, &say))
-        @if report.exact { (removed(document)) }
+        h2 { (text(statement::MANIFEST_TITLE)) }
+        (statement::manifest(&document.manifest, Voice::Both))
+        @if let Some(conclusion) = &document.conclusion {
+            (needs::section(conclusion, &Vec::from_iter(lost), Voice::Both))
+            (pictogram::section(conclusion, document.report.shift_caveat(), Voice::Both))
+        }
         (checklist.section())
         @if document.draft { (unsigned()) } @else { (signatures(document)) }
     } }
@@ -38,9 +43,8 @@ fn header(Document { report, draft, .. }: &Document) -> Markup {
                 )) }
             }
         }
-        h1 { (words(&plan.title)) }
+        h1 { (say("Study: ", "研究：")) (name(&report.study)) }
         dl .facts {
-            (fact("Study", "研究", name(&report.study)))
             (fact("Plan", "方案", version))
             (fact("Release model", "共享类型", text(release_model(plan.release_model))))
             @if let Some(time) = report.time.as_ref().filter(|time| !time.is_empty()) {
@@ -52,6 +56,7 @@ fn header(Document { report, draft, .. }: &Document) -> Markup {
 
 fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
     let (report, conclusion) = (&document.report, document.conclusion.as_ref());
+    let needs = conclusion.filter(|it| !it.sharing().is_refusal()).and_then(Conclusion::needs);
     let (class, mark) = match document.sharing() {
         sharing if sharing.is_refusal() => ("verdict breached", "M7 7 L19 19 M19 7 L7 19"),
         Sharing::LowRisk if !document.draft => ("verdict met", "M5 13 l6 6 L21 7"),
@@ -63,20 +68,10 @@ fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
         div {
             p .say { (words(&document.headline())) }
             (reasons(report))
-            @if let Some(conclusion) = conclusion.filter(|_| !report.keeps_identifiers()) {
-                p {
-                    b { (say("Risk. ", "风险：")) }
-                    @for sentence in conclusion.risks() { (words(&sentence)) " " }
-                }
-            }
-            @if let Some(losses) = conclusion.and_then(|found| found.losses()) {
-                p { b { (say("Usefulness. ", "可用性：")) } (words(&losses)) }
-            }
             p {
-                @for step in conclusion.into_iter().flat_map(|found| found.advice()) {
-                    (say(&step.en.replace('`', ""), &step.zh.replace('`', ""))) " "
-                }
-                (requirements(document)) " " (checklist.reminder())
+                (requirements(document)) " "
+                @if let Some(needs) = needs { (words(&needs)) " " }
+                (checklist.reminder())
             }
         }
     } }
@@ -142,21 +137,6 @@ fn requirements(document: &Document) -> Markup {
         }
         Verdict::Breached | Verdict::NothingRequired => html! {},
     }
-}
-
-fn removed(document: &Document) -> Markup {
-    let (groups, title) = (document.treated_columns(), Treatment::Removed.title());
-    html! { @if let Some((_, columns)) = groups.iter().find(|group| group.0 == title) {
-        @let en: Vec<&str> = columns.iter().map(|column| column.en.as_str()).collect();
-        @let zh: Vec<&str> = columns.iter().map(|column| column.zh.as_str()).collect();
-        p .note {
-            (text(title)) (say(": ", "："))
-            @if en == zh { (names(&en, 16)) } @else {
-                span .en lang="en" { (names(&en, 16)) }
-                span .zh lang="zh-Hans" { (names(&zh, 16)) }
-            }
-        }
-    } }
 }
 
 /// What a draft has in place of signatures.

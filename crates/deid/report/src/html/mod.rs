@@ -1,8 +1,9 @@
 //! Writes `report.html`, a single page that loads nothing from elsewhere.
 //!
-//! `first_page` has all that a signer needs, with the pictures of `pictogram` and `losses`. The
-//! other modules write the sections of the appendix. `search` is the page of a search. `chart` and
-//! `figure` draw charts and format numbers. `statement` has the parts that other pages share.
+//! `first_page` has all that a signer needs. The desk and the console share its parts `statement`,
+//! `needs` and `pictogram`, through `voice`. The other modules write the appendix, which is closed
+//! and so is not printed. `search` is the page of a search. `chart` and `figure` draw charts and
+//! format numbers.
 
 mod case;
 mod chart;
@@ -14,13 +15,14 @@ mod grading;
 mod idle;
 mod joined;
 mod linkage;
-mod losses;
+mod needs;
 mod pictogram;
 mod risk;
 mod search;
 mod section;
 mod statement;
 mod utility;
+mod voice;
 mod warnings;
 mod workload;
 
@@ -35,7 +37,7 @@ use medveil_words::Words;
 
 pub(crate) use self::figure::percent;
 #[doc(hidden)]
-pub use self::statement::{manifest_table, verdict_panel};
+pub use self::statement::{decision, manifest_table, verdict_panel};
 use crate::{Document, SearchReport, VARIABLES_TITLE};
 
 /// The style of a run's page, in addition to that of all documents.
@@ -46,15 +48,17 @@ pub(super) fn page(content: &Document, first: Language) -> String {
     let sections = appendix(content);
     let body = html! {
         (first_page::page(content))
-        nav .contents aria-labelledby="appendix" {
-            h2 #appendix { (say("Appendix", "附录")) }
-            ol { @for (id, en, zh, _) in &sections {
-                li { a href={ "#" (id) } { (say(en, zh)) } }
-            } }
-        }
-        @for (number, (id, en, zh, section)) in (1..).zip(&sections) {
-            h2 id=(id) { (number) ". " (say(en, zh)) }
-            (section)
+        details #appendix {
+            summary #contents { (say("Appendix for assessors", "附录（供评估人员查阅）")) }
+            nav .contents aria-labelledby="contents" {
+                ol { @for (id, en, zh, _) in &sections {
+                    li { a href={ "#" (id) } { (say(en, zh)) } }
+                } }
+            }
+            @for (number, (id, en, zh, section)) in (1..).zip(&sections) {
+                h2 id=(id) { (number) ". " (say(en, zh)) }
+                (section)
+            }
         }
     };
     medveil_page::document_with_style(&content.report.plan.name, &body, first, STYLE)
@@ -69,7 +73,7 @@ fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str
     let mut sections = vec![
         ("figures", "Key figures", "主要指标", section::overview(content)),
         ("measured", "Patients found, and analyses kept", "实测风险与跨表分析", measured),
-        ("variables", VARIABLES_TITLE.en, VARIABLES_TITLE.zh, losses::variables(content)),
+        ("variables", VARIABLES_TITLE.en, VARIABLES_TITLE.zh, needs::variables(content)),
         ("warnings", "Warnings and notes by file", "各文件的警告与说明", warnings::by_file(report)),
         ("case", "Strength for this case", "按情形确定的保护强度", case::section(report)),
         ("linkage", "Pseudonyms of the consortium", "联盟假名", linkage::section(report)),

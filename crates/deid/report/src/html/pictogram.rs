@@ -1,46 +1,41 @@
-//! A picture of 100 patients for each grade of knowledge.
+//! The risk that the plan limits and those beyond it, each as a picture of 100 patients.
 
 use maud::{Markup, html};
 use medveil_deid_core::assess::Grade;
+use medveil_words::{Text, Words};
 
-use super::{say, text};
-use crate::{Conclusion, knowledge, of_hundred, percent_found};
+use super::voice::Voice;
+use crate::{Conclusion, NextStep, of_hundred};
 
-pub(super) fn section(conclusion: &Conclusion) -> Markup {
-    let scope = conclusion.scope();
-    html! { @if !conclusion.grades.is_empty() { section {
-        h2 { (say(
-            &format!("Of 100 patients, how many can be found{} by someone who knows…", scope.en),
-            &format!("掌握下列信息的人，能从 100 名患者中找出多少{}", scope.zh),
-        )) }
-        div .crowds {
-            @for (number, grade) in conclusion.grades.iter().enumerate() {
-                (crowd(conclusion, grade, &format!("crowd-{number}")))
-            }
+pub(super) fn section(conclusion: &Conclusion, on_dates: Option<Text>, voice: Voice) -> Markup {
+    let higher = conclusion.higher_risks();
+    let duties = [NextStep::RequireControls, NextStep::JudgePublication];
+    let duty = conclusion.next_steps.iter().find(|step| duties.contains(step));
+    html! { div .risks {
+        (voice.heading(conclusion.limited_title()))
+        (crowd(conclusion.grade(conclusion.knows), &conclusion.risk(), voice))
+        @for caveat in conclusion.ranges().into_iter().chain(conclusion.gaps()) {
+            p .name { (voice.words(&caveat)) }
         }
-    } } }
+        @if !higher.is_empty() || duty.is_some() { (voice.heading(conclusion.unlimited_title())) }
+        @for (grade, sentence) in &higher { (crowd(Some(*grade), sentence, voice)) }
+        @if let Some(caveat) = on_dates { p { (voice.text(caveat)) } }
+        @if let Some(duty) = duty { p { (voice.text(duty.text())) } }
+    } }
 }
 
-fn crowd(conclusion: &Conclusion, grade: &Grade, caption: &str) -> Markup {
-    let found = of_hundred(grade.guess).min(100);
-    let lower = grade.lower_guess.map_or(found, of_hundred).min(found);
-    let is_assumed = grade.knows == conclusion.knows;
-    html! { figure .assumed[is_assumed] {
-        svg viewBox="0 0 200 55" role="img" aria-labelledby=(caption) {
-            path .found d=(people(0..lower)) {}
-            @if lower < found { path .possible d=(people(lower..found)) {} }
-            path .hidden d=(people(found..100)) {}
-        }
-        figcaption #(caption) {
-            strong { @if !grade.complete { "≈ " } (percent_found(grade)) " %" } " "
-            (text(knowledge(grade.knows)))
-            @if is_assumed {
-                small { (say("assumed by the plan", "方案的假定")) }
-                @if let Some(limit) = conclusion.limit {
-                    small { (say("limit: ", "上限：")) ((limit * 1000.0).round() / 10.0) " %" }
-                }
+fn crowd(grade: Option<&Grade>, sentence: &Words, voice: Voice) -> Markup {
+    html! { div .crowd {
+        @if let Some(grade) = grade {
+            @let found = of_hundred(grade.guess).min(100);
+            @let lower = grade.lower_guess.map_or(found, of_hundred).min(found);
+            svg viewBox="0 0 200 55" width="200" height="55" aria-hidden="true" {
+                path .found d=(people(0..lower)) fill="#b5402f" {}
+                @if lower < found { path d=(people(lower..found)) fill="#dba03c" {} }
+                path d=(people(found..100)) fill="#c5ced6" {}
             }
         }
+        p { (voice.words(sentence)) }
     } }
 }
 

@@ -16,6 +16,7 @@ pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) 
     let plan = &report.plan;
     html! {
         dl .facts {
+            (fact("Plan", "方案", words(&plan.title)))
             (fact("Software", "生成软件", name(report.engine)))
             @if !plan.requirements.is_empty() { (fact("Requirements of the plan", "方案的隐私要求",
                 name(&plan.requirements.join(" · ")))) }

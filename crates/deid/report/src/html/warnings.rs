@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use medveil_words::{Words, counted};
 
+use super::voice::Voice;
 use super::{name, names, say, words};
 use crate::{Document, FileReport, Report, Warning};
 
@@ -16,7 +17,6 @@ pub(super) struct Checklist<'a> {
     questions: Vec<&'a Words>,
     /// Each sentence once, with its files. The gravest come first.
     warnings: Vec<(&'a Warning, Vec<&'a str>)>,
-    names_files: bool,
 }
 
 impl<'a> Checklist<'a> {
@@ -39,17 +39,19 @@ impl<'a> Checklist<'a> {
         let (mut warnings, mut places) = (Vec::new(), BTreeMap::new());
         for file in &report.files {
             for warning in file.relevant_warnings() {
-                if !is_note(warning) && !is_shown_elsewhere(warning) {
+                if warning.needs_action() && !is_shown_elsewhere(warning) {
                     let at = *places.entry(&warning.words.en).or_insert_with(|| {
                         warnings.push((warning, Vec::new()));
                         warnings.len() - 1
                     });
-                    warnings[at].1.push(file.path.as_str());
+                    if report.files.len() > 1 && warning.is_about_its_file() {
+                        warnings[at].1.push(file.path.as_str());
+                    }
                 }
             }
         }
         warnings.sort_by_key(|(warning, _)| gravity(warning));
-        Checklist { questions, warnings, names_files: report.files.len() > 1 }
+        Checklist { questions, warnings }
     }
 
     /// Points to the warnings, which may be below the first screen.
@@ -76,14 +78,31 @@ impl<'a> Checklist<'a> {
                 ul .warnings {
                     @for (warning, files) in self.warnings.iter().take(SHOWN) {
                         li {
-                            @if self.names_files { (names(files, 3)) ": " }
-                            (words(&warning.words))
+                            @if !files.is_empty() { (names(files, 3)) ": " }
+                            (Voice::Both.words(&warning.words))
                         }
                     }
                     @if self.warnings.len() > SHOWN { li { (more(self.warnings.len() - SHOWN)) } }
                 }
             }
         }
+    }
+}
+
+impl Document {
+    /// The warnings of the page to sign, each with its first files.
+    #[doc(hidden)]
+    pub fn checklist(&self) -> Vec<Words> {
+        let line = |(warning, files): (&Warning, Vec<&str>)| {
+            let Words { en, zh } = &warning.words;
+            let files = match files.len() {
+                0 => return warning.words.clone(),
+                1..=3 => files.join(", "),
+                _ => files[..3].join(", ") + ", …",
+            };
+            Words { en: format!("{files}: {en}"), zh: format!("{files}：{zh}") }
+        };
+        Checklist::new(self).warnings.into_iter().map(line).collect()
     }
 }
 
@@ -108,20 +127,6 @@ pub(super) fn by_file(report: &Report) -> Markup {
             }
         }
     }
-}
-
-/// Whether it only describes what the run did.
-fn is_note(warning: &Warning) -> bool {
-    let notes = [
-        Warning::JOIN_CHECKED,
-        Warning::GUESSED,
-        Warning::RECODED,
-        Warning::LOOSE_KEY,
-        Warning::STUDY_FOLLOWED,
-        Warning::DELIVERY,
-        "estimated",
-    ];
-    notes.contains(&warning.code)
 }
 
 /// Lower is graver: possible leaks come before losses, and those before remarks.

@@ -26,13 +26,13 @@ pub(crate) fn warnings(
     }
     let needs = plan.needs();
     let all = [
-        needs.is_list().then(|| unlisted(extract, sources)),
-        whole_formats(sources).filter(|_| needs.is_list()),
-        plan.true_dates().map(|_| calendar(needs.calendar())),
-        shifted(&needs, files).filter(|_| !needs.states_calendar()),
-        finer(&needs, files).filter(|_| !plan.recodes_locally()),
+        (Warning::NEEDS_FOLLOWED, needs.is_list().then(|| unlisted(extract, sources))),
+        ("needs", whole_formats(sources).filter(|_| needs.is_list())),
+        (Warning::NEEDS_FOLLOWED, plan.true_dates().map(|_| calendar(needs.calendar()))),
+        ("needs", shifted(&needs, files).filter(|_| !needs.states_calendar())),
+        ("needs", finer(&needs, files).filter(|_| !plan.recodes_locally())),
     ];
-    all.into_iter().flatten().map(|words| Warning { code: "needs", words }).collect()
+    all.into_iter().filter_map(|(code, words)| Some(Warning { code, words: words? })).collect()
 }
 
 /// What the list leaves out of a table lacks no rule.

@@ -14,6 +14,7 @@ use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::document::Document;
 use medveil_protocol::{PreviewVerdict, ReleasePreview};
+use medveil_report::Statement;
 
 use super::{
     NO_REQUEST, PreviewError, ReadOnly, assumed_grant, judged, outcome, read_only, releases_cohorts,
@@ -150,10 +151,11 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         }
         let unfiltered = selection.map(Selection::without_row_filters);
         let (selection, patients) = (unfiltered.as_ref(), members.len() as u64);
+        let (granted, patient) = (&grant.request.ask.classes, &self.dataset(dataset)?.0.patient);
+        let scope = Scope { granted, schema: &source.schema, patient, selection };
+        let limit = grant.obligations.max_risk_ppm;
         let mut preview = if has_criteria && !size.is_ok_and(|size| size >= least + MARGIN) {
-            let mut untried = judged(dataset, Err(&Reason::Empty));
-            (untried.verdict, untried.obstacle) = (PreviewVerdict::Untried, None);
-            untried
+            untried(dataset, statement::worst_case(size.ok(), f64::from(limit) / 1e6, &plan, scope))
         } else {
             let try_plan = || -> Result<_, JobError> {
                 if patients < least {
@@ -170,14 +172,10 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             let tried = outcome(try_plan())?;
             let mut preview = judged(dataset, tried.as_ref());
             // Under criteria, the bound says no more than the verdict does.
-            let limit = grant.obligations.max_risk_ppm;
             if let Some(found) = tried.as_ref().ok().and_then(|estimate| estimate.statement.clone())
             {
                 let mut found = statement::blur(found, size.ok());
                 if has_criteria {
-                    let (granted, patient) =
-                        (&grant.request.ask.classes, &self.dataset(dataset)?.0.patient);
-                    let scope = Scope { granted, schema: &source.schema, patient, selection };
                     statement::bound(&mut found, f64::from(limit) / 1e6, &plan, scope);
                 }
                 preview.statement = Some(statement::to_message(found));
@@ -191,6 +189,13 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         (preview.patients, preview.below) = (size.ok(), size.err());
         Ok(preview)
     }
+}
+
+fn untried(dataset: DatasetId, worst_case: Statement) -> ReleasePreview {
+    let mut preview = judged(dataset, Err(&Reason::Empty));
+    (preview.verdict, preview.obstacle) = (PreviewVerdict::Untried, None);
+    preview.statement = Some(statement::to_message(worst_case));
+    preview
 }
 
 /// The first `size` patients in a secret `order`.

@@ -145,13 +145,18 @@ fn the_committee_sees_a_rounded_size_and_risk_the_verdict_and_the_lost_columns_o
 }
 
 #[test]
-fn criteria_that_select_few_patients_are_not_tried() {
+fn criteria_that_select_few_patients_get_the_worst_case_without_a_trial() {
     let criteria = "[release.visits]\nwhere = { diagnosis_code = ['C50*'] }\nrequired = true";
     let world = clinic();
     let preview = for_committee(&world, "gbt-37964-controlled", Some(criteria))();
     assert_eq!(preview.verdict, PreviewVerdict::Untried, "{preview:?}");
     assert_eq!(preview.risk_ppm, None);
     assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
+    let stated = statement(&preview);
+    let conclusion = &stated.conclusion;
+    assert!(conclusion.lower_guess.or(conclusion.guess).is_some_and(|risk| risk < 0.091));
+    assert_eq!(conclusion.further_grade().map(|grade| grade.guess), Some(1.0));
+    assert!(columns(&stated).contains(&"hba1c"));
 }
 
 #[test]

@@ -87,6 +87,9 @@ pub(super) fn lines(
         let summary = console.text(&summary.en, &summary.zh);
         lines.push(format!("{name}: {summary}{}", risk.unwrap_or_default()));
         if let Ok(statement) = serde_json::from_value(serde_json::json!(preview.statement)) {
+            if preview.verdict == PreviewVerdict::Untried {
+                lines.push(Statement::UNTRIED.in_language(console.language()).to_owned());
+            }
             lines.extend(statement_lines(&statement, console));
         }
         let remedy = CONFIRM_DICTIONARY.in_language(console.language());
