@@ -187,7 +187,7 @@ impl Binding {
         };
         let knows = privacy.and_then(|privacy| privacy.knows).unwrap_or(Knows::Demographics);
         let is_reference = model.as_ref().is_some_and(|model| model.table.reference);
-        let quasi_identifiers = match privacy {
+        let mut quasi_identifiers = match privacy {
             _ if is_reference => Vec::new(),
             Some(privacy) if !privacy.quasi_identifiers.is_empty() => {
                 named(&privacy.quasi_identifiers)?
@@ -200,6 +200,10 @@ impl Binding {
                 _ => knows.of(kind),
             }),
         };
+        if is_local && model.as_ref().is_some_and(|it| it.has_traits_elsewhere(&quasi_identifiers))
+        {
+            quasi_identifiers.clear();
+        }
         let sensitive = match privacy {
             _ if is_reference => Vec::new(),
             Some(privacy) if !privacy.sensitive.is_empty() => named(&privacy.sensitive)?,

@@ -180,6 +180,10 @@ impl<'a> ListedTable<'a> {
             let Some(place) = &entry.place else { continue };
             let rows = place.item_column().and_then(|column| self.items.get(column));
             let is_listed = match rows.zip(codes_of(place)) {
+                // The end of a listed code is part of its name, so its rows cannot do without it.
+                Some((listed, own)) if matches!(place, Place::Suffix { .. }) => {
+                    overlap(listed, &own)
+                }
                 Some((listed, own)) => overlap(listed, &own) && self.lies_in(place, &self.columns),
                 None => self.lies_in(place, whole) && !self.table.is_appended(entry),
             };
