@@ -93,6 +93,11 @@ impl Extract {
         Extract { index, ..self }
     }
 
+    #[doc(hidden)]
+    pub fn into_index(self) -> Index {
+        self.index
+    }
+
     /// Names the tables that are released as workbooks, whose text cells are never formulas.
     #[must_use]
     pub fn with_workbooks(self, workbooks: BTreeSet<String>) -> Extract {

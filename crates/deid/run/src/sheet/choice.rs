@@ -138,6 +138,17 @@ impl Choice {
         }
     }
 
+    /// The kind that it gives a column.
+    #[doc(hidden)]
+    pub fn kind(self) -> Option<Kind> {
+        match self.effect {
+            ChoiceEffect::Kind(kind) => Some(kind),
+            ChoiceEffect::Written(kind, _) => kind,
+            ChoiceEffect::AgeIn(_) => Some(Kind::Age),
+            _ => None,
+        }
+    }
+
     /// Whether it goes without saying.
     pub fn is_usual(self) -> bool {
         matches!(

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use medveil_deid_core::kind::Kind;
 use medveil_errors::message;
-use medveil_schema::clinical::{ClinicalRole, VariableClass};
+use medveil_schema::clinical::{ClinicalRole, EntryType, VariableClass};
 use medveil_schema::meaning::{RowUnit, Stability};
 use medveil_schema::{Column, Role, Table, header_key};
 use medveil_words::{Text, Words};
@@ -22,6 +22,7 @@ pub enum Facet {
     Group,
     Class,
     Clinical,
+    Entries,
 }
 
 /// The answer to such a question.
@@ -34,12 +35,12 @@ pub struct Detail {
 }
 
 impl Facet {
-    pub const OF_TABLES: [Facet; 2] = [Facet::Row, Facet::Class];
+    pub const OF_TABLES: [Facet; 3] = [Facet::Row, Facet::Class, Facet::Entries];
     pub const OF_COLUMNS: [Facet; 5] =
         [Facet::Stability, Facet::Derivation, Facet::Group, Facet::Class, Facet::Clinical];
 
     pub fn name(self) -> &'static str {
-        ["row", "stability", "derivation", "group", "class", "clinical"][self as usize]
+        ["row", "stability", "derivation", "group", "class", "clinical", "entries"][self as usize]
     }
 
     pub fn title(self) -> Text {
@@ -50,6 +51,7 @@ impl Facet {
             Facet::Group => Text::new("Related patients", "患者间关系"),
             Facet::Class => Text::new("Data class", "数据类别"),
             Facet::Clinical => Text::new("Clinical role", "临床用途"),
+            Facet::Entries => Text::new("On a doctor's page", "医生调阅时显示为"),
         }
     }
 
@@ -66,6 +68,7 @@ impl Facet {
             Facet::Stability => STABILITIES.iter().map(|it| (it.1, it.2)).collect(),
             Facet::Derivation => SOURCES.iter().map(|it| (it.1, it.2)).collect(),
             Facet::Group => GROUPS.iter().map(|it| (it.1, it.2)).collect(),
+            Facet::Entries => EntryType::ALL.iter().map(|it| (it.name(), it.title())).collect(),
             Facet::Class => {
                 none.chain(VariableClass::ALL.iter().map(|it| (it.name(), it.title()))).collect()
             }
@@ -112,7 +115,7 @@ impl Facet {
 
     /// Whether scripts write its name before an answer, because its options are also choices.
     fn is_prefixed(self) -> bool {
-        matches!(self, Facet::Row | Facet::Class | Facet::Clinical)
+        matches!(self, Facet::Row | Facet::Class | Facet::Clinical | Facet::Entries)
     }
 }
 
@@ -145,7 +148,8 @@ impl Detail {
 
     pub(super) fn of_table(table: &Table) -> Vec<Detail> {
         let row = table.row.map(|own| Facet::Row.with_values(ROWS, |it| *it == own));
-        row.into_iter().chain(table.data_class.as_ref().map(classes)).collect()
+        let entries = table.entries.map(|own| Facet::Entries.with([own.name()].into_iter()));
+        row.into_iter().chain(table.data_class.as_ref().map(classes)).chain(entries).collect()
     }
 
     pub fn facet(&self) -> Facet {
@@ -211,7 +215,7 @@ impl Detail {
             Facet::Group => _ = column.roles.remove(&Role::Group),
             Facet::Class => column.data_class = Some(self.set(VariableClass::from_name)),
             Facet::Clinical => column.clinical_role = Some(self.set(ClinicalRole::from_name)),
-            Facet::Row => {}
+            Facet::Row | Facet::Entries => {}
         }
     }
 
@@ -219,6 +223,7 @@ impl Detail {
         match self.facet {
             Facet::Row => table.row = self.values(ROWS).next(),
             Facet::Class => table.data_class = Some(self.set(VariableClass::from_name)),
+            Facet::Entries => table.entries = self.options().find_map(EntryType::from_name),
             _ => {}
         }
     }

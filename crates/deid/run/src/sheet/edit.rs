@@ -329,6 +329,8 @@ impl<'a> Edit<'a> {
         let mut table =
             if is_decided { model.clone() } else { fitted.cloned().unwrap_or_default() };
         (table.file, table.keep_types) = (line.file.clone(), model.keep_types);
+        // Results and their reports are proposed together, and may be confirmed one by one.
+        table.entries = model.entries;
         table.columns = model.columns.iter().enumerate().filter_map(column).collect();
         let details = self.table_details.get(&at).into_iter().flatten();
         details.for_each(|detail| detail.apply_to_table(&mut table));

@@ -216,7 +216,16 @@ impl SheetWriter<'_> {
             SheetField::Name => table.file.clone(),
             SheetField::Input => self.examples(table.examples.iter()),
             SheetField::Detail(facet) => self.detail(&table.details, facet),
-            SheetField::Notes => self.notes(&table.status, table.doubts.iter().cloned()),
+            SheetField::Notes => {
+                let entries = table.details.iter().filter(|it| it.facet() == Facet::Entries);
+                let entries = entries.map(Detail::title).map(|Words { en, zh }| {
+                    Words::new(
+                        format!("on a doctor's page: {en}"),
+                        format!("医生调阅时显示为：{zh}"),
+                    )
+                });
+                self.notes(&table.status, table.doubts.iter().cloned().chain(entries))
+            }
             SheetField::Choice(Aspect::Meaning) if !table.needs_answer => {
                 table.patient.title().into_language(self.language)
             }

@@ -13,6 +13,8 @@
 //! | `choice`, `detail` | what a person can say, in both languages |
 //! | `doubts`, `traits` | the columns that demand an answer; the direct questions |
 //! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
+//! | `disputes` | the cells that contradict a confirmed entry |
+//! | `patient_rows` | a few patients' rows, for a preview of the doctor's page |
 //! | `series` | the files of a folder that has one for each patient |
 //! | `edit`, `relations` | answers about columns, and about patients and joins |
 //! | `export`, `import` | the sheet as a spreadsheet |
@@ -21,11 +23,13 @@
 
 mod choice;
 mod detail;
+mod disputes;
 mod doubts;
 mod edit;
 mod export;
 mod import;
 mod lines;
+mod patient_rows;
 mod places;
 mod preview;
 mod proposal;
@@ -34,6 +38,7 @@ mod series;
 mod traits;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use medveil_errors::message;
 use medveil_schema::{Column, Form, Schema, Table};
@@ -48,6 +53,8 @@ pub use self::export::Values;
 #[doc(hidden)]
 pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
+#[doc(hidden)]
+pub use self::patient_rows::SamplePatients;
 #[doc(hidden)]
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
@@ -181,6 +188,10 @@ pub struct Entry {
 pub struct Example {
     pub input: String,
     pub output: String,
+    /// The whole row before local recoding, by which it can be found in a release.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub row: Arc<[String]>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -224,6 +235,12 @@ impl Sheet {
                 id.escape_debug().to_string()
             )
         })
+    }
+
+    /// The proposed model of each of the [tables](Sheet::tables), with the release's file names.
+    #[doc(hidden)]
+    pub fn models(&self) -> &[Table] {
+        &self.models
     }
 
     fn find_table(&self, name: &str) -> Result<usize, SheetError> {

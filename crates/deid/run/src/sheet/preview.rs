@@ -5,10 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Seek, Write};
+use std::sync::Arc;
 
 use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::error::TableError;
-use medveil_deid_core::extract::{Extract, Notice};
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
@@ -16,9 +17,9 @@ use medveil_errors::io_error;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
 use medveil_table::{Csv, Dialect, Hints, Protection, TableContext, TableFormat, Terms};
-use medveil_words::{Words, words};
 
 use super::Example;
+use super::disputes::{self, Dispute, TableDisputes};
 use crate::check::TableSamples;
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -31,6 +32,7 @@ pub(super) struct ExamplePreview {
     /// The request's plan, without shuffling.
     plan: Plan,
     study: Study,
+    disputes: BTreeMap<String, TableDisputes>,
 }
 
 type PreviewRows = Vec<Vec<String>>;
@@ -46,13 +48,24 @@ impl ExamplePreview {
         let tables = InputTables::of_run(request, sources, job);
         let mut indexer = tables.index(model, Some(request.plan))?;
         indexer.identifiers().pack();
-        let extract = Extract::fixed(as_plain_columns(model)).with_index(indexer.finish());
         let study = request.study.clone().sharing_shifts(request.rules().shares_shifts);
         let file = request.plan.head.name.clone();
         let mut plan = Plan::from_json(&request.plan.to_json().to_string())
             .map_err(|error| DatasetError::File { file, error: io_error(error) })?;
         plan.head.order = Some(RecordOrder::Source);
-        Ok(ExamplePreview { plan, study: study.with_extract(extract) })
+
+        let renamed = sources.iter().filter_map(|it| Some((it.name.clone(), it.origin.clone()?)));
+        let whole = Extract::fixed(model.clone()).limited_by(&plan).with_index(indexer.finish());
+        let whole = Arc::new(whole.with_input_names(renamed.collect()));
+        let disputes = {
+            let study = study.clone().with_extract(Arc::clone(&whole));
+            let request = Request { plan: &plan, study: &study, ..*request };
+            disputes::find(&request, sources, &whole, job)?
+        };
+
+        let index = Arc::into_inner(whole).expect("its only study is dropped").into_index();
+        let extract = Extract::fixed(as_plain_columns(model)).with_index(index);
+        Ok(ExamplePreview { plan, study: study.with_extract(extract), disputes })
     }
 
     /// The examples of each column. If the plan refuses the table, they have no output.
@@ -67,27 +80,29 @@ impl ExamplePreview {
             Ok(output) => (output, None),
             Err(error) => (Vec::new(), Some(error)),
         };
+        let output: Vec<Arc<[String]>> = output.into_iter().map(Arc::from).collect();
         let examples = |at: usize| {
             let mut seen = BTreeSet::from([""]);
             let rows = input.iter().enumerate().filter(|(_, cells)| seen.insert(cells[at]));
             let example = |(row, cells): (usize, &Vec<&str>)| Example {
                 input: excerpt(cells[at]),
                 output: output.get(row).map_or_else(|| "?".into(), |cells| excerpt(&cells[at])),
+                row: output.get(row).cloned().unwrap_or_default(),
             };
-            rows.take(EXAMPLES).map(example).collect()
+            let disputed = self.dispute(table, at).filter(|_| !table.columns[at].is_overruled());
+            let disputed = disputed.map(|dispute| Example {
+                input: excerpt(&dispute.cell),
+                output: "?".into(),
+                row: Arc::default(),
+            });
+            disputed.into_iter().chain(rows.map(example)).take(EXAMPLES).collect()
         };
         ((0..table.columns.len()).map(examples).collect(), error)
     }
 
-    /// What the examples of a table have shown against its confirmed entries, by header.
-    pub(super) fn objections(&self, file: &str) -> BTreeMap<String, Words> {
-        let notices = self.study.extract().into_iter().flat_map(|extract| extract.notices(file));
-        let objection = |(header, notice, _): (String, Notice, u64)| {
-            let Notice::Contradiction(kind) = notice else { return None };
-            let title = kind.title().zh;
-            Some((header, words!("has a value of the kind `{kind}`", "含有“{title}”")))
-        };
-        notices.filter_map(objection).collect()
+    /// What the rows have shown against the confirmed column at this position.
+    pub(super) fn dispute(&self, table: &Table, at: usize) -> Option<&Dispute> {
+        self.disputes.get(&table.file)?.get(&at)
     }
 
     /// The released rows, with empty cells for dropped rows and columns.

@@ -60,10 +60,10 @@ impl Sheet {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
             tables.push(proposer.table(at, &examples));
-            let objections = preview.objections(&table.file);
-            let columns = examples.into_iter().enumerate();
-            entries
-                .extend(columns.map(|(column, it)| proposer.entry((at, column), it, &objections)));
+            for (column, examples) in examples.into_iter().enumerate() {
+                let objection = preview.dispute(table, column).map(|dispute| &dispute.evidence);
+                entries.push(proposer.entry((at, column), examples, objection));
+            }
         }
         let offer =
             Offer { request, sources, model: &model, samples: &samples, missing: &fitted.missing };
@@ -201,7 +201,7 @@ impl<'a> SheetProposer<'a> {
         &self,
         place: EntryId,
         examples: Vec<Example>,
-        objections: &BTreeMap<String, Words>,
+        objection: Option<&Words>,
     ) -> (Entry, Option<Bulk>) {
         let (table, file) = (&self.models[place.0], &self.names[place.0].0);
         let model = &table.columns[place.1];
@@ -230,13 +230,12 @@ impl<'a> SheetProposer<'a> {
             && !model.export_stamp
             && self.samples.filled(&table.file, place.1) >= MANY_ROWS;
         let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then(|| ONE_DAY.into()));
-        let objection = objections.get(&model.name).filter(|_| model.is_confirmed_by_person());
         let may_leak =
             doubt.is_some_and(|it| matches!(it.subject, DoubtSubject::Leak | DoubtSubject::Join));
         let needs_answer = suspicion.is_some() || is_exposed && may_leak;
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
         let doubt = doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none());
-        let evidence = doubt.map(|doubt| doubt.in_input(self.sources)).or(objection.cloned());
+        let evidence = objection.cloned().or(doubt.map(|doubt| doubt.in_input(self.sources)));
         let treatment = treatment(&handling, &examples);
         let entry = Entry {
             id: self.id(place),

@@ -288,6 +288,23 @@ fn an_objection_is_shown_on_its_line_until_it_is_overruled() {
 }
 
 #[test]
+fn the_one_cell_that_stops_a_release_is_on_the_sheet() {
+    let mut source = Source::empty();
+    source.write("patients", "patient_id,name,outcome", |n| match n {
+        27 => format!("P{},Edith Marlowe,home of Edith Marlowe", 40_100 + 7 * n),
+        _ => format!("P{},,{}", 40_100 + 7 * n, ["home", "ward", "hospice", "died"][n % 4]),
+    });
+    source.answer(|it| it.confirm("patients.name", &[choice("person-name")])).unwrap();
+    let choices = [choice("category"), choice("keep")];
+    source.answer(|it| it.confirm("patients.outcome", &choices)).unwrap();
+    source.confirm_rest();
+
+    let sheet = source.sheet();
+    assert!(source.release().is_err() && !sheet.is_confirmed());
+    assert_eq!(sheet.lines[0].first().examples[0].input, "home of Edith Marlowe");
+}
+
+#[test]
 fn a_new_identifier_does_not_get_the_pseudonyms_of_patients() {
     let mut source = Source::empty();
     source.write("patients", "patient_id,zq", |n| format!("{},{}", n + 1, n * 7 % 3 + 1));
