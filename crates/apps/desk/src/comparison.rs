@@ -20,14 +20,13 @@ use crate::{
         library::{job, spawn},
     },
     distribution::Distribution,
-    editor::tabs,
     failure::FailurePage,
     job::{Job, PAGE_TIMEOUT},
     parts::{self, Tone, mark},
     plan::trial::parse,
     run::{Output, Run, Setup},
     sample,
-    scan::Table,
+    scan::{Scan, Table},
     steps,
     tools::Failed,
     work::Work,
@@ -101,6 +100,24 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             }
         }
     }))
+}
+
+/// A link to each table. `url` ends where the parameter `table` can follow.
+fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Markup {
+    html! {
+        @if scan.tables.len() > 1 {
+            nav .tables aria-label=(look.say("Tables", "数据表")) {
+                @for (at, table) in scan.tables.iter().enumerate() {
+                    @if table.has_columns() {
+                        a href={ (url) "table=" (at) }
+                            aria-current=[(at == current).then_some("true")] {
+                            bdi { (table.path) }
+                        }
+                    }
+                }
+            }
+        }
+    }
 }
 
 /// Repeats the run with a crosswalk, and keeps its beginning. The file goes with the trial.

@@ -72,17 +72,9 @@ impl Distribution {
         let top = self.shares.values().flatten().copied().fold(0.01, f64::max);
         let rows: Vec<_> =
             self.shares.iter().map(|(bin, all)| (self.label(look, bin), all)).collect();
-        let percent = |share: f64| match share * 100.0 {
-            percent if percent > 0.0 && percent < 1.0 => "< 1 %".to_owned(),
-            percent => format!("{percent:.0} %"),
-        };
-        let told = rows.iter().map(|(label, [before, after])| {
-            format!("{label}: {} → {}", percent(*before), percent(*after))
-        });
         html! { figure {
             figcaption { strong .name { bdi { (column) } } }
-            svg viewBox={ "0 0 320 " (rows.len() * ROW) } role="img"
-                aria-label=(told.collect::<Vec<_>>().join("; ")) {
+            svg viewBox={ "0 0 320 " (rows.len() * ROW) } role="img" aria-label=(self.text(look)) {
                 @for (row, (label, shares)) in rows.iter().enumerate() {
                     text x="114" y=(row * ROW + 17) text-anchor="end" { (shortened(label, 15)) }
                     @for (side, share) in shares.iter().enumerate() {
@@ -96,9 +88,36 @@ impl Distribution {
         } }
     }
 
+    /// A low chart of upright bars, for a card.
+    pub(crate) fn columns(&self, look: &Look) -> Markup {
+        let top = self.shares.values().flatten().copied().fold(0.01, f64::max);
+        html! { div .histogram role="img" aria-label=(self.text(look)) {
+            @for (bin, shares) in &self.shares { div title=(self.describe(look, bin)) {
+                svg viewBox="0 0 20 100" preserveAspectRatio="none" {
+                    @for (side, share) in shares.iter().enumerate() {
+                        @let height = (100.0 * share / top).ceil();
+                        rect .bar.pale[side == 0] x=(side * 10) y=(100.0 - height) width="9"
+                            height=(height) {}
+                    }
+                }
+                bdi { (self.label(look, bin)) }
+            } }
+        } }
+    }
+
+    fn text(&self, look: &Look) -> String {
+        Vec::from_iter(self.shares.keys().map(|bin| self.describe(look, bin))).join("; ")
+    }
+
+    fn describe(&self, look: &Look, bin: &Bin) -> String {
+        let [before, after] = self.shares[bin].map(percent);
+        format!("{}: {before} → {after}", self.label(look, bin))
+    }
+
     fn label(&self, look: &Look, bin: &Bin) -> String {
         match (bin, &self.scale) {
             (Bin::Range(range), Some(scale)) => scale.label(*range),
+            (Bin::Value(value), _) if value == "*" => look.say("(hidden)", "（隐去）").to_owned(),
             (Bin::Value(value), _) => value.clone(),
             (Bin::Empty, _) => look.say("(empty)", "（空）").to_owned(),
             _ => look.say("(others)", "（其他）").to_owned(),
@@ -152,6 +171,13 @@ impl Scale {
             _ if self.is_of_years => format!("{from}–{}", to - 1.0),
             _ => format!("{from}–{to}"),
         }
+    }
+}
+
+fn percent(share: f64) -> String {
+    match share * 100.0 {
+        percent if percent > 0.0 && percent < 1.0 => "< 1 %".to_owned(),
+        percent => format!("{percent:.0} %"),
     }
 }
 

@@ -9,7 +9,7 @@ use std::{
     sync::Arc,
 };
 
-use medveil_deid_core::delivery::Exports;
+use medveil_deid_core::{delivery::Exports, rules::Rules};
 use medveil_run::NOTE_FILES;
 use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
@@ -46,7 +46,7 @@ pub(crate) struct Draft {
     /// The study's aim, in the steward's words.
     pub(crate) purpose: String,
     pub(crate) exports: Option<Exports>,
-    /// The lines of `--withdrawn`. Only the study's record stores them.
+    /// The lines of `--withdrawn`. After the delivery, only the study's record has them.
     pub(crate) withdrawn: String,
     /// The saved settings of the study that this draft continues.
     pub(crate) inherited: Option<Arc<Draft>>,
@@ -106,6 +106,18 @@ impl Draft {
 
     pub(crate) fn has_dictionary(&self) -> bool {
         !self.dictionary.tables().is_empty()
+    }
+
+    /// Whether the plan's rules know a list of variables.
+    pub(crate) fn takes_list(&self) -> bool {
+        let plan = self.base.as_ref().and_then(|plan| plan.compiled().ok());
+        plan.is_some_and(|plan| Rules::of_plan(&plan).keeps_values_true)
+    }
+
+    /// Whether both drafts give the columns the same meanings and pseudonyms.
+    pub(crate) fn reads_like(&self, other: &Self) -> bool {
+        (&self.reading, &self.dictionary, &self.base, &self.key, &self.study)
+            == (&other.reading, &other.dictionary, &other.base, &other.key, &other.study)
     }
 
     /// The plan with all adjustments; `None` before a purpose is chosen.

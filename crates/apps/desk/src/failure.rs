@@ -70,13 +70,18 @@ pub fn explained(look: &Look, failed: &Failed) -> Markup {
     html! {
         p { (look.text(&advice(failed))) }
         @if ![GONE, NOT_YOURS].contains(&code(failed)) {
-            @let message = without_folders(failed.to_message().in_language(look.language));
             p .note { (look.say("Details:", "详细原因：")) }
-            @match reasons(failed, &message) {
-                Some(reasons) => ul { @for reason in reasons { li { (reason) } } },
-                None => pre .said { (message) },
-            }
+            (details(look, failed))
         }
+    }
+}
+
+/// The program's own message.
+pub(crate) fn details(look: &Look, failed: &Failed) -> Markup {
+    let message = without_folders(failed.to_message().in_language(look.language));
+    match reasons(failed, &message) {
+        Some(reasons) => html! { ul { @for reason in reasons { li { (reason) } } } },
+        None => html! { pre .said { (message) } },
     }
 }
 
@@ -206,8 +211,8 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "value.date",
-        "Look at that cell. If such values may go, choose \"Remove\" for the column in the plan.",
-        "请查看该单元格。若此类值可以舍弃，请在方案中对该列选择“删除”。",
+        "Look at that cell. If such values may go, withhold the column in the step Columns.",
+        "请查看该单元格。若此类值可以舍弃，请在“各列”一步将该列设为不发布。",
     ),
     (
         "table.no_column",

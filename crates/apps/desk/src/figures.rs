@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::account::Variable;
 use medveil_deid_core::assess::Joined;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::search::SearchedColumn;
@@ -24,6 +25,8 @@ pub(crate) struct Figures {
     pub(crate) utility: BTreeMap<String, Utility>,
     linked: Vec<Joined>,
     pub(crate) lost_columns: BTreeMap<String, Vec<String>>,
+    /// The warnings that need an action. Only the library gives them.
+    pub(crate) checklist: Option<Vec<Note>>,
     pub(crate) review: BTreeMap<String, Vec<Note>>,
     pub(crate) notes: BTreeMap<String, Vec<Note>>,
     pub(crate) skipped: Vec<String>,
@@ -154,6 +157,40 @@ impl Figures {
     pub(crate) fn identifiers(&self) -> Vec<String> {
         let names = self.risk.values().flat_map(|file| &file.identified);
         names.collect::<BTreeSet<_>>().into_iter().cloned().collect()
+    }
+
+    pub(crate) fn file(&self, path: &str) -> Option<&FileReceipt> {
+        self.files.iter().find(|file| file.path == path)
+    }
+
+    /// The account of a needed, demographic or recoded column.
+    pub(crate) fn variable(&self, path: &str, column: &str) -> Option<&Variable> {
+        let mut variables = self.conclusion.as_ref()?.variables.iter();
+        variables.find(|variable| variable.source == path && variable.name == column)
+    }
+
+    /// Whether the privacy models have changed a column.
+    pub(crate) fn is_recoded(&self, path: &str, column: &str) -> bool {
+        let search = self.file(path).and_then(|file| file.search.as_ref());
+        search.is_some_and(|all| all.columns.iter().any(|it| it.column == column && it.level > 0))
+    }
+
+    /// What happened to a column, in one word.
+    pub(crate) fn treatment(&self, path: &str, name: &str) -> Option<&str> {
+        /// The reasons for which local recoding empties a column.
+        const REMOVED: [&str; 3] = ["dates-removed", "left-out", "unlinked"];
+
+        let (file, columns) = (self.file(path)?, &self.utility.get(path)?.columns);
+        let (column, rule) = columns.iter().zip(&file.rules).find(|(it, _)| it.column == name)?;
+        let (recoded, counts) = (column.recoding(file), rule.counts);
+        Some(match column.treatment.as_str() {
+            _ if recoded.is_some_and(|it| REMOVED.contains(&&*it.hierarchy)) => "removed",
+            _ if self.variable(path, name).is_some_and(|it| it.entry.all.is_gone()) => "removed",
+            _ if rule.action == "clean-text" => "cleaned",
+            "kept" if recoded.is_some() => "generalised",
+            "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",
+            other => other,
+        })
     }
 
     /// The released file of a table. If the run renamed it, all files with the same columns.

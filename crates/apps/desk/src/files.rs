@@ -117,6 +117,21 @@ pub(super) fn attachment(name: &str, content: impl Into<Body>) -> Response {
     (headers, content.into()).into_response()
 }
 
+/// A report as a page of its own.
+pub(super) fn report(text: Vec<u8>) -> Response {
+    // A report has its own content security policy. `sandbox` keeps its script from these pages.
+    let headers = [
+        (header::CONTENT_TYPE, "text/html; charset=utf-8"),
+        (
+            header::CONTENT_SECURITY_POLICY,
+            "sandbox allow-scripts allow-modals; frame-ancestors 'none'",
+        ),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    (headers, text).into_response()
+}
+
 /// A number of bytes, for people.
 pub(super) fn size(bytes: u64) -> String {
     match bytes {

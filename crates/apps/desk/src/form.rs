@@ -50,6 +50,15 @@ pub(crate) fn was(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name={ (name) ".was" } value=(value); }
 }
 
+/// A header as a form value. Browsers would rewrite its line breaks.
+pub(crate) fn encode(name: &str) -> String {
+    hex::encode(name)
+}
+
+pub(crate) fn decode(value: &str) -> String {
+    String::from_utf8_lossy(&hex::decode(value).unwrap_or_default()).into_owned()
+}
+
 impl Visitor {
     /// Saves an edit and redirects to the work's page `next`, or asks how to resolve a conflict.
     pub(crate) fn save(

@@ -3,9 +3,10 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use maud::{Markup, html};
-use medveil_deid_core::image_review::{ImageDecision, PendingImage};
+use medveil_deid_core::image_review::{ImageDecision, ImageId, PendingImage};
 use medveil_report::image_preview;
 use medveil_web::Look;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     draft::Draft,
@@ -15,7 +16,7 @@ use crate::{
 };
 
 /// What an image id depends on.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct IdScope {
     pub(crate) key: PathBuf,
     pub(crate) study: String,
@@ -29,6 +30,29 @@ pub(crate) struct ImageChoice {
     pub(crate) image: Arc<PendingImage>,
     pub(crate) scope: IdScope,
     decision: ImageDecision,
+}
+
+/// A choice without its picture, which is patient data.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SavedChoice {
+    id: ImageId,
+    name: String,
+    scope: IdScope,
+    decision: ImageDecision,
+}
+
+impl SavedChoice {
+    pub(crate) fn new(ImageChoice { image, scope, decision }: &ImageChoice) -> Self {
+        let (id, name) = (image.id.clone(), image.name.clone());
+        Self { id, name, scope: scope.clone(), decision: *decision }
+    }
+
+    /// The image's name, and the choice.
+    pub(crate) fn restore(self) -> (String, ImageChoice) {
+        let Self { id, name, scope, decision } = self;
+        let image = PendingImage { id, name: name.clone(), withheld: None, preview: None };
+        (name, ImageChoice { image: Arc::new(image), scope, decision })
+    }
 }
 
 impl ImageChoice {
@@ -63,7 +87,8 @@ pub(crate) fn all(run: &Run, pending: &[Arc<PendingImage>]) -> Vec<ImageChoice> 
 
 pub(crate) fn card(look: &Look, draft: &Draft, choice: &ImageChoice) -> Markup {
     let image = &choice.image;
-    let can_cover = image.preview.as_ref().is_some_and(|preview| !preview.areas.is_empty());
+    let can_cover = choice.decision == ImageDecision::Cover
+        || image.preview.as_ref().is_some_and(|preview| !preview.areas.is_empty());
     let options = [
         (ImageDecision::Cover, look.say("Release with the text covered", "遮盖后纳入")),
         (ImageDecision::Keep, look.say("Release uncovered", "不遮盖，直接纳入")),

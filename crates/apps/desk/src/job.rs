@@ -16,6 +16,9 @@ use super::tools::Failed;
 /// How long a page waits for a job before it shows the progress.
 pub(super) const PAGE_TIMEOUT: Duration = Duration::from_millis(1500);
 
+/// The same for a page that shows the progress in place.
+pub(super) const LIVE_TIMEOUT: Duration = Duration::from_millis(600);
+
 /// The result of a job.
 pub(super) type Outcome<T> = Result<Arc<T>, Failed>;
 

@@ -14,8 +14,9 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `upload`, `dictionary`, `purpose`, `editor`, `review`, `release` | the pages, in order |
-//! | `study` | saved settings, deliveries and their differences |
+//! | `upload`, `dictionary`, `purpose`, `panel`, `review`, `release` | the pages, in order |
+//! | `needs`, `trial` | the list of variables; what a trial run makes of them |
+//! | `study` | saved settings and answers, deliveries and their papers |
 //! | `comparison`, `distribution`, `curve` | the consequences of a plan |
 //! | `inventory`, `diagram`, `reading`, `outcome`, `sample`, `phrases`, `images` | sections |
 //! | `work`, `draft`, `form` | inputs, settings and concurrent edits |
@@ -32,7 +33,6 @@ mod diagram;
 mod dictionary;
 mod distribution;
 mod draft;
-mod editor;
 #[doc(hidden)]
 pub mod failure;
 mod fetch;
@@ -45,6 +45,7 @@ mod inventory;
 mod job;
 mod needs;
 mod outcome;
+mod panel;
 mod parts;
 mod phrases;
 // A node's console embeds the plan editor.
@@ -61,6 +62,7 @@ mod scan;
 mod site;
 mod study;
 pub mod tools;
+mod trial;
 mod upload;
 mod work;
 
@@ -118,11 +120,23 @@ pub fn desk(tools: Arc<dyn Tools>) -> Router {
 }
 
 fn router(backend: Backend, options: Options) -> Router {
+    let studies = Studies::new(options.home.clone().unwrap_or_else(|| release::place("")));
+    let (works, damaged_works) = studies.restore_works();
+    let desk = Desk(Arc::new(State {
+        backend,
+        options,
+        studies,
+        next_id: AtomicU64::new(works.keys().max().map_or(1, |last| last + 1)),
+        works: Mutex::new(works),
+        damaged_works,
+        fetches: Mutex::default(),
+    }));
     Router::new()
         .merge(upload::routes())
         .merge(dictionary::routes())
         .merge(purpose::routes())
-        .merge(editor::routes())
+        .merge(needs::routes())
+        .merge(panel::routes())
         .merge(reading::routes())
         .merge(sample::routes())
         .merge(comparison::routes())
@@ -136,15 +150,9 @@ fn router(backend: Backend, options: Options) -> Router {
         .fallback(not_found)
         // The address of a form that has failed, when its page is loaded again.
         .method_not_allowed_fallback(async || Redirect::to("/"))
+        .layer(from_fn_with_state(desk.clone(), upload::ask_again))
         .layer(from_fn(explain_refusals))
-        .with_state(Desk(Arc::new(State {
-            backend,
-            studies: Studies::new(options.home.clone().unwrap_or_else(|| release::place(""))),
-            options,
-            next_id: AtomicU64::new(1),
-            works: Mutex::default(),
-            fetches: Mutex::default(),
-        })))
+        .with_state(desk)
 }
 
 /// Serves the pages to the user of this machine until the program is told to stop, and removes all
@@ -224,6 +232,8 @@ struct State {
     /// Ids are never reused, so that an old tab cannot edit other files.
     next_id: AtomicU64,
     works: Mutex<BTreeMap<u64, Arc<Work>>>,
+    /// The files of unfinished works that could not be restored.
+    damaged_works: Vec<String>,
     fetches: Mutex<BTreeMap<u64, Arc<Fetch>>>,
 }
 
@@ -300,6 +310,19 @@ impl Visitor {
         run.map_err(|failed| self.failure(failed, Some(work)))
     }
 
+    /// The result of a job that reads the input; or else the page with its progress or failure.
+    async fn when_read<T: Send + Sync + 'static>(
+        &self,
+        work: &Work,
+        job: &Job<T>,
+    ) -> Result<Arc<T>, Box<Response>> {
+        Err(Box::new(match job.outcome(job::PAGE_TIMEOUT).await {
+            Some(Ok(result)) => return Ok(result),
+            Some(Err(failed)) => inventory::unreadable(self, work, &failed),
+            None => self.wait(work, self.say("Reading the files", "正在读取文件"), job),
+        }))
+    }
+
     /// The progress page of a work's job.
     fn wait<T: Send + Sync + 'static>(&self, work: &Work, title: &str, job: &Job<T>) -> Response {
         let bar = parts::progress(self, job.seconds(), job.share(work.unpacked_bytes()));
@@ -322,7 +345,7 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
         ("", look.say("Data", "数据")),
         ("/purpose", look.say("Purpose", "用途")),
         ("/columns", look.say("Columns", "各列")),
-        ("/plan", look.say("Plan", "方案")),
+        ("/plan", look.say("Risk", "风险")),
         ("/review", look.say("Review", "审核")),
         ("/release", look.say("Release", "发布包")),
     ];
@@ -334,6 +357,12 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
                 (look.say("Continues the study ", "沿用已有研究："))
                 bdi { (draft.study()) }
             }
+        }
+        @if work.state().is_unsaved {
+            p .notice role="alert" { (look.say(
+                "Your answers cannot be saved beside the key, so closing the program loses them.",
+                "无法在密钥所在的文件夹保存设置，退出程序后这些设置将丢失。"
+            )) }
         }
         nav .steps aria-label=(look.say("Steps", "步骤")) {
             ol {
@@ -367,7 +396,7 @@ fn reloading(visitor: &Visitor, title: &str, content: &Markup, stop: &str) -> Re
             button .quiet { (visitor.say("Stop", "停止")) }
         }
     });
-    response.headers_mut().insert("refresh", axum::http::HeaderValue::from_static("2"));
+    response.headers_mut().insert("refresh", axum::http::HeaderValue::from_static("1"));
     response
 }
 

@@ -1,18 +1,17 @@
-//! Shows what a run did: to the whole release, and to each column.
+//! Shows what a run did to the whole release.
 
 use maud::{Markup, html};
-use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning, html::verdict_panel};
+use medveil_report::{Warning, html::verdict_panel};
 use medveil_web::Look;
 use medveil_words::Text;
 
 use crate::{
     backend::REFUSED_REPORT,
     failure,
-    figures::{ColumnUtility, Figures, Note, Totals},
+    figures::{Figures, Note, Totals},
     job::Outcome,
     parts::{self, Tone, mark},
-    plan::effect::{meter, named_people, treatment_name},
+    plan::effect::named_people,
     run::{Output, Run},
     tools::Failed,
     work::Work,
@@ -46,12 +45,24 @@ pub(crate) fn status(
 }
 
 pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> Markup {
+    let sheet = work.recent_sheet();
+    let tables = sheet.iter().flat_map(|sheet| sheet.models());
+    let mut columns = tables.flat_map(|it| it.columns.iter().map(|own| it.qualify(&own.name)));
+    if let Some(column) = columns.find(|column| failed.is_about(column)) {
+        return html! { div .notice role="alert" {
+            p { strong { bdi { (column) } } (look.say(" stops the release.", " 未通过核查。")) }
+            a .button href=(work.url("/columns")) { (look.say("Show the cell", "查看该单元格")) }
+        } };
+    }
     html! {
         div .notice role="alert" {
             strong { (failure::title(look, failed)) }
             (failure::explained(look, failed))
             p .links {
-                a href=(work.url("/columns")) { (look.say("Check the columns", "核对各列")) }
+                @if !look.path.ends_with("/plan") {
+                    a href=(work.url("/plan")) { (look.say("See the ways out", "查看解决办法")) }
+                }
+                a href=(work.url("/columns")) { (look.say("Change what leaves", "调整发布的内容")) }
                 a href=(work.url("/purpose")) { (look.say("Change the purpose", "更换用途")) }
                 @if run.path(REFUSED_REPORT).exists() {
                     a href=(work.url("/release/refused")) target="_blank" {
@@ -93,11 +104,6 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         figure(look.say("Records released", "输出记录数"), &read, &|it| {
             Some(parts::number(it.records_out))
         }),
-        figure(
-            look.say("Information retained", "信息保留率"),
-            look.say("in the column that loses most", "按损失最大的一列计"),
-            &|it| it.information.map(percent),
-        ),
     ])
 }
 
@@ -110,36 +116,17 @@ pub(crate) fn assumption(look: &Look, knowledge: Text) -> String {
 /// What the steward must know before handing the release over.
 pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let figures = &output.figures;
-    let line = |file: &str, text: &str| format!("{file}{}{text}", look.say(": ", "："));
-    let lost = figures.lost_columns.iter();
-    let lost = lost.flat_map(|(file, columns)| columns.iter().map(move |name| line(file, name)));
-    let (mut urgent, mut other) = (Vec::new(), Vec::new());
-    let mut has_open_columns = figures.is_draft();
-    let empty = figures.files.iter().filter(|file| file.input.records == 0);
-    let empty: Vec<&String> = empty.map(|file| &file.path).collect();
-    for (file, notes) in figures.review.iter().chain(&figures.notes) {
-        let repeats = ["note", "hidden", "join-checked", Warning::LOOSE_KEY, Warning::COLUMNS_LOST];
-        // The sheet shows these beside their columns.
-        let doubts = [Warning::QUESTION, Warning::QUESTIONS_OPEN];
-        for note in notes {
-            let code = note.code.as_str();
-            has_open_columns |= doubts.contains(&code) || code == Warning::UNCONFIRMED_WITHHELD;
-            if repeats.contains(&code) || doubts.contains(&code) {
-                continue;
-            }
-            let is_urgent =
-                is_urgent(note) && !empty.contains(&file) || figures.skipped.contains(file);
-            let list = if is_urgent { &mut urgent } else { &mut other };
-            list.push(line(file, &failure::without_folders(note.text(look))));
-        }
-    }
-    let variables = figures.conclusion.iter().flat_map(medveil_report::Conclusion::variable_lines);
-    let variables =
-        Vec::from_iter(variables.map(|line| line.in_language(look.language).to_owned()));
+    let codes = [Warning::QUESTION, Warning::QUESTIONS_OPEN, Warning::UNCONFIRMED_WITHHELD];
+    let mut notes = figures.review.values().flatten();
+    let has_open_columns = figures.is_draft() || notes.any(|it| codes.contains(&it.code.as_str()));
+    let (urgent, other) = warnings(look, figures);
     let images = output.images.len() as u64 + output.omitted_images;
     html! {
         (named_people(look, &figures.identifiers()))
-        @if let Some(it) = &figures.conclusion { (verdict_panel(it, look.language)) }
+        @if let Some(it) = &figures.conclusion { details #verdict .panel {
+            summary { (look.text(&it.headline()).replace('`', "")) }
+            (verdict_panel(it, look.language))
+        } }
         @if has_open_columns {
             p {
                 a .button href=(work.url("/columns")) {
@@ -148,11 +135,6 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
                 " " small { (look.say("Shows patient data", "将显示患者数据")) }
             }
         }
-        (parts::notices(
-            look.say("Columns that lose most of their information", "丢失大部分信息的列"),
-            &lost.collect::<Vec<_>>(), 3
-        ))
-        (parts::notices(medveil_report::VARIABLES_TITLE.in_language(look.language), &variables, 8))
         (parts::notices(look.say("Warnings", "警告"), &urgent, 3))
         (parts::notices(look.say("Processing notes", "处理说明"), &other, 0))
         @if images > 0 || !output.removals.is_empty() {
@@ -167,55 +149,21 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     }
 }
 
-fn is_urgent(note: &Note) -> bool {
-    const OTHERS: &[&str] = &[
-        IDENTIFIERS_REMOVED,
-        Warning::UNCONFIRMED_WITHHELD,
-        Warning::INCOMPLETE_STUDY,
-        Warning::STUDY_DIFFERS,
-        Warning::STUDY_RECORD,
-        "identifiers-inside",
-        "identities-merged",
-        "noise-alone",
-        "pixels-uninspected",
-        "records-for-persons",
-        "withheld",
-    ];
-    Warning::ATTENTION.iter().chain(OTHERS).any(|code| *code == note.code)
-}
-
-/// The reasons for which local recoding empties a column.
-const REMOVED: [&str; 3] = ["dates-removed", "left-out", "unlinked"];
-
-/// What happened to the column at this position. Of several files, the worst one is shown.
-pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at: usize) -> Markup {
-    let measured = files.iter().filter_map(|file| {
-        Some((*file, figures.utility.get(&file.path)?.columns.get(at)?, file.rules.get(at)?.counts))
-    });
-    let share = |column: &ColumnUtility| column.entropy_kept.unwrap_or(1.0);
-    let Some((file, column, counts)) = measured.min_by(|a, b| share(a.1).total_cmp(&share(b.1)))
-    else {
-        return html! { p .effect { (look.say("No values released", "无输出")) } };
-    };
-    let (name, search) = (&column.column, file.search.as_ref());
-    let recoded = column.recoding(file);
-    let treatment = match column.treatment.as_str() {
-        _ if recoded.is_some_and(|it| REMOVED.contains(&&*it.hierarchy)) => "removed",
-        _ if file.rules[at].action == "clean-text" => "cleaned",
-        "kept" if recoded.is_some() => "generalised",
-        "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",
-        other => other,
-    };
-    let recoding = search.and_then(LocalRecoding::new).and_then(|local| local.treatment(name));
-    let is_lost = figures.lost_columns.get(&file.path).is_some_and(|lost| lost.contains(name));
-    html! {
-        p .effect {
-            span { (treatment_name(look, treatment)) }
-            @if !["removed", "cleaned"].contains(&treatment) {
-                @if let Some(share) = column.retained(file) { (meter(look, share)) }
-                @if is_lost { (mark(Tone::Bad, look.say("Mostly lost", "损失过半"))) }
+/// The warnings of the page to sign, and the remaining notes.
+fn warnings(look: &Look, figures: &Figures) -> (Vec<String>, Vec<String>) {
+    let text = |note: &Note| failure::without_folders(note.text(look)).replace('`', "");
+    let (mut urgent, mut other) =
+        (Vec::from_iter(figures.checklist.iter().flatten().map(text)), Vec::new());
+    for (file, notes) in figures.review.iter().chain(&figures.notes) {
+        for note in notes.iter().filter(|note| !["note", "hidden"].contains(&note.code.as_str())) {
+            let text = text(note);
+            let line = format!("{file}{}{text}", look.say(": ", "："));
+            if figures.checklist.is_none() && Warning::ATTENTION.contains(&note.code.as_str()) {
+                urgent.push(line);
+            } else if !urgent.iter().any(|warning| warning.ends_with(&text)) {
+                other.push(line);
             }
         }
-        @if let Some(recoding) = recoding { small { (look.text(&recoding)) } }
     }
+    (urgent, other)
 }

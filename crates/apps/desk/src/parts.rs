@@ -5,6 +5,8 @@ use medveil_web::Look;
 pub(crate) use medveil_web::parts::*;
 use serde_json::Value;
 
+use crate::{job::Job, work::Work};
+
 /// A progress bar with the elapsed time.
 pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Markup {
     html! {
@@ -18,6 +20,19 @@ pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Marku
             "关闭此页不会中断处理，之后可从首页返回。"
         )) }
     }
+}
+
+/// The progress of a job whose results the page fills in.
+pub(crate) fn pending<T: Send + Sync + 'static>(look: &Look, work: &Work, job: &Job<T>) -> Markup {
+    html! { form #pending .toast method="post" action=(work.url("/stop")) data-pending {
+        label {
+            (look.say("Trying it on all rows ", "正在对全部记录试运行 "))
+            progress max="100" value=[job.share(work.unpacked_bytes())] {}
+        }
+        span { (job.seconds()) (look.say(" s", " 秒")) }
+        button .quiet { (look.say("Stop", "停止")) }
+        noscript { a href="" { (look.say("Refresh", "刷新")) } }
+    } }
 }
 
 /// A titled list, which is folded if it has more than `max_open` lines.

@@ -39,7 +39,10 @@ struct Purpose {
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
-    let scan = visitor.scan(&work).await?;
+    let scan = match visitor.when_read(&work, &work.scan(&visitor.desk.0.backend)).await {
+        Ok(scan) => scan,
+        Err(page) => return Ok(*page),
+    };
     let columns = scan.columns();
     let images = if scan.has_only_images() { IMAGES } else { &[] };
     let groups = if look.is_chinese() {
@@ -47,15 +50,12 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     } else {
         [images, RESEARCH, HIPAA, CHINA, SPECIFIC]
     };
+    let (usual, others) = groups.split_at(3);
     let (revision, draft) = work.draft();
     let title = look.say("What is the data for?", "这份数据的用途是什么？");
     Ok(visitor.page(title).body(html! {
         (steps(look, &work, "/purpose"))
         h1 { (title) }
-        p .lead { (look.say(
-            "The purpose selects a de-identification plan. You can preview and adjust it next.",
-            "不同用途采用不同的去标识化方案，下一步可预览效果并调整。"
-        )) }
         @if draft.k.is_some() || !draft.actions.is_empty() {
             p .notice { (look.say(
                 "Choosing another purpose resets k and the column actions that you adjusted.",
@@ -68,13 +68,13 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             // Enter in a text field would press the first button, and so choose a purpose.
             button hidden disabled {}
             (naming::fields(look, &draft))
-            ul .cards {
-                @for purpose in groups.into_iter().flatten() {
-                    li { (card(look, &work, purpose, &columns)) }
-                }
+            (cards(look, &work, usual, &columns))
+            details .more open[draft.base.is_some()] {
+                summary { (look.say("Other purposes", "其他用途")) }
+                (cards(look, &work, others, &columns))
             }
         }
-        details .panel {
+        details .more {
             summary { (look.say("Use your own plan", "使用自定义方案")) }
             form method="post" action=(work.url("/plan/text")) enctype="multipart/form-data" {
                 (form::revision(revision))
@@ -86,6 +86,14 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             }
         }
     }))
+}
+
+fn cards(look: &Look, work: &Work, groups: &[&[Purpose]], columns: &[Column]) -> Markup {
+    html! { ul .cards {
+        @for purpose in groups.iter().copied().flatten() {
+            li { (card(look, work, purpose, columns)) }
+        }
+    } }
 }
 
 fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Markup {
@@ -108,12 +116,13 @@ fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Mark
                 }
             }
             details .more {
-                summary { (look.say("Details and legal basis", "处理方式与依据")) }
+                summary { (look.say("Details", "详情")) }
                 @if !columns.is_empty() { (effects(look, &plan, columns)) }
                 p .note { (basis.join(look.say("; ", "；"))) }
             }
-            button .quiet name="plan" value=(purpose.plan) {
-                (look.say("Choose", "选择")) span .unseen { " " (look.text(&purpose.title)) }
+            button .quiet name="plan" value=(purpose.plan)
+                aria-label={ (look.say("Choose ", "选择 ")) (look.text(&purpose.title)) } {
+                (look.say("Choose", "选择"))
             }
             @if draft.base.as_deref().is_some_and(|it| it.is_version_of(&plan) && *it != plan) {
                 p .note { (look.say(
@@ -178,7 +187,9 @@ async fn choose(
         return Err(FailurePage::gone(visitor.look));
     };
     let naming = Naming::read(&visitor, &work, &fields)?;
-    let next = if fields.get("next") == "columns" { "/columns" } else { "/plan" };
+    let draft = work.draft().1;
+    let is_first = draft.base.is_none() && fields.find("next").is_some();
+    let next = if fields.get("next") == "columns" || is_first { "/columns" } else { "/plan" };
     Ok(visitor.save(&work, &fields, next, |draft| {
         naming.apply(draft);
         // Choosing the same purpose again keeps the adjustments, and the study's version.
@@ -229,7 +240,7 @@ async fn upload(
 pub(crate) fn text_form(look: &Look, work: &Work, revision: Option<usize>, text: &str) -> Markup {
     html! {
         form #source method="post" action=(work.url("/plan/text")) enctype="multipart/form-data"
-            data-setting {
+            data-typed {
             @if let Some(revision) = revision { (form::revision(revision)) }
             textarea .code name="text" rows="18" spellcheck="false"
                 aria-label=(look.say("Plan file", "方案文件")) { "\n" (text) }

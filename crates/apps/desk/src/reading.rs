@@ -102,7 +102,7 @@ pub(crate) fn form(look: &Look, work: &Work, open: bool) -> Markup {
     ];
     let found = look.say("Automatic", "自动识别");
     html! {
-        details .panel open[open] {
+        details .more open[open] {
             summary { (look.say("Reading options", "读取选项")) }
             form .filters method="post" action={ "/data/" (work.id) "/reading" } {
                 (form::revision(revision))

@@ -2,13 +2,7 @@
 
 use std::{path::PathBuf, sync::Arc};
 
-use axum::{
-    Form, Router,
-    extract::Path,
-    http::header,
-    response::{IntoResponse as _, Response},
-    routing::get,
-};
+use axum::{Form, Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_platform::desktop::shell_quote as quote;
 use medveil_report::html::manifest_table;
@@ -19,10 +13,10 @@ use crate::{
     backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
     draft::Draft,
     failure::FailurePage,
-    files::{Item, links, list, send_all, send_one},
+    files::{Item, links, list, report, send_all, send_one},
     form::{self, Fields},
     job::PAGE_TIMEOUT,
-    outcome,
+    needs, outcome,
     parts::{Tone, mark},
     purpose,
     run::{Output, Run},
@@ -30,6 +24,7 @@ use crate::{
     study::{
         delivery,
         naming::{self, Naming},
+        papers,
     },
     work::Work,
 };
@@ -43,6 +38,9 @@ pub(super) fn routes() -> Router<Desk> {
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
+    if let Some(page) = needs::detour(&work) {
+        return Ok(work.redirect(page));
+    }
     let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let Some(job) = run.release.get() else { return Ok(confirm(&visitor, &work, &run).await) };
     let Some((files, output)) = job.outcome(PAGE_TIMEOUT).await.zip(run.job.peek()) else {
@@ -56,7 +54,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             } else {
                 look.say("The release is ready", "发布包已生成")
             };
-            (200, title, ready(look, &work, &run, &output, &files))
+            (200, title, ready(&visitor, &work, &run, &output, &files))
         }
         (Err(failed), _) | (_, Err(failed)) => {
             let title = look.say("No release was created", "未生成发布包");
@@ -67,7 +65,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         (steps(look, &work, "/release"))
         h1 { (title) }
         (content)
-        details .panel open[status != 200] {
+        details .more open[status != 200] {
             summary { (look.say("Create it again", "重新生成")) }
             form method="post" action=(work.url("/release")) { (fields(look, &run)) }
         }
@@ -86,7 +84,7 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
     } else {
         look.say("Confirm the release", "确认并生成")
     };
-    visitor.page(title).script("plan.js").body(html! {
+    visitor.page(title).script("desk.js").body(html! {
         (steps(look, work, "/release"))
         h1 { (title) }
         p .lead { bdi { (purpose::title(look, &run.plan)) } }
@@ -96,7 +94,7 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 "您的设置已被该研究保存的设置或其他标签页修改，请核对后再生成。"
             )) }
         }
-        form #outcome method="post" data-result {
+        form #outcome method="post" {
             @if let Some(it) = output.and_then(|it| it.differences.as_ref()) { (it.render(look)) }
             (outcome::status(look, work, run, result.as_ref()))
             @if let Some(output) = output {
@@ -107,12 +105,12 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 }
             }
         }
-        form method="post" action=(work.url("/release")) { (fields(look, run)) }
+        form #naming method="post" action=(work.url("/release")) { (fields(look, run)) }
     })
 }
 
-fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -> Markup {
-    let (at, totals) = (work.url("/release"), output.figures.totals());
+fn ready(visitor: &Visitor, work: &Work, run: &Run, output: &Output, files: &[Item]) -> Markup {
+    let (look, at, totals) = (&visitor.look, work.url("/release"), output.figures.totals());
     let (tone, verdict) = if !output.figures.identifiers().is_empty() {
         (Tone::Bad, look.say("Not de-identified: contains identifiers", "未去标识化：含直接标识符"))
     } else if totals.records_out == 0 {
@@ -123,24 +121,12 @@ fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -
     html! {
         p { (mark(tone, verdict)) }
         @if let Some(differences) = &output.differences { (differences.render(look)) }
-        (outcome::totals(look, totals, None))
-        (outcome::findings(look, work, output))
-        h2 { (look.say("Check before sharing", "交付前检查")) }
-        p { (look.say(
-            "Read the report, look through some rows, and check that no file name identifies a \
-             patient. The internal report has exact figures about the input: do not share it.",
-            "请阅读报告、抽查数据，并确认文件名不含患者信息。\
-             内部报告含原始数据的精确指标，请勿外传。"
-        )) }
-        p .rows {
-            a .button.quiet href={ (at) "/report" } target="_blank" {
-                (look.say("Report for the recipient", "接收方报告"))
-            }
-            a .button.quiet href={ (at) "/steward" } target="_blank" {
-                (look.say("Internal report", "内部报告"))
-            }
+        @if output.figures.is_draft() || !output.figures.identifiers().is_empty() {
+            (outcome::findings(look, work, output))
         }
-        h2 { (look.say("Files to share", "待交付的文件")) }
+        h2 { (look.say("Have the internal report signed. Never send it", "签署内部报告，勿外传")) }
+        @if let Some(papers) = papers::of_run(visitor, work.id, run) { (papers) }
+        h2 { (look.say("Check rows and file names, then share", "抽查数据和文件名后交付")) }
         (links(look, files, &at))
         @if let Some(it) = output.differences.as_ref().filter(|it| !it.next.deletions.is_empty()) {
             p { (look.say(
@@ -149,17 +135,15 @@ fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -
             )) }
             p { (delivery::deletion_link(look, &it.next, &format!("{at}/deletions"))) }
         }
-        p { a .button.quiet href=(work.url("/publish")) {
+        p { a href=(work.url("/publish")) {
             (look.say("Publish to the consortium", "登记到联盟"))
         } }
-        h2 { (look.say("For your records", "本院留存")) }
-        p {
-            (look.say("Next time, choose on the start page: ", "下一次交付时，请在首页选择："))
-            code .name { (run.scope.study) }
+        details .panel {
+            summary { (look.say("Back up the key, and never share it", "请备份密钥，切勿外传")) }
+            p { code .name { (run.draft.key.display()) } }
+            p .note { (key_advice(look)) }
         }
-        p { (look.say("Key file: ", "密钥文件：")) code .name { (run.draft.key.display()) } }
-        p .note { (key_advice(look)) }
-        details {
+        details .more {
             summary { (look.say("Repeat on the command line", "在命令行中重现")) }
             p { a href={ (at) "/settings" } { (look.say("Download settings", "下载设置文件")) } }
             pre .said { (command_line(run)) }
@@ -238,8 +222,9 @@ async fn create(
     let mut confirmed: Option<Draft> = None;
     let response = visitor.save(&work, &fields, "/release", |draft| {
         let is_overwritten = naming.apply(draft);
-        let folders = fields.get("earlier").lines().filter(|line| !line.trim().is_empty());
-        draft.earlier = folders.map(place).collect();
+        if let Some(folders) = fields.find("earlier") {
+            draft.earlier = folders.lines().filter(|it| !it.trim().is_empty()).map(place).collect();
+        }
         confirmed = (!is_overwritten).then(|| draft.clone());
     });
     if !response.status().is_redirection() {
@@ -297,17 +282,7 @@ async fn document(
         _ => return Err(gone()),
     };
     let text = tokio::fs::read(run.path(name)).await.map_err(|_| gone())?;
-    // A report has its own content security policy. `sandbox` keeps its script from these pages.
-    let headers = [
-        (header::CONTENT_TYPE, "text/html; charset=utf-8"),
-        (
-            header::CONTENT_SECURITY_POLICY,
-            "sandbox allow-scripts allow-modals; frame-ancestors 'none'",
-        ),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        (header::CACHE_CONTROL, "private, no-store"),
-    ];
-    Ok((headers, text).into_response())
+    Ok(report(text))
 }
 
 async fn file(

@@ -10,7 +10,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use medveil_deid_core::image_review::PendingImage;
+use medveil_deid_core::{image_review::PendingImage, needs::UnmetNeed};
 use medveil_errors::phrase;
 use medveil_words::Language;
 
@@ -25,8 +25,13 @@ use crate::{
     job::{Job, OnDemand},
     phrases::Removal,
     plan::Plan,
-    study::{Studies, delivery::Differences},
+    study::{
+        Studies,
+        archive::{self, Cover, Papers},
+        delivery::Differences,
+    },
     tools::Failed,
+    trial::Effects,
     work::{Folder, Work},
 };
 
@@ -44,6 +49,9 @@ pub(crate) struct Run {
     /// The results of the same plan with other values of k.
     pub(crate) curve: OnDemand<Vec<Point>>,
     pub(crate) pseudonyms: OnDemand<Pseudonyms>,
+    pub(crate) effects: OnDemand<Effects>,
+    /// The need for which it was refused.
+    pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
     folder: Folder,
 }
 
@@ -87,6 +95,7 @@ impl Run {
             earlier: draft.earlier.clone(),
             lists_pseudonyms,
             language,
+            unmet: Arc::default(),
         };
         fs::create_dir(deid.path(SETTINGS))?;
         deid.write_setting(Deid::PLAN, &plan.text())?;
@@ -97,7 +106,7 @@ impl Run {
         if draft.has_dictionary() && (plan.infers_schema() || columns.any(|it| it.is_confirmed())) {
             deid.write_setting(Deid::SCHEMA, &draft.dictionary.to_toml())?;
         }
-        let progress = Arc::clone(&input.progress);
+        let (progress, unmet) = (Arc::clone(&input.progress), Arc::clone(&deid.unmet));
         let task = execute(backend.clone(), input, deid, draft.images.clone(), scope.clone());
         let (job, release) = (Arc::new(Job::tracked(progress, task)), OnceLock::new());
         let (curve, pseudonyms) = (OnDemand::new(), OnDemand::new());
@@ -112,6 +121,8 @@ impl Run {
             release,
             curve,
             pseudonyms,
+            effects: OnDemand::new(),
+            unmet,
             folder,
         })
     }
@@ -137,12 +148,21 @@ impl Run {
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
-                job.finished().await?;
+                let is_draft = job.finished().await?.figures.is_draft();
+                let written = folder.aside();
                 backend.verify(&folder.aside()).await?;
                 library::spawn(move |_| {
+                    let number = medveil_run::trial_delivery(&key, &choices).map(|it| it.number);
+                    let cover = Cover { number, time: archive::now(), draft: is_draft };
+                    let archive = studies.archive(&studies.id(&draft.key, &draft.study()));
+                    let papers = Papers::stage(&archive, &written, &cover)?;
                     let settings = studies.stage(&draft)?;
+
                     medveil_run::deliver_trial(&key, &choices).map_err(Failed::coded)?;
-                    Ok(settings.commit()?)
+                    settings.commit()?;
+                    papers.commit()?;
+                    studies.forget_work(&draft);
+                    Ok(())
                 })
                 .await?;
                 Ok(list(&folder.aside().join("release")))

@@ -77,6 +77,24 @@ impl Scan {
         columns.filter(|column| seen.insert(column.rule_name())).cloned().collect()
     }
 
+    /// The positions of a table and of a column in it.
+    pub(crate) fn locate(&self, file: &str, header: &str) -> Option<(usize, usize)> {
+        let table = self.tables.iter().position(|table| table.path == file)?;
+        Some((table, self.tables[table].columns.iter().position(|it| it.name == header)?))
+    }
+
+    /// The [name in a rule](Column::rule_name) of a column, or of a variable within one.
+    pub(crate) fn rule_name(&self, file: &str, header: &str) -> String {
+        match self.locate(file, header) {
+            Some((table, at)) => self.tables[table].columns[at].rule_name(),
+            None => header.to_owned(),
+        }
+    }
+
+    pub(crate) fn has_tables(&self) -> bool {
+        self.tables.iter().any(Table::has_columns)
+    }
+
     pub(crate) fn has_only_images(&self) -> bool {
         self.tables.iter().all(|table| Format::described(&table.format) == Some(Format::Dicom))
     }

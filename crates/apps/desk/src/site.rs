@@ -10,8 +10,8 @@ use medveil_words::Text;
 pub(crate) static SITE: Site = Site::new(
     header,
     Text {
-        en: "Closing the program deletes its working copies. Delivered studies are kept.",
-        zh: "退出程序后，临时副本将被删除，已交付的研究会保留。",
+        en: "Closing the program deletes its copies of data. Answers and reports are kept.",
+        zh: "退出程序后，数据副本将被删除，设置和报告会保留。",
     },
 );
 

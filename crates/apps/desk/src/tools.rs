@@ -40,6 +40,11 @@ impl Failed {
         self.code == Some(1)
     }
 
+    /// Whether a reason of this refusal begins with the column `table.column`.
+    pub(crate) fn is_about(&self, column: &str) -> bool {
+        self.is_refusal() && self.message.contains(&format!("\n  {} is ", column.escape_debug()))
+    }
+
     pub(crate) fn coded(error: impl Coded) -> Self {
         Self { code: Some(2), message: error.to_message().into() }
     }

@@ -8,7 +8,8 @@ use std::{
 
 use axum::{
     Form, Router,
-    extract::{DefaultBodyLimit, Multipart, Path as At, State, multipart::Field},
+    extract::{DefaultBodyLimit, Multipart, Path as At, Request, State, multipart::Field},
+    middleware::Next,
     response::{Redirect, Response},
     routing::{get, post},
 };
@@ -24,7 +25,7 @@ use super::{
     failure::FailurePage,
     files::{files_under, size},
     job::Job,
-    parts::{Tone, mark},
+    parts::{self, Tone, mark},
     publication::Publication,
     study,
     tools::Failed,
@@ -49,18 +50,17 @@ async fn files(visitor: Visitor) -> Response {
     let title = look.say("De-identify patient data", "患者数据去标识化");
     visitor.page(title).script("drop.js").body(html! {
         h1 { (title) }
-        p .lead { (look.say(
-            "Add an export, choose a purpose, and confirm what each column holds. You get a \
-             de-identified release and a report.",
-            "添加导出的数据，选择用途并确认各列，即可生成去标识化的发布包和报告。"
-        )) }
-        (study::page::list(&visitor))
-        h2 { (look.say("New study", "新建研究")) }
-        (forms(look, ""))
         @if !works.is_empty() {
             h2 { (look.say("Your files", "已添加的数据")) }
             ul .works { @for work in &works { li { (row(look, work)) } } }
         }
+        (parts::notices(
+            look.say("Saved answers that cannot be read", "无法读取的已保存设置"),
+            &visitor.desk.0.damaged_works, 5
+        ))
+        (study::page::list(&visitor))
+        h2 { (look.say("New study", "新建研究")) }
+        (forms(look, ""))
         p .links {
             a href="/fetch" { (look.say("Download a consortium release", "下载联盟交付的发布包")) }
             @for id in visitor.desk.fetches(|all| all.keys().copied().collect::<Vec<_>>()) {
@@ -70,7 +70,28 @@ async fn files(visitor: Visitor) -> Response {
     })
 }
 
-/// The forms that take files. `query` may name the study that they are for.
+/// Stands in for the pages of a work whose copies a restart has deleted.
+pub(super) async fn ask_again(visitor: Visitor, request: Request, next: Next) -> Response {
+    let path = visitor.path.strip_prefix("/data/").filter(|path| !path.ends_with("/remove"));
+    let work = path.and_then(|path| visitor.work(path.split('/').next()?.parse().ok()?).ok());
+    let Some(work) = work.filter(|work| work.inputs.is_empty()) else {
+        return next.run(request).await;
+    };
+    let title = visitor.say("Add the files again", "请重新添加文件");
+    visitor.page(title).script("drop.js").body(html! {
+        h1 { (title) }
+        p .lead {
+            (visitor.say(
+                "Your answers are saved, but the desk keeps no copy of ",
+                "您的设置均已保存，但工作台不保留以下数据的副本："
+            ))
+            bdi .name { (work.title()) }
+        }
+        (forms(&visitor, &format!("?work={}", work.id)))
+    })
+}
+
+/// The forms that take files. `query` may name the study or the work that they are for.
 pub(crate) fn forms(look: &Look, query: &str) -> Markup {
     html! {
         (drop_zone(look, &format!("/files{query}")))
@@ -142,17 +163,30 @@ fn status(look: &Look, work: &Work) -> (&'static str, Tone, &'static str) {
     let state = work.state();
     let release = run.as_ref().and_then(|run| run.release.get()).map(Job::succeeded);
     let publication = state.publication.as_deref().map(Publication::succeeded);
+    let step = next_step(state.draft());
     let draft = look.say("Not released yet", "尚未生成");
     let (page, succeeded, done) = match (release, publication) {
         (Some(succeeded), _) => ("/release", succeeded, look.say("Release ready", "已生成")),
         (_, Some(succeeded)) => ("/publish", succeeded, look.say("Published", "已登记")),
-        _ if has_plan => ("/plan", run.map_or(Some(true), |run| run.job.succeeded()), draft),
-        _ => ("", state.scan.as_ref().map_or(Some(true), |scan| scan.job.succeeded()), draft),
+        _ if has_plan => (step, run.map_or(Some(true), |run| run.job.succeeded()), draft),
+        _ => (step, state.scan.as_ref().map_or(Some(true), |scan| scan.job.succeeded()), draft),
     };
     match succeeded {
         None => (page, Tone::Waiting, look.say("Running", "处理中")),
         Some(false) => (page, Tone::Bad, look.say("Needs attention", "需要处理")),
         Some(true) => (page, Tone::Plain, done),
+    }
+}
+
+/// The first page whose question a draft has not answered.
+fn next_step(draft: &Draft) -> &'static str {
+    let tables = draft.dictionary.tables();
+    let mut columns = tables.iter().flat_map(|table| &table.columns);
+    match draft.base {
+        None if tables.is_empty() || tables.iter().any(|it| it.confirmed_by.is_none()) => "",
+        None => "/purpose?next=columns",
+        Some(_) if columns.any(medveil_schema::Column::is_confirmed_by_person) => "/plan",
+        Some(_) => "/columns",
     }
 }
 
@@ -275,16 +309,28 @@ impl Visitor {
             page = if study.has_saved_settings { "/release" } else { "/plan" };
             draft.inherit(study.settings);
         }
-        let id = self.desk.0.next_id.fetch_add(1, Ordering::Relaxed);
-        let state = Mutex::new(work::State::new(draft));
-        let work = Arc::new(Work { id, names, bytes, inputs, folder, state });
+        let resumed = self.work(self.number("work") as u64).ok().filter(|it| it.inputs.is_empty());
+        let (id, state) = if let Some(work) = resumed {
+            let (revision, mut draft) = (work.draft().0, work.state().draft().clone());
+            // The files may be those of a later export.
+            draft.has_unfitted_edits = !draft.actions.is_empty();
+            page = next_step(&draft);
+            (work.id, work::State::new(draft, revision, work.state().confirmer.clone()))
+        } else {
+            let id = self.desk.0.next_id.fetch_add(1, Ordering::Relaxed);
+            (id, work::State::new(draft, 0, String::new()))
+        };
+        let (studies, state) = (self.desk.0.studies.clone(), Mutex::new(state));
+        let work = Arc::new(Work { id, names, bytes, inputs, folder, studies, state });
         self.desk.works(|works| works.insert(id, work));
         Ok(Redirect::to(&format!("/data/{id}{page}")))
     }
 }
 
 async fn remove(State(desk): State<Desk>, At(id): At<u64>) -> Redirect {
-    desk.works(|works| works.remove(&id));
+    if let Some(work) = desk.works(|works| works.remove(&id)) {
+        desk.0.studies.forget_work(&work.draft().1);
+    }
     Redirect::to("/")
 }
 

@@ -28,6 +28,7 @@ use crate::{
     reading::Reading,
     run::{Run, Setup},
     scan::Scan,
+    study::Studies,
     tools::Failed,
 };
 
@@ -37,17 +38,23 @@ pub(super) struct Work {
     /// The uploaded files and folders, for display.
     pub(super) names: Vec<String>,
     pub(super) bytes: u64,
-    /// Absolute, or relative to the folder's inputs.
+    /// Absolute, or relative to the folder's inputs. Empty if a restart has deleted the copies.
     pub(super) inputs: Vec<PathBuf>,
     pub(super) folder: Folder,
+    pub(super) studies: Studies,
     pub(super) state: Mutex<State>,
 }
 
 #[derive(Default)]
 pub(super) struct State {
     draft: Arc<Draft>,
-    /// The earlier drafts. A revision is an index here, and the latest is the length.
+    /// The earlier drafts. They begin with `first_revision`, since a restart forgets them.
     history: Vec<Arc<Draft>>,
+    first_revision: usize,
+    /// Whether the latest draft could not be written to disk.
+    pub(super) is_unsaved: bool,
+    /// The sheet of an earlier draft that [reads alike](Draft::reads_like), with its stamp.
+    earlier_sheet: Option<(u64, Arc<Sheet>)>,
     pub(super) scan: Option<Scanning>,
     /// The sheet of the latest draft, with the stamp of the files that it read.
     pub(super) sheet: Option<(u64, Arc<Job<Sheet>>)>,
@@ -68,13 +75,29 @@ pub(super) struct Scanning {
 }
 
 impl State {
-    pub(super) fn new(draft: Draft) -> Self {
-        Self { draft: Arc::new(draft), ..Self::default() }
+    pub(super) fn new(draft: Draft, first_revision: usize, confirmer: String) -> Self {
+        Self { draft: Arc::new(draft), first_revision, confirmer, ..Self::default() }
+    }
+
+    pub(super) fn draft(&self) -> &Draft {
+        &self.draft
+    }
+
+    pub(super) fn revision(&self) -> usize {
+        self.first_revision + self.history.len()
+    }
+
+    fn recent_sheet(&self) -> Option<(u64, Arc<Sheet>)> {
+        let latest = self.sheet.as_ref().and_then(|(stamp, job)| Some((*stamp, job.peek()?.ok()?)));
+        latest.or_else(|| self.earlier_sheet.clone())
     }
 
     fn discard_run(&mut self) {
         let output = self.run.take().and_then(|run| run.job.peek()?.ok());
-        self.totals = output.map(|output| output.figures.totals()).or(self.totals);
+        self.totals = output
+            .filter(|it| !it.figures.is_draft())
+            .map(|it| it.figures.totals())
+            .or(self.totals);
     }
 }
 
@@ -101,7 +124,7 @@ impl Work {
     /// The latest revision and its draft.
     pub(super) fn draft(&self) -> (usize, Arc<Draft>) {
         let state = self.state();
-        (state.history.len(), Arc::clone(&state.draft))
+        (state.revision(), Arc::clone(&state.draft))
     }
 
     pub(super) fn previous_dictionary(&self) -> Option<Arc<Schema>> {
@@ -119,18 +142,24 @@ impl Work {
         edit: impl FnOnce(&mut Draft),
     ) -> bool {
         let mut state = self.state();
-        let old = revision.and_then(|at| state.history.get(at)).unwrap_or(&state.draft);
+        let position = revision.map(|revision| revision.checked_sub(state.first_revision));
+        if position == Some(None) && !overwrite {
+            return false;
+        }
+        let old = position.flatten().and_then(|at| state.history.get(at)).unwrap_or(&state.draft);
         let (mut new, mut merged) = (Draft::clone(old), Draft::clone(&state.draft));
         edit(&mut new);
         if merged.merge(old, &new) && !overwrite {
             return false;
         }
         if merged != *state.draft {
+            state.earlier_sheet = state.recent_sheet().filter(|_| merged.reads_like(&state.draft));
             let replaced = std::mem::replace(&mut state.draft, Arc::new(merged));
             state.history.push(replaced);
             // INVARIANT: a run and a sheet always belong to the latest draft.
             state.sheet = None;
             state.discard_run();
+            state.is_unsaved = self.studies.save_work(self, &state).is_err();
         }
         true
     }
@@ -172,6 +201,12 @@ impl Work {
         Arc::clone(job)
     }
 
+    /// A finished sheet, which may predate changes of the list, k or the rules.
+    pub(super) fn recent_sheet(&self) -> Option<Arc<Sheet>> {
+        let (read, sheet) = self.state().recent_sheet()?;
+        (read == self.stamp()).then_some(sheet)
+    }
+
     /// The finished scan, which may be that of an earlier draft.
     pub(super) fn last_scan(&self) -> Option<Arc<Scan>> {
         self.state().scan.as_ref()?.job.peek()?.ok()
@@ -197,7 +232,7 @@ impl Work {
         let (stamp, mut state) = (self.stamp(), self.state());
         if state.run.as_ref().is_none_or(|run| run.scope.stamp != stamp) {
             state.discard_run();
-            let (revision, draft) = (state.history.len(), Arc::clone(&state.draft));
+            let (revision, draft) = (state.revision(), Arc::clone(&state.draft));
             let Some(plan) = draft.plan()? else { return Ok(None) };
             let (input, previous) = (self.input(&draft.reading), state.totals);
             let setup = Setup {
@@ -223,6 +258,7 @@ impl Work {
         state.run.take_if(|run| run.is_busy());
         if let Some(run) = &state.run {
             run.curve.stop();
+            run.effects.stop();
             run.pseudonyms.stop();
         }
         if let Some(publication) = &state.publication {

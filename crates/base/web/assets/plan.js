@@ -1,13 +1,13 @@
 // @ts-check
 // Saves each change of a plan and refreshes its preview. Without scripts, a button does the same.
 
-const SETTINGS = ".columns .what, .columns .how, [data-setting], #plan > [name=revision]";
-const RESULTS = "#outcome, .columns .then, [data-result]";
+const SETTINGS = ".columns .what, .columns .how";
+const RESULTS = "#outcome, .columns .then";
 
 const form = /** @type {HTMLFormElement | null} */ (document.querySelector("form#plan"));
 /** @type {Set<Element>} Parts with input that has not been sent. They are never replaced. */
 const edited = new Set();
-/** Requests run in turn, so that each carries the revision that the previous one saved. */
+/** Requests run in turn, so that the last change decides the preview. */
 let queue = Promise.resolve();
 let unsaved = 0;
 
@@ -33,13 +33,11 @@ function refresh(page, selector) {
   if (focus) document.getElementById(focus)?.focus({ preventScroll: true });
 }
 
-const isPending = () => document.querySelector("[data-pending]") !== null;
-
 function showStatus() {
   if (!form) return;
   form.ariaBusy = unsaved > 0 ? "true" : null;
   const [busy, done] = [form.getAttribute("data-busy"), form.getAttribute("data-done")];
-  const text = unsaved > 0 ? busy : isPending() ? "" : done;
+  const text = unsaved > 0 ? busy : done;
   form.querySelector(".told")?.replaceChildren(text ?? "");
 }
 
@@ -51,18 +49,6 @@ async function save(form) {
   const page = await parse(await fetch(form.action, { method: "POST", body }));
   if (!page.getElementById(form.id)) throw new Error("not saved");
   refresh(page, `${SETTINGS}, ${RESULTS}`);
-}
-
-async function poll() {
-  if (!isPending() || unsaved > 0) return;
-  refresh(await parse(await fetch(location.href)), RESULTS);
-  showStatus();
-}
-
-/** Polls until the page is closed. A failed request is simply repeated. */
-function keepPolling() {
-  queue = queue.then(poll).catch(() => {});
-  queue.then(() => setTimeout(keepPolling, 500));
 }
 
 document.addEventListener("input", ({ target }) => {
@@ -97,5 +83,3 @@ document.addEventListener("click", (event) => {
 addEventListener("pageshow", ({ persisted }) => {
   if (persisted && unsaved > 0) location.reload();
 });
-
-keepPolling();

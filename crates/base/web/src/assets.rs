@@ -60,6 +60,9 @@ assets! {
     "challenge.js" "text/javascript; charset=utf-8";
     "figures.js" "text/javascript; charset=utf-8";
     "drop.js" "text/javascript; charset=utf-8";
+    "desk.js" "text/javascript; charset=utf-8";
+    "desk_search.js" "text/javascript; charset=utf-8";
+    "morph.js" "text/javascript; charset=utf-8";
     "plan.js" "text/javascript; charset=utf-8";
 }
 

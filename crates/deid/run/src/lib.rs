@@ -141,6 +141,8 @@ pub use packing::UnpackError;
 #[doc(hidden)]
 pub use registered::note_registration;
 #[doc(hidden)]
+pub use released_variables::read_rows as read_variables;
+#[doc(hidden)]
 pub use request::RunOutcome;
 pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
@@ -148,6 +150,8 @@ pub use scan::{ExtractScan, Scanned, scan, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
 #[doc(hidden)]
 pub use skipped::{Part, Skipped};
+#[doc(hidden)]
+pub use source::released as released_source;
 pub use source::{
     Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
 };

@@ -15,7 +15,7 @@ use crate::source_dictionary::{blank, headers};
 
 /// Like [`Source::read_rows`], with a column for each variable of `model`. As during recoding,
 /// every row has all labels of its patient, although the file has each only in the row of its item.
-pub(crate) fn read_rows(
+pub fn read_rows(
     source: &Source,
     model: Option<&Table>,
     job: &Job<'_>,

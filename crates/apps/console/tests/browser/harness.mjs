@@ -91,6 +91,7 @@ async function open(person, lang, { phone, passkeys = person === "new-patient", 
     ...ELSEWHERE,
   });
   if (passkeys) await givePasskeys(made.page);
-  await made.page.goto(url ?? MEDVEIL_START + person);
+  const desk = person === "desk" ? process.env.MEDVEIL_DESK : undefined;
+  await made.page.goto(url ?? desk ?? MEDVEIL_START + person);
   return made;
 }

@@ -3,7 +3,7 @@
 
 import { execFileSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
-import { CONFIRM, LEAVES, NEXT, confirmColumns, confirmTables } from "./desk.mjs";
+import { TOOLS, confirmColumns, confirmTables, settle } from "./desk.mjs";
 import { scratch } from "./exports.mjs";
 import { task } from "./harness.mjs";
 import { startDesk } from "./visitor.mjs";
@@ -46,16 +46,19 @@ task("desk", "pictures of the steward's two deliveries", async ({ actAs, lang, s
     await u.fill(["Study name", "研究名称"], "glucose-2026");
     await u.fill(["Recipient", "接收方"], say("North University", "北方大学"));
     await u.click(["Study patients over time", "开展队列研究"]);
-    await u.see(CONFIRM);
+    await u.see(["Load a list", "载入清单"]);
+    await settle(u);
+    for (const header of ["birth_date", "sex"]) await u.check(header);
+    await u.check([/Whole table: lab/, /整张表：lab/]);
+    await settle(u);
     await save(u, "desk-columns", 1120, 760);
-    await u.within(/^note/).select(LEAVES, ["Never leaves", "不发布"]);
     await confirmColumns(u);
     await save(u, "desk", 1120, 800);
+    await u.click(TOOLS);
     await u.click(["Compare before and after", "对比处理前后"]);
     await u.see(["Next patient", "下一名患者"]);
     await save(u, "desk-compare", 1120, 900);
     await u.click(["Back to the plan", "返回方案"]);
-    await u.click(NEXT);
     await u.click(CREATE);
     await u.download(ZIP);
 
@@ -73,7 +76,7 @@ task("desk", "pictures of the steward's two deliveries", async ({ actAs, lang, s
 
 task("report", "a picture of the guide's report", async ({ actAs, lang }) => {
   const [home, source] = [scratch(), "extract --plan research-cohort --schema dictionary.toml"];
-  medveil(home, lang, "synth --patients 200 --seed 1 --formats csv --out extract");
+  medveil(home, lang, `synth --patients 200 --seed 1 --formats csv --out extract${lang === "en" ? " --english" : ""}`);
   medveil(home, lang, `review ${source} --by Lin --set diagnoses.note=remove --confirm all`);
   medveil(home, lang, "key new --out hospital.key");
   medveil(home, lang, `deid ${source} --key hospital.key --study glucose-2026 --out release`);

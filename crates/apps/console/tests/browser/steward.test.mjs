@@ -5,8 +5,9 @@ import assert from "node:assert/strict";
 import { execFileSync, execSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
-import { CONFIRM, KEEP, LEAVES, NAME, NEXT, PREVIEW } from "./desk.mjs";
-import { choose, confirmColumns, confirmTables, nameStudy } from "./desk.mjs";
+import { COHORT, COLUMNS, CONFIRM, CREATE, LEAVES, NAME, NEXT, PREVIEW } from "./desk.mjs";
+import { RELEASE, RISK, SAVE, TOOLS } from "./desk.mjs";
+import { choose, confirmColumns, confirmTables, edit, nameStudy, row, settle } from "./desk.mjs";
 import * as data from "./exports.mjs";
 import { task } from "./harness.mjs";
 import { key, startDesk } from "./visitor.mjs";
@@ -16,24 +17,32 @@ import { key, startDesk } from "./visitor.mjs";
 const { MEDVEIL = "", MEDVEIL_URL = "" } = process.env;
 const FILES = ["Choose files", "选择文件"];
 const FOLDER = ["Choose a folder", "选择文件夹"];
-const COHORT = ["Study patients over time", "开展队列研究"];
 const MEANING = ["What it is", "含义"];
-const K = ["Minimum group size", "每组最少人数"];
-const NEEDED = ["Needed for the study", "研究必需"];
-const UPDATED = ["The preview is up to date.", "预览已更新。"];
-const CREATE = ["Create the release", "生成发布包"];
+const K = ["Hide each patient among", "特征相同的患者至少"];
+const RULE = ["Rule for this study", "本研究的处理规则"];
 const ZIP = ["Download all", "全部下载"];
 const COMPARE = ["Compare before and after", "对比处理前后"];
-const SAVE = ["Save corrections", "保存更正"];
 
 /** Creates, downloads and verifies the release. @param {User} u */
 async function release(u, study = "") {
-  await u.click(NEXT);
+  await u.click(u.page.url().includes("/review") ? NEXT : RELEASE);
+  await u.page.waitForURL(/release$/);
   if (study) await u.fill(["Study name", "研究名称"], study);
   await u.click(CREATE);
   const folder = data.unzip(await u.download(ZIP));
   execFileSync(MEDVEIL, ["verify", `${folder}/receipt.json`], { stdio: "pipe" });
   return folder;
+}
+
+/** Has columns generalised last, and returns to the panel. @param {User} u */
+async function favour(u, /** @type {string[]} */ ...headers) {
+  await u.click(COLUMNS);
+  for (const header of headers) {
+    const fields = await edit(u, header);
+    await fields.click(RULE);
+    await fields.check(["Generalise it last", "优先保持精度"]);
+  }
+  await u.click(NEXT);
 }
 
 /** Runs the command that the page shows. @param {User} u @param {string} input */
@@ -54,7 +63,8 @@ task(1, "a workbook is released with a corrected kind", async ({ actAs }) => {
   await u.upload(FILES, data.workbook());
   await confirmTables(u);
   await nameStudy(u);
-  await u.within("X1").select(MEANING, ["Postal address", "住址"]);
+  await (await edit(u, "X1")).select(MEANING, ["Postal address", "住址"]);
+  await u.click(SAVE);
   await confirmColumns(u);
   const folder = await release(u);
   const sheet = [...data.contents(data.unzip(`${folder}/出院记录.xlsx`), ".xml").values()].join();
@@ -65,16 +75,16 @@ task(1, "a workbook is released with a corrected kind", async ({ actAs }) => {
   assert.ok(fs.existsSync(`${folder}/report.html`));
 });
 
-task(2, "needed columns stay usable at a higher k", async ({ actAs, say }) => {
+task(2, "needed columns stay usable at a higher k", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FOLDER, data.linkedFiles());
   await choose(u);
-  assert.match(await u.within(/^科室/).text(), say(/Generalised/, /已泛化/));
-  await u.within(/^科室/).check(NEEDED);
-  await u.within(/^总费用/).check(NEEDED);
+  await u.click(COLUMNS);
+  await row(u, "科室").see(["stays here", "不发布"]);
+  await favour(u, "科室", "总费用");
   await u.fill(K, "8");
   await u.press("Enter");
-  await u.see(UPDATED);
+  await settle(u);
   assert.ok((await smallestGroup(u)) >= 8);
   await u.shot("adjusted");
   const file = `${await release(u)}/就诊.csv`;
@@ -149,6 +159,7 @@ task("compare", "one patient is compared before and after", async ({ actAs, say 
   const table = data.csv([["patient_id", "name", "age", "glucose", "department"], ...rows]);
   await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
   await choose(u);
+  await u.click(TOOLS);
   await u.click(COMPARE);
   await u.click(["Next patient", "下一名患者"]);
   await u.see(["Previous patient", "上一名患者"]);
@@ -171,6 +182,7 @@ task("curve", "k is chosen from its risk and loss", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FILES, data.workbook());
   await choose(u);
+  await u.click(TOOLS);
   await u.click(["Try other values of k", "试算不同的 k"]);
   const risk = await u.page.locator("tr", { hasText: "k = 20" }).locator("td").nth(1).innerText();
   await u.click(["Use k = 20", "采用 k = 20"]);
@@ -185,8 +197,7 @@ task("links", "a corrected link gives the command line's release", async ({ actA
   await u.select(["Join this column", "关联列"], "检验.F7");
   await u.select(["To this column", "目标列"], "就诊.就诊号");
   await confirmTables(u);
-  const patient = u.within("检验.csv").scope.locator("option:checked").first();
-  await patient.filter({ hasText: /through F7|通过 F7/ }).waitFor({ state: "attached" });
+  await u.see(["through F7", "通过 F7"]);
   await choose(u);
   const folder = await release(u, `it's $HOME ${unique}`);
   const visits = new Set(data.column(`${folder}/就诊.csv`, "就诊号"));
@@ -201,6 +212,7 @@ task("text", "a wrong removal is overruled", async ({ actAs }) => {
   const u = await actAs("desk");
   await u.upload(FOLDER, data.folderOf({ "notes.csv": data.csv([["mrn", "note"], ...rows]) }));
   await choose(u, ["Consult a doctor elsewhere", "远程会诊"]);
+  await u.click(TOOLS);
   await u.click(COMPARE);
   await u.see("[person-name]");
   await u.click(["Back to the plan", "返回方案"]);
@@ -220,13 +232,12 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
   const second = await actAs("desk");
   await second.click("出院记录.xlsx");
   await second.fill(K, "7");
-  await first.within(/^科室/).check(NEEDED);
+  await favour(first, "科室");
   await first.fill(K, "9");
   await first.press("Enter");
-  await first.see(UPDATED);
+  await settle(first);
   await second.press("Enter");
   await second.click(["Apply my changes", "采用我的修改"]);
-  await second.click(NEXT);
   await second.click(CREATE);
   await second.page.close();
   const third = await actAs("desk");
@@ -246,16 +257,16 @@ task("sheet", "a column that may identify leaves only by a decision", async ({ a
   await u.upload(FOLDER, data.folderOf({ "visits.csv": table }));
   await confirmTables(u);
   await nameStudy(u, ["Share freely under US rules", "按美国法规公开"]);
-  await u.within(["Measurements (2)", "测量值 (2)"]).see("visits.hba1c");
+  await row(u, "hba1c").see(["leaves unchanged", "原样发布"]);
   await u.fill(NAME, "Wang Fang");
-  await u.press("Enter");
-  await u.see(["1 of 7 columns", "1 列待确认"]);
-  await u.within("visits.x7").see(["May identify someone", "可能识别出个人"]);
-  await u.within("visits.x7").select(LEAVES, ["Never leaves", "不发布"]);
-  await u.within("visits.zq").select(LEAVES, KEEP);
   await u.click(CONFIRM);
+  await u.see([/^1 open/, /^1 列待确认/]);
+  await row(u, "x7").see(["May identify someone", "可能识别出个人"]);
+  await row(u, "x7").click(["Withhold", "不予发布"]);
+  await (await edit(u, "zq")).select(LEAVES, ["As the plan allows", "按方案处理"]);
+  await u.click(SAVE);
   await u.see(["Stops the release", "未通过核查"]);
-  await u.within("visits.zq").fill(["Reason", "理由"], "a dose by age");
+  await row(u, "zq").fill(["Reason", "理由"], "a dose by age");
   await u.click(SAVE);
   await u.see(["All columns are confirmed", "各列均已确认"]);
 
@@ -273,6 +284,7 @@ task("sheet", "a column that may identify leaves only by a decision", async ({ a
   await other.see(["Changes from the spreadsheet", "表格带来的改动"]);
   await other.click(NEXT);
   await nameStudy(other, ["Share freely under US rules", "按美国法规公开"]);
+  await other.click(NEXT);
   await other.see(PREVIEW);
   const folder = await release(other);
   assert.ok((await other.text()).includes(say("The release is ready", "发布包已生成")));
@@ -290,13 +302,14 @@ task("answers", "a place, a trait and a finer answer are saved", async ({ actAs 
   await confirmTables(u);
   await confirmTables(u);
   await nameStudy(u);
-  await u.see("visits.half");
+  const half = await edit(u, "half");
+  await u.click(["Was an age, sex or home missed", "是否漏认了"]);
   await u.fill(["Where is the ethnicity", "民族或种族在哪些列"], "zq");
-  await u.within("visits.half").click(["More", "更多"]);
-  await u.within("visits.half").select(["Data class", "数据类别"], ["Genomics", "基因组"]);
-  await u.click(CONFIRM);
-  await u.within("visits.half").see(["Genomics", "基因组"]);
-  const meaning = u.within("visits.zq").scope.locator("select[name$='.meaning']");
+  await half.click(["More", "更多"]);
+  await half.select(["Data class", "数据类别"], ["Genomics", "基因组"]);
+  await u.click(SAVE);
+  await half.see([/· Genomics/, /· 基因组/]);
+  const meaning = (await edit(u, "zq")).scope.locator("select[name$='.meaning']");
   assert.equal(await meaning.inputValue(), "ethnicity");
 });
 
@@ -317,11 +330,16 @@ task("study", "the next delivery keeps its study's edits, in five steps", async 
     await confirmTables(u);
     await u.fill(["Study name", "研究名称"], "heart <i>");
     await u.fill(["Recipient", "接收方"], "North <b>Institute");
+    await u.click(["Later deliveries", "后续交付"]);
     await u.select([/^Each export holds/, /^每次导出的范围/], [/^All patients/, /全部患者/]);
     await u.click(COHORT);
     await confirmColumns(u);
-    await u.within(/^GP_Surgery/).scope.locator("select").first().selectOption("redact");
-    await u.see(UPDATED);
+    await u.click(COLUMNS);
+    await (await edit(u, "GP_Surgery")).click(RULE);
+    await u.scope.locator("select[name$='.action']").selectOption("redact");
+    await u.click(SAVE);
+    await u.click(RISK);
+    await u.see(PREVIEW);
     const first = data.column(`${await release(u)}/patients_oct.csv`, "patient_id");
 
     await desk.stop();
@@ -394,7 +412,8 @@ test("the released forms still correct columns, and confirm none", async (t) => 
   assert.match(await (await ask("/data/1/questions")).text(), /zq/);
   assert.ok((await ask("/data/1/questions", { "answer.就诊.zq": "keep" })).ok);
   assert.ok((await ask("/data/1/schema?table=0", { kind3: "ethnicity", "kind3.was": "" })).ok);
-  const page = await (await ask("/data/1/columns")).text();
+  const id = Buffer.from("就诊.zw").toString("hex");
+  const page = await (await ask(`/data/1/columns?open=${id}`)).text();
   assert.match(page, /value="ethnicity" selected/);
   assert.doesNotMatch(page, /\(nobody\)/);
   assert.equal((await ask("/data/1/questions", { "answer.就诊.zq": "keep" })).status, 422);

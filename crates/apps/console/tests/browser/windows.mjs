@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
-import { NEXT, choose } from "./desk.mjs";
+import { choose } from "./desk.mjs";
 import * as data from "./exports.mjs";
 import { task } from "./harness.mjs";
 
@@ -17,7 +17,6 @@ task("windows", "a folder with a subfolder is released, and Linux verifies it", 
   const u = await tools.actAs("desk", { url: MEDVEIL_DESK });
   await u.upload(["Choose a folder", "选择文件夹"], input);
   await choose(u);
-  await u.click(NEXT);
   await u.click(["Create the release", "生成发布包"]);
   const folder = data.unzip(await u.download(["Download all", "全部下载"]));
   execFileSync(MEDVEIL, ["verify", `${folder}/receipt.json`], { stdio: "pipe" });

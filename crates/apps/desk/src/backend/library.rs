@@ -117,6 +117,9 @@ pub(super) fn deidentify(
     };
     let out = deid.path("release");
     let outcome = dataset::deidentify_with_outcome(&request, &out, true, &job, &mut |_, _| Ok(()));
+    if let Some(need) = request.study.unmet_needs().take() {
+        deid.unmet.get_or_init(|| need);
+    }
     // A report explains a breach of the privacy models, but not an identifier that was left over.
     if let Err(DatasetError::Refused { report, .. }) = &outcome
         && (!report.reasons.is_empty() || report.files.iter().any(|file| !file.reasons.is_empty()))
@@ -168,6 +171,7 @@ fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> 
         "files": figures.files, "risk": figures.risk, "utility": figures.utility,
         "linked": released.receipt.linked, "lost_columns": document.lost_columns,
         "conclusion": document.conclusion, "manifest": document.manifest,
+        "checklist": document.checklist(),
         "notes": notes, "review": review, "skipped": released.skipped,
     });
     serde_json::from_value(described).map_err(Failed::new)

@@ -4,10 +4,10 @@ mod commands;
 pub(crate) mod library;
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, atomic::AtomicU64};
+use std::sync::{Arc, OnceLock, atomic::AtomicU64};
 use std::{ffi::OsString, fs, io};
 
-use medveil_deid_core::delivery::Exports;
+use medveil_deid_core::{delivery::Exports, needs::UnmetNeed};
 use medveil_errors::Coded;
 use medveil_schema::Schema;
 use medveil_words::Language;
@@ -61,6 +61,8 @@ pub(crate) struct Deid {
     /// Whether to write [`CROSSWALK`]. Only the library does.
     pub(crate) lists_pseudonyms: bool,
     pub(crate) language: Language,
+    /// Receives the need for which the run is refused.
+    pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
 }
 
 /// A flag of `medveil deid`, and the name of its file in [`SETTINGS`].

@@ -34,7 +34,7 @@ pub(super) fn panel(visitor: &Visitor, work: &Work, revision: usize) -> Markup {
     let (look, url) = (&visitor.look, work.url("/dictionary"));
     let mut studies = visitor.desk.0.studies.saved();
     studies.retain(|(_, settings)| settings.has_dictionary());
-    html! { details .panel {
+    html! { details #exchange .more {
         summary { (look.say("Spreadsheet or earlier dictionary", "用电子表格确认或沿用字典")) }
         p { (look.say(
             "A colleague who knows the source system can confirm in a spreadsheet.",

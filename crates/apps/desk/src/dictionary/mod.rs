@@ -1,18 +1,22 @@
-//! Confirms the source dictionary: first patients and joins, then every column.
+//! Confirms the source dictionary: first patients and joins, then the columns that leave.
 //!
 //! The pages render the library's [`Sheet`], which `medveil review` uses too.
 
+mod answers;
 mod columns;
 mod details;
 mod exchange;
 mod legacy;
+mod meaning;
 mod row;
+pub(crate) mod rule;
+mod sentence;
 mod tables;
 mod traits;
 
 use std::sync::Arc;
 
-use axum::{Router, extract::DefaultBodyLimit};
+use axum::{Router, extract::DefaultBodyLimit, response::Response};
 use maud::{Markup, html};
 use medveil_deid_core::plan::builtin;
 use medveil_run::sheet::{Sheet, Status};
@@ -27,12 +31,14 @@ use crate::{
     form::Fields,
     parts::{Tone, mark},
     plan::Plan,
+    scan::Scan,
     tools::Failed,
     work::Work,
 };
 
 pub(super) fn routes() -> Router<Desk> {
     let routes = tables::routes().merge(columns::routes()).merge(exchange::routes());
+    let routes = routes.merge(meaning::routes());
     routes.merge(legacy::routes()).layer(DefaultBodyLimit::max(MAX_FORM_BYTES))
 }
 
@@ -45,13 +51,15 @@ pub(crate) async fn read_sheet(
     inspect(backend, input, draft, Sheet::new).await
 }
 
-async fn inspect<T: Send + 'static>(
+pub(crate) async fn inspect<T: Send + 'static>(
     backend: Backend,
     input: Input,
     draft: Arc<Draft>,
     read: library::Inspection<T>,
 ) -> Result<T, Failed> {
-    let plan = match draft.plan()?.filter(Plan::infers_schema) {
+    // A list that the plan refuses must not lock the pages on which it is corrected.
+    let plan = draft.plan().unwrap_or_else(|_| draft.base.as_deref().cloned());
+    let plan = match plan.filter(Plan::infers_schema) {
         Some(plan) => {
             backend.ensure_key(&input.base, &draft.key).await?;
             plan.text()
@@ -62,7 +70,29 @@ async fn inspect<T: Send + 'static>(
 }
 
 impl Visitor {
-    async fn sheet(&self, work: &Work) -> Result<Arc<Sheet>, FailurePage> {
+    /// The scan, and a recent sheet if there are tables; or else the page to show instead.
+    pub(crate) async fn read_input(
+        &self,
+        work: &Work,
+    ) -> Result<(Arc<Scan>, Option<Arc<Sheet>>), Box<Response>> {
+        let backend = &self.desk.0.backend;
+        let scan = self.when_read(work, &work.scan(backend)).await?;
+        let sheet = match work.recent_sheet() {
+            _ if !scan.has_tables() => None,
+            Some(sheet) => Some(sheet),
+            None => Some(self.when_read(work, &work.sheet(backend)).await?),
+        };
+        Ok((scan, sheet))
+    }
+
+    pub(crate) async fn recent_sheet(&self, work: &Work) -> Result<Arc<Sheet>, FailurePage> {
+        match work.recent_sheet() {
+            Some(sheet) => Ok(sheet),
+            None => self.sheet(work).await,
+        }
+    }
+
+    pub(crate) async fn sheet(&self, work: &Work) -> Result<Arc<Sheet>, FailurePage> {
         let job = work.sheet(&self.desk.0.backend);
         job.finished().await.map_err(|failed| self.failure(failed, Some(work)))
     }
@@ -87,11 +117,11 @@ impl Attempt {
     }
 }
 
-fn confirmer_field(look: &Look, work: &Work) -> Markup {
+fn confirmer_field(look: &Look, work: &Work, is_required: bool) -> Markup {
     let name = work.state().confirmer.clone();
     html! { label .field {
-        (look.say("Your name, recorded with what you confirm", "您的姓名（随确认结果一并记录）"))
-        input name="by" required maxlength="100" autocomplete="name" value=(name);
+        (look.say("Your name", "您的姓名"))
+        input name="by" required[is_required] maxlength="100" autocomplete="name" value=(name);
     } }
 }
 
@@ -107,16 +137,7 @@ fn status_mark(look: &Look, status: &Status) -> Markup {
 fn doubts<'a>(look: &Look, doubts: impl IntoIterator<Item = &'a Words>) -> Markup {
     let mut texts: Vec<&str> = doubts.into_iter().map(|doubt| look.text(doubt)).collect();
     texts.dedup();
-    html! { @for text in texts { small .wrong.name { (text.replace('`', "")) } } }
-}
-
-/// A header as a form value. Browsers would rewrite its line breaks.
-fn encode(name: &str) -> String {
-    hex::encode(name)
-}
-
-fn decode(value: &str) -> String {
-    String::from_utf8_lossy(&hex::decode(value).unwrap_or_default()).into_owned()
+    html! { @for text in texts { small .name { (text.replace('`', "")) } } }
 }
 
 const MAX_FORM_BYTES: usize = 32_000_000;

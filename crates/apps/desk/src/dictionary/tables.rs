@@ -1,6 +1,6 @@
 //! The first step: whose rows each table holds, and how the tables join.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use axum::{
     Form, Router,
@@ -14,22 +14,23 @@ use medveil_schema::Schema;
 use medveil_web::Look;
 
 use super::{
-    Attempt, confirmer_field, decode,
+    Attempt, confirmer_field,
     details::{self, DetailFields},
-    doubts, encode, exchange, status_mark,
+    doubts, exchange, status_mark,
 };
 use crate::{
     Desk, Visitor, diagram,
     failure::FailurePage,
-    form::{self, Fields},
-    inventory,
-    job::PAGE_TIMEOUT,
-    parts, reading,
-    scan::{Scan, Table},
+    form::{self, Fields, decode, encode},
+    inventory, parts, reading,
+    scan::Scan,
     steps,
     tools::Failed,
     work::Work,
 };
+
+/// What the rows are to a doctor has a page of its own, with a preview.
+const FACETS: [Facet; 2] = [Facet::Row, Facet::Class];
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}", get(show)).route("/data/{id}/schema", post(save))
@@ -41,23 +42,14 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
-    let (look, backend) = (&visitor.look, &visitor.desk.0.backend);
-    let (revision, busy) = (work.draft().0, look.say("Reading the files", "正在读取文件"));
-    let job = work.scan(backend);
-    let scan = match job.outcome(PAGE_TIMEOUT).await {
-        None => return visitor.wait(work, busy, &job),
-        Some(Err(failed)) => return inventory::unreadable(visitor, work, &failed),
-        Some(Ok(scan)) => scan,
+    let (look, revision) = (&visitor.look, work.draft().0);
+    let (scan, sheet) = match visitor.read_input(work).await {
+        Ok(input) => input,
+        Err(page) => return *page,
     };
-    let content = if scan.tables.iter().any(Table::has_columns) {
-        let job = work.sheet(backend);
-        let sheet = match job.outcome(PAGE_TIMEOUT).await {
-            None => return visitor.wait(work, busy, &job),
-            Some(Err(failed)) => return inventory::unreadable(visitor, work, &failed),
-            Some(Ok(sheet)) => sheet,
-        };
+    let content = if let Some(sheet) = sheet {
         html! {
-            form method="post" action=(work.url("/schema")) {
+            form method="post" action=(work.url("/schema")) data-typed {
                 (form::revision(revision))
                 (tables(look, work, &scan, &sheet, &attempt.fields))
             }
@@ -71,11 +63,17 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
         } }
     };
     let title = look.say("Check the data", "核对数据");
-    visitor.page(title).status(attempt.status()).body(html! {
+    visitor.page(title).status(attempt.status()).script("desk.js").body(html! {
         (steps(look, work, ""))
         h1 { (title) }
         p .lead { bdi .name { (work.title()) } }
         (attempt.notice(look))
+        @if visitor.parameters.contains_key("corrected") {
+            p .notice.good role="status" { (look.say(
+                "Saved. Other proposals may have changed, so confirm once more.",
+                "已保存。其余建议可能随之变化，请再确认一次。"
+            )) }
+        }
         (inventory::other_files(look, &scan))
         (content)
     })
@@ -88,54 +86,93 @@ fn publish_link(look: &Look, work: &Work) -> Markup {
 }
 
 fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) -> Markup {
-    let heads = [
-        (look.say("Table", "数据表"), false),
-        (look.say("Patient", "患者"), false),
-        (look.say("Joins", "关联"), false),
-    ];
-    let positions: BTreeMap<_, _> = scan.tables.iter().map(|table| &table.path).zip(0..).collect();
-    let row = |(at, table): (usize, &TableLine)| {
-        let about = html! {
-            input type="hidden" name={ (at) ".table" } value=(encode(&table.name));
-            strong .name { bdi { (table.file) } }
-            @if let Some(&position) = positions.get(&table.file) {
-                (inventory::table_facts(look, work, scan, position))
-            }
-            (status_mark(look, &table.status))
-        };
-        let joins = html! { @for (number, join) in table.joins.iter().enumerate() {
-            (join_field(look, &format!("{at}.{number}"), join, typed))
-        } };
-        let patient = patient_field(look, &format!("{at}.patient"), table, typed);
-        let finer = DetailFields { prefix: &format!("{at}."), facets: &Facet::OF_TABLES, typed };
-        let answers = html! { div .how {
-            (patient)
-            details {
-                (details::summary(look, &details::titles(look, &table.details)))
-                (finer.render(look, &table.file, &table.details))
-            }
-        } };
-        vec![about, answers, joins]
-    };
-    let rows = sheet.tables.iter().enumerate().map(row);
+    let mut tables = Vec::from_iter(sheet.tables.iter().enumerate());
+    tables.sort_by_key(|(_, table)| group(look, table).0);
     html! {
-        p { (look.say(
-            "Which column tells the patients apart, and how do the tables join? Pseudonyms, date \
-             shifts and the risk all depend on this.",
-            "请核对各表靠哪一列区分患者，以及各表如何关联。假名、日期平移和风险评估都以此为准。"
-        )) }
-        @if sheet.tables.len() > 1 { (diagram::tables(look, scan)) }
-        (parts::table(look, look.say("Patients and joins", "患者与关联"), &heads, rows))
-        (additions(look, sheet, typed))
-        p .note { (look.say(
-            "A correction can change the other proposals, so this page then returns for you to \
-             confirm them.",
-            "更正可能影响其余各项建议，因此更正后会回到本页，请再确认一次。"
-        )) }
-        (confirmer_field(look, work))
-        p .next {
+        @for alike in tables.chunk_by(|a, b| group(look, a.1) == group(look, b.1)) {
+            h2 .scope { (group(look, alike[0].1).1) }
+            ul .sentences { @for &(at, table) in alike {
+                li .asks[table.needs_answer] { details open[table.needs_answer] {
+                    (summary(look, sheet, table))
+                    div .editing {
+                        @if let Some(at) = scan.tables.iter().position(|it| it.path == table.file) {
+                            p { (inventory::table_facts(look, work, scan, at)) }
+                        }
+                        (table_fields(look, sheet, at, typed))
+                        (super::meaning::link(look, work, at))
+                    }
+                } }
+            } }
+        }
+        div #confirmation {
+            (confirmer_field(look, work, true))
             button { (look.say("Confirm patients and joins", "确认患者与关联")) }
             (publish_link(look, work))
+        }
+        @if sheet.tables.iter().any(|table| !table.joins.is_empty()) { details .more {
+            summary { (look.say("Diagram", "关系图")) }
+            (diagram::tables(look, scan))
+        } }
+        (additions(look, sheet, typed))
+    }
+}
+
+/// The position and the heading of the tables that find their patients in the same way.
+fn group(look: &Look, table: &TableLine) -> (u8, &'static str) {
+    match table.patient {
+        Patient::Nobody => (2, look.say("No patients: codes, staff or places", "不含患者的字典表")),
+        Patient::EachRow => {
+            (1, look.say("Each row is a different patient", "每行是一名不同的患者"))
+        }
+        _ => (0, look.say("A column tells the patients apart", "靠某一列区分患者")),
+    }
+}
+
+fn summary(look: &Look, sheet: &Sheet, table: &TableLine) -> Markup {
+    let joined = sheet.tables.iter().filter(|other| {
+        let prefix = other.id("");
+        table.joins.iter().flat_map(|join| &join.parent).any(|parent| parent.starts_with(&prefix))
+    });
+    let joined = Vec::from_iter(joined.map(|other| other.name.as_str()));
+    html! { summary .row {
+        span {
+            strong { bdi { (table.name) } }
+            @match &table.patient {
+                Patient::Column(header) => { (look.say(" by ", " 按 ")) bdi { (header) } }
+                Patient::Through(header) => { (look.say(" through ", " 通过 ")) bdi { (header) } }
+                _ => {}
+            }
+            @if !table.doubts.is_empty() || table.columns.len() == 1 {
+                " " (parts::mark(parts::Tone::Waiting, look.say("Check", "请核对")))
+            }
+            " " (status_mark(look, &table.status))
+        }
+        @for entries in table.details.iter().filter(|it| it.facet() == Facet::Entries) {
+            small { (look.text(&Facet::Entries.title())) " · " (look.text(&entries.title())) }
+        }
+        @if !joined.is_empty() {
+            small { (look.say("joins ", "关联 ")) bdi { (joined.join(look.say(", ", "、"))) } }
+        }
+    } }
+}
+
+fn table_fields(look: &Look, sheet: &Sheet, at: usize, typed: &Fields) -> Markup {
+    let table = &sheet.tables[at];
+    let finer = DetailFields { prefix: &format!("{at}."), facets: &FACETS, typed };
+    html! {
+        input type="hidden" name={ (at) ".table" } value=(encode(&table.name));
+        div .answers {
+            div {
+                small { (look.say("Patient", "患者")) }
+                (patient_field(look, &format!("{at}.patient"), table, typed))
+            }
+            @for (number, join) in table.joins.iter().enumerate() {
+                (join_field(look, &format!("{at}.{number}"), join, typed))
+            }
+        }
+        details {
+            (details::summary(look, &details::titles(look, &table.details)))
+            div .answers { (finer.render(look, &table.file, &table.details)) }
         }
     }
 }
@@ -192,7 +229,7 @@ fn additions(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
             }
         }
     };
-    html! { details open[!typed.get("place").is_empty()] {
+    html! { details .more open[!typed.get("place").is_empty()] {
         summary { (look.say("Add a join or a variable", "添加关联或变量")) }
         div .filters {
             label { (look.say("Join this column", "关联列")) select name="column" { (options) } }
@@ -231,7 +268,7 @@ async fn save(
         }
     };
     let next = match work.draft().1.base {
-        _ if is_corrected => "",
+        _ if is_corrected => "?corrected=1",
         Some(_) => "/columns",
         None => "/purpose?next=columns",
     };
@@ -254,7 +291,7 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<(Schema, bool), SheetError> {
     let mut unchanged = Vec::new();
     for (prefix, table) in fields.rows("", "table") {
         let table = decode(table);
-        let finer = DetailFields { prefix: &prefix, facets: &Facet::OF_TABLES, typed: fields };
+        let finer = DetailFields { prefix: &prefix, facets: &FACETS, typed: fields };
         edit.describe_table(&table, &finer.changed()?)?;
         for (join, column) in fields.rows(&prefix, "column") {
             if let Some(parent) = fields.changed(&format!("{join}parent")).map(decode) {

@@ -7,7 +7,8 @@ use medveil_web::Look;
 use crate::{form::Fields, parts};
 
 pub(super) fn panel(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
-    html! { @if !sheet.traits.is_empty() { div .panel {
+    html! { @if !sheet.traits.is_empty() { details #missed .more {
+        summary { (look.say("Was an age, sex or home missed?", "是否漏认了年龄、性别或住址？")) }
         p { (look.say(
             "The risk depends most on these details. Name any column that was missed.",
             "风险主要取决于以下个人特征。如有遗漏，请填写列名。"
@@ -20,10 +21,13 @@ pub(super) fn panel(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
             } }
             input name=(field(line)) list="all-columns" value=(typed.get(&field(line)));
         } } }
-        datalist id="all-columns" {
-            @for entry in sheet.entries().take(MAX_SUGGESTIONS) { option value=(entry.id) {} }
-        }
     } } }
+}
+
+pub(super) fn suggestions(sheet: &Sheet) -> Markup {
+    html! { datalist #all-columns {
+        @for entry in sheet.entries().take(MAX_SUGGESTIONS) { option value=(entry.id) {} }
+    } }
 }
 
 /// Follows the rows' answers, whose lists still show the proposed meanings.
@@ -32,9 +36,10 @@ pub(super) fn apply(sheet: &Sheet, edit: &mut Edit<'_>, fields: &Fields) -> Resu
 }
 
 fn field(line: &TraitLine) -> String {
-    format!("trait.{}", line.about.name())
+    format!("{PREFIX}{}", line.about.name())
 }
 
+pub(super) const PREFIX: &str = "trait.";
 const MAX_SUGGESTIONS: usize = 2000;
 /// In Latin letters.
 const MAX_WIDTH: usize = 200;

@@ -188,7 +188,7 @@ fn treatment(look: &Look, column: &Value) -> Markup {
     }
 }
 
-pub(crate) fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
+fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
     match treatment {
         "kept" => look.say("Unchanged", "未改动"),
         "screened" => look.say("Some cells changed or removed", "部分单元格已修改或删除"),
@@ -203,7 +203,7 @@ pub(crate) fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
 }
 
 /// The share of information that a column retains.
-pub(crate) fn meter(look: &Look, share: f64) -> Markup {
+fn meter(look: &Look, share: f64) -> Markup {
     let percent = format!("{:.0}", share.clamp(0.0, 1.0).abs() * 100.0);
     html! {
         meter min="0" max="100" value=(percent)

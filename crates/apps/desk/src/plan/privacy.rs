@@ -12,6 +12,11 @@ use super::{Column, Plan, max_risk};
 use crate::tools::Failed;
 
 impl Plan {
+    /// The plan as the library reads it.
+    pub(crate) fn compiled(&self) -> Result<Rules, Failed> {
+        Rules::from_toml(&self.text()).map_err(Failed::coded)
+    }
+
     pub(crate) fn has_privacy_models(&self) -> bool {
         let privacy = self.requirements();
         !privacy.models.is_empty() || privacy.max_risk.is_some()

@@ -1,12 +1,16 @@
 //! Studies, which outlast the desk's process.
 //!
 //! The library's record beside the key has a study's deliveries, wherever they were made. The desk
-//! adds the settings of the last delivery, from which the next one starts.
+//! adds the settings of the last delivery, from which the next one starts, the papers of each
+//! delivery, and the answers of unfinished ones.
 
+pub(crate) mod archive;
 pub(crate) mod delivery;
 pub(crate) mod naming;
 pub(crate) mod page;
+pub(crate) mod papers;
 mod store;
+mod unfinished;
 
 use std::sync::Arc;
 

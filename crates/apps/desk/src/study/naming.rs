@@ -18,6 +18,7 @@ pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
             label .field {
                 (look.say("Study name", "研究名称"))
                 input name="study" required maxlength="200" value=(draft.study());
+                small { (look.say("One study for each recipient.", "每个接收方单独建一项研究。")) }
             }
             label .field {
                 (look.say("Recipient", "接收方"))
@@ -28,12 +29,12 @@ pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
                 input name="purpose" maxlength="500" value=(draft.purpose);
             }
         }
-        p .note { (look.say(
-            "A patient keeps one pseudonym throughout a study, so each recipient needs a study \
-             of its own.",
-            "同一研究中患者的假名保持不变，因此每个接收方应单独建立一项研究。"
-        )) }
-        (delivery_fields(look, draft))
+        @if draft.inherited.is_some() { (delivery_fields(look, draft)) } @else {
+            details .more {
+                summary { (look.say("Later deliveries", "后续交付")) }
+                (delivery_fields(look, draft))
+            }
+        }
     }
 }
 

@@ -6,13 +6,14 @@ use medveil_errors::Coded as _;
 use medveil_run::Delivery;
 use medveil_web::Look;
 
-use super::{Study, delivery};
+use super::{Study, delivery, papers};
 use crate::{Desk, Visitor, draft::Draft, failure::FailurePage, parts, purpose, upload};
 
 pub(crate) fn routes() -> Router<Desk> {
     Router::new()
         .route("/studies/{id}", get(show))
         .route("/studies/{id}/deletions/{number}", get(deletions))
+        .merge(papers::routes())
 }
 
 /// The start page's list of studies.
@@ -69,6 +70,7 @@ async fn show(visitor: Visitor, Path(id): Path<String>) -> Result<Response, Fail
         }
         (upload::forms(look, &format!("?study={}", study.id)))
         @if !study.deliveries.is_empty() { (deliveries(look, &study)) }
+        (papers::of_study(&visitor, &study.id))
     }))
 }
 

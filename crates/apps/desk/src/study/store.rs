@@ -34,7 +34,7 @@ pub(crate) struct StagedSettings {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct SettingsFile {
+pub(super) struct SettingsFile {
     format: String,
     study: String,
     recipient: String,
@@ -116,7 +116,17 @@ impl Studies {
 
     /// Writes a draft's settings, so that a full disk stops its delivery before it is recorded.
     pub(crate) fn stage(&self, draft: &Draft) -> Result<StagedSettings, Failed> {
-        let content = SettingsFile {
+        stage(&self.settings(draft), self.path(&self.id(&draft.key, &draft.study())))
+            .map_err(|error| Failed::coded(error.located(self.folder().display())))
+    }
+
+    /// The folder with the papers of a study's deliveries.
+    pub(crate) fn archive(&self, id: &str) -> PathBuf {
+        self.folder().join(id)
+    }
+
+    pub(super) fn settings(&self, draft: &Draft) -> SettingsFile {
+        SettingsFile {
             format: FORMAT.to_owned(),
             study: draft.study(),
             recipient: draft.recipient.clone(),
@@ -132,17 +142,7 @@ impl Studies {
             phrases: draft.phrases.clone(),
             known: draft.known.clone(),
             dictionary: draft.dictionary.tables().to_vec(),
-        };
-        let write = || -> io::Result<StagedFile> {
-            fs::create_dir_all(self.folder())?;
-            // The file is private, because `known` has people's names.
-            let mut file = StagedFile::new_in(&self.folder())?;
-            file.write_all(&serde_json::to_vec_pretty(&content)?)?;
-            file.as_file().sync_all().map(|()| file)
-        };
-        let file =
-            write().map_err(|error| Failed::coded(error.located(self.folder().display())))?;
-        Ok(StagedSettings { file, target: self.path(&self.id(&draft.key, &content.study)) })
+        }
     }
 
     fn read(&self, id: &str) -> Result<Option<Draft>, Failed> {
@@ -165,7 +165,11 @@ impl Studies {
 
     fn parse(&self, bytes: &[u8]) -> Option<Draft> {
         let text = medveil_deid_core::input::decode(bytes).ok()?;
-        let file = serde_json::from_str::<SettingsFile>(&text).ok()?;
+        self.draft(serde_json::from_str(&text).ok()?)
+    }
+
+    pub(super) fn draft(&self, file: SettingsFile) -> Option<Draft> {
+        let plan = (!file.plan.is_empty()).then(|| Plan::read(&file.plan));
         (file.format == FORMAT).then_some(Draft {
             study: Some(file.study),
             recipient: file.recipient,
@@ -173,7 +177,7 @@ impl Studies {
             key: self.home.join(file.key),
             created: file.created,
             reading: file.reading,
-            base: Some(Arc::new(Plan::read(&file.plan).ok()?)),
+            base: plan.transpose().ok()?.map(Arc::new),
             actions: file.actions,
             k: file.k,
             needed: file.needed,
@@ -216,7 +220,7 @@ impl Studies {
         fs::read_dir(self.folder()).into_iter().flatten().flatten().filter_map(id).collect()
     }
 
-    fn id(&self, key: &Path, name: &str) -> String {
+    pub(crate) fn id(&self, key: &Path, name: &str) -> String {
         hex::encode(&Sha256::digest(format!("{}\0{name}", self.relative(key).display()))[..8])
     }
 
@@ -224,7 +228,7 @@ impl Studies {
         key.strip_prefix(&self.home).unwrap_or(key)
     }
 
-    fn folder(&self) -> PathBuf {
+    pub(super) fn folder(&self) -> PathBuf {
         self.home.join("medveil.key.studies").join("desk")
     }
 
@@ -241,6 +245,16 @@ impl StagedSettings {
             None => Ok(()),
         }
     }
+}
+
+/// The file is private, because settings can have people's names.
+pub(super) fn stage(content: &impl Serialize, target: PathBuf) -> io::Result<StagedSettings> {
+    let folder = target.parent().unwrap_or(&target);
+    fs::create_dir_all(folder)?;
+    let mut file = StagedFile::new_in(folder)?;
+    file.write_all(&serde_json::to_vec_pretty(content)?)?;
+    file.as_file().sync_all()?;
+    Ok(StagedSettings { file, target })
 }
 
 const FORMAT: &str = "medveil-desk-study-v1";

@@ -10,6 +10,8 @@ pub struct UnmetNeed {
     pub name: String,
     /// The ways out: a variable with a coarser precision, or without any to take it off the list.
     pub changes: Vec<(String, Option<Precision>)>,
+    /// A further way out: so many patients wait for a later delivery.
+    pub waiting: Option<u32>,
 }
 
 /// Where a run leaves its first unmet need. Clones share it.

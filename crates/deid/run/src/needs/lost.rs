@@ -39,7 +39,8 @@ impl Delivery<'_> {
             if let Some((percent, cause)) = least
                 && percent > need.tolerated_loss() as u64
             {
-                let lost = UnmetNeed { name: name.into(), changes: vec![(name.into(), None)] };
+                let changes = vec![(name.into(), None)];
+                let lost = UnmetNeed { name: name.into(), changes, waiting: None };
                 self.request.study.unmet_needs().set(Some(lost));
                 refusals
                     .push(unmet(&name.escape_debug().to_string(), &cause.explain(percent)).into());

@@ -12,5 +12,10 @@ pub(crate) fn note(study: &Study, conflicts: &[Conflict]) {
         WayOut::Without(name) => Some((name.clone(), None)),
         WayOut::Wait(_) => None,
     });
-    study.unmet_needs().set(Some(UnmetNeed { name: variable.clone(), changes: changes.collect() }));
+    let waiting = ways.iter().find_map(|way| match way {
+        WayOut::Wait(patients) => Some(*patients),
+        _ => None,
+    });
+    let need = UnmetNeed { name: variable.clone(), changes: changes.collect(), waiting };
+    study.unmet_needs().set(Some(need));
 }

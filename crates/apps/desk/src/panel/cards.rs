@@ -1,0 +1,122 @@
+//! The cards of the panel: one for each trait, and one for the calendar.
+
+use maud::{Markup, html};
+use medveil_deid_core::needs::{Calendar, Precision};
+use medveil_identifiers::kind::Kind;
+use medveil_report::describe_outcomes;
+use medveil_web::Look;
+use medveil_words::words;
+
+use super::traits::Trait;
+use crate::{
+    draft::Draft,
+    form::{self, Fields, encode},
+    needs::{List, Offer, ways_out},
+    scan::Scan,
+    trial::Trial,
+};
+
+pub(super) fn render(look: &Look, offer: &Offer<'_>, trial: &Trial) -> Markup {
+    html! { div #traits .traits {
+        @for personal in Trait::all(offer) { (card(look, &personal, trial)) }
+        (calendar(look, offer, &trial.run.draft))
+    } }
+}
+
+fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
+    let levels = personal.levels(&trial.run.draft).into_iter();
+    let mut options = Vec::from_iter(
+        levels.map(|it| (it.to_string(), ways_out::title(&it).into_language(look.language))),
+    );
+    options.push((LEFT_OUT.to_owned(), look.say("Left out", "不发布").to_owned()));
+    let current = personal.level.as_ref().map_or_else(|| LEFT_OUT.to_owned(), Precision::to_string);
+    let headers = personal.variables.iter().map(|variable| variable.column.name.as_str());
+    let headers = Vec::from_iter(std::collections::BTreeSet::from_iter(headers));
+    html! { fieldset .panel id=(field(personal)) {
+        legend { bdi { (personal.title(look)) } " " small { bdi { (headers.join(", ")) } } }
+        (choices(&field(personal), &current, &options))
+        div data-awaited[trial.is_pending] { (effect(look, personal, trial)) }
+    } }
+}
+
+fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
+    let effect = trial.effects.as_ref().and_then(|all| all.traits.get(personal.name));
+    let Some(effect) = effect else { return html! {} };
+    let first = personal.variables[0];
+    let variable =
+        trial.figures().and_then(|it| it.variable(&first.table.file, &first.column.name));
+    let added = effect.added_risk * 100.0;
+    let risk = words!("Adds {added:.1} points of risk", "风险增加 {added:.1} 个百分点");
+    html! {
+        p { strong { (look.text(&risk)) } }
+        @if let Some(it) = variable {
+            p .note { (look.text(&describe_outcomes(it, it.entry.all))) }
+        }
+        (effect.distribution.columns(look))
+    }
+}
+
+fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Markup {
+    let mut dates = offer.variables.iter().filter(|it| it.column.kind == Some(Kind::EventDate));
+    let rules = draft.base.as_ref().and_then(|plan| plan.compiled().ok());
+    let allowed = rules.map(|rules| rules.without_needs().calendars()).unwrap_or_default();
+    let has_choice = allowed.len() > 1 && allowed.contains(&Calendar::Interval);
+    if !has_choice || !draft.takes_list() || !dates.any(|it| offer.selects(it.table, it.column)) {
+        return html! {};
+    }
+    let options = allowed.into_iter().map(|calendar| {
+        let title = match calendar {
+            Calendar::Interval => look.say("Intervals", "间隔"),
+            Calendar::Season => look.say("Season", "季节"),
+            Calendar::Month => look.say("Month", "月份"),
+            Calendar::Day => look.say("Day", "日期"),
+        };
+        (calendar.name().to_owned(), title.to_owned())
+    });
+    let current = offer.list.calendar.unwrap_or_default();
+    html! { fieldset #calendar .panel {
+        legend { (look.say("What dates keep", "日期保留什么")) }
+        (choices("calendar", current.name(), &Vec::from_iter(options)))
+        p .note { (match current {
+            Calendar::Interval => look.say(
+                "Each patient's dates move by one secret number of days.",
+                "同一患者的日期按同一个保密的天数平移。"
+            ),
+            Calendar::Day => look.say("Dates leave unchanged.", "日期原样发布。"),
+            _ => look.say(
+                "Dates move to the middle of that period, so intervals are approximate.",
+                "日期取该时段的中点，因此间隔不再精确。"
+            ),
+        }) }
+    } }
+}
+
+fn choices(name: &str, current: &str, options: &[(String, String)]) -> Markup {
+    html! { div .levels {
+        (form::was(name, current))
+        @for (value, title) in options { label {
+            input type="radio" name=(name) value=(value) checked[value == current];
+            (title)
+        } }
+    } }
+}
+
+pub(super) fn apply(draft: &mut Draft, offer: &Offer<'_>, scan: &Scan, fields: &Fields) {
+    for personal in Trait::all(offer) {
+        match fields.changed(&field(&personal)).map(|level| (level, level.parse())) {
+            Some((LEFT_OUT, _)) => personal.set(draft, scan, None),
+            Some((_, Ok(level))) => personal.set(draft, scan, Some(&level)),
+            _ => {}
+        }
+    }
+    if let Some(name) = fields.changed("calendar") {
+        let calendar = Calendar::ALL.into_iter().find(|it| it.name() == name);
+        List::edit(draft, |list| list.calendar = calendar.filter(|it| *it != Calendar::Interval));
+    }
+}
+
+fn field(personal: &Trait<'_>) -> String {
+    format!("level-{}", encode(personal.name))
+}
+
+const LEFT_OUT: &str = "none";

@@ -1,0 +1,129 @@
+//! Keeps the reports, the receipt and the approvals of each delivery. Nothing is ever replaced.
+
+use std::{
+    fs,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+};
+
+use medveil_platform::private::{StagedFile, TempFolder};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use sha2::{Digest as _, Sha256};
+
+use crate::backend::STEWARD_REPORT;
+
+/// The folder with the papers of one delivery. It is named after the receipt's digest.
+pub(crate) struct Papers {
+    pub(super) folder: PathBuf,
+    pub(super) id: String,
+    pub(super) cover: Cover,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Cover {
+    pub(crate) number: Option<u32>,
+    pub(crate) time: String,
+    pub(crate) draft: bool,
+}
+
+/// A note that somebody has signed the report. It is no electronic signature.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Approval {
+    pub(super) by: String,
+    pub(super) time: String,
+    /// The file with the scan of the signed page.
+    pub(super) scan: Option<String>,
+}
+
+/// Papers that are on disk, but do not yet belong to the study.
+pub(crate) struct StagedPapers {
+    folder: TempFolder,
+    target: PathBuf,
+}
+
+impl Papers {
+    /// Copies them from a run's folder, so that a full disk stops the delivery.
+    pub(crate) fn stage(archive: &Path, run: &Path, cover: &Cover) -> io::Result<StagedPapers> {
+        fs::create_dir_all(archive)?;
+        let folder = TempFolder::new_in(archive, ".new-", "")?;
+        let release = run.join("release");
+        for (source, name) in [(run, STEWARD_REPORT), (&release, REPORT), (&release, RECEIPT)] {
+            write(folder.path(), name, &fs::read(source.join(name))?)?;
+        }
+        write(folder.path(), COVER, &serde_json::to_vec_pretty(cover)?)?;
+        Ok(StagedPapers { folder, target: archive.join(Self::id_of(&release)?) })
+    }
+
+    pub(crate) fn id_of(release: &Path) -> io::Result<String> {
+        fs::read(release.join(RECEIPT)).map(|receipt| digest(&receipt))
+    }
+
+    pub(super) fn open(archive: &Path, id: &str) -> Option<Self> {
+        let folder = id.bytes().all(|it| it.is_ascii_hexdigit()).then(|| archive.join(id))?;
+        Some(Self { cover: read(&folder.join(COVER))?, id: id.to_owned(), folder })
+    }
+
+    /// The latest first.
+    pub(super) fn all(archive: &Path) -> Vec<Self> {
+        let mut all = Vec::from_iter(names(archive).filter_map(|id| Self::open(archive, &id)));
+        all.sort_by(|one, other| other.cover.time.cmp(&one.cover.time));
+        all
+    }
+
+    pub(super) fn approvals(&self) -> Vec<Approval> {
+        let files = names(&self.folder).filter(|name| name.starts_with(APPROVAL));
+        let mut all: Vec<Approval> = files.filter_map(|it| read(&self.folder.join(it))).collect();
+        all.sort_by(|one, other| one.time.cmp(&other.time));
+        all
+    }
+
+    /// `scan` is a file's extension and content. Repeating an approval changes nothing.
+    pub(super) fn approve(&self, by: &str, scan: Option<(&str, &[u8])>) -> io::Result<()> {
+        let mut approval = Approval { by: by.to_owned(), time: now(), scan: None };
+        if let Some((extension, bytes)) = scan {
+            let name = approval.scan.insert(format!("signed-{}.{extension}", digest(bytes)));
+            write(&self.folder, name, bytes)?;
+        }
+        let id = digest(&serde_json::to_vec(&(by, &approval.scan))?);
+        write(&self.folder, &format!("{APPROVAL}{id}.json"), &serde_json::to_vec_pretty(&approval)?)
+    }
+}
+
+impl StagedPapers {
+    pub(crate) fn commit(self) -> io::Result<()> {
+        if self.target.exists() { Ok(()) } else { fs::rename(self.folder.keep(), self.target) }
+    }
+}
+
+pub(crate) fn now() -> String {
+    chrono::Utc::now().format("%Y-%m-%d %H:%M:%S UTC").to_string()
+}
+
+/// Writes a private file, unless it exists.
+fn write(folder: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
+    let mut file = StagedFile::new_in(folder)?;
+    file.write_all(bytes)?;
+    file.as_file().sync_all()?;
+    match file.persist_new(&folder.join(name)) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        result => result,
+    }
+}
+
+fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    serde_json::from_slice(&fs::read(path).ok()?).ok()
+}
+
+fn names(folder: &Path) -> impl Iterator<Item = String> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().into_string().ok())
+}
+
+fn digest(bytes: &[u8]) -> String {
+    hex::encode(&Sha256::digest(bytes)[..8])
+}
+
+pub(super) const REPORT: &str = "report.html";
+pub(super) const RECEIPT: &str = "receipt.json";
+const COVER: &str = "delivery.json";
+const APPROVAL: &str = "approval-";
