@@ -16,6 +16,11 @@ provide() {
       read -r -a packages < <("$servers" packages)
       debian "${packages[@]}" && wrap "$servers"
       ;;
+    "a sandbox")
+      { { have bwrap && [[ -x /usr/bin/Rscript && -x /usr/bin/python3 ]]; } ||
+        debian bubblewrap r-base-core python3; } &&
+        bwrap --unshare-all --unshare-user --disable-userns --ro-bind / / --proc /proc true
+      ;;
     SoftHSM) have softhsm2-util || debian softhsm2 ;;
     Mosquitto) { have mosquitto && have mosquitto_pub; } || debian mosquitto mosquitto-clients ;;
     dciodvfy) have dciodvfy || debian dicom3tools ;;

@@ -57,13 +57,14 @@ files() {
 
 package --install "$deb"
 package --listfiles medveil
-for file in lib/systemd/system/medveil-node@.service \
+for file in lib/systemd/system/medveil-{node,enclave}@.service \
   share/doc/medveil/{LICENSE,NOTICE,SCOWL-COPYRIGHT,copyright,licences.gz,docs/guide.md} \
   share/man/{,zh_CN/}man1/medveil-deid.1.gz share/bash-completion/completions/medveil \
   share/medveil/plans/hipaa-safe-harbor.toml; do
   grep -qFx "/usr/$file" "$scratch/dpkg.log"
 done
 ! command -v useradd >/dev/null || grep -q '^medveil:' "$root/etc/passwd"
+! command -v useradd >/dev/null || grep -q '^medveil-enclave:' "$root/etc/passwd"
 "$scripts/try.sh" "$program"
 
 # Below the ports that the system gives out.

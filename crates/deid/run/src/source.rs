@@ -532,7 +532,7 @@ pub fn discover_plain(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
 }
 
 /// A file of a release, byte for byte. `described` is its format in the receipt.
-pub(super) fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
+pub fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
     let path = &*paths::literal(path);
     if ParquetDescription::parse(described).by_value {
         return released_by_value(path).map_err(|error| read_error(path, error));

@@ -1,0 +1,82 @@
+//! The cells of histograms. Their bounds are fixed here, and never come from the data.
+
+use crate::histogram::Random;
+use crate::{Table, Values, dates};
+
+/// What is counted of a value.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cell {
+    /// A category, or a spelling of the missing value.
+    Exact(String),
+    /// A pseudonym or a free text.
+    Present,
+    /// A whole number of one digit, which is often a code.
+    Digit(i8),
+    /// A number from `EDGES[step]` to the next edge, times ten to the `exponent`.
+    Range { is_negative: bool, is_whole: bool, exponent: i32, step: usize },
+    /// How a date is written.
+    Format(String),
+    /// A year, or the first year of a span of years.
+    Year(i32),
+    /// The filled date columns of a row, earliest first.
+    Order(Vec<usize>),
+    /// A cell among the rows of one item.
+    OfItem(String, Box<Cell>),
+}
+
+impl Cell {
+    pub(crate) fn of(table: &Table, column: usize, text: &str) -> Self {
+        let cell = match table.columns[column].values {
+            _ if is_missing(text) => None,
+            Values::Category | Values::Removed => None,
+            Values::Pseudonym | Values::IntegerPseudonym | Values::Text => Some(Self::Present),
+            Values::Year => text.parse().ok().map(|year: f64| Self::Year(year as i32 / 5 * 5)),
+            Values::Number | Values::Mixed => {
+                text.trim().parse().ok().filter(|it: &f64| it.is_finite()).map(Self::of_number)
+            }
+            Values::Date | Values::BirthDate | Values::DeathDate => {
+                dates::parse(text, table.is_month_first).map(|(_, format)| Self::Format(format))
+            }
+        };
+        cell.unwrap_or_else(|| Self::Exact(text.to_owned()))
+    }
+
+    pub(crate) fn of_number(number: f64) -> Self {
+        let (size, is_whole) = (number.abs(), number.fract() == 0.0);
+        if is_whole && size < 10.0 {
+            return Self::Digit(number as i8);
+        }
+        let exponent = size.log10().floor() as i32;
+        let leading = size / 10_f64.powi(exponent);
+        let step = EDGES[1..EDGES.len() - 1].partition_point(|edge| *edge <= leading);
+        Self::Range { is_negative: number < 0.0, is_whole, exponent, step }
+    }
+
+    /// A random value of a cell that has values of its own.
+    pub(crate) fn value(&self, random: &mut Random) -> Option<String> {
+        match *self {
+            Self::Exact(ref text) => Some(text.clone()),
+            Self::Year(first) => Some(first.saturating_add(random.below(5) as i32).to_string()),
+            Self::Digit(digit) => Some(digit.to_string()),
+            Self::Range { is_negative, is_whole, exponent, step } => {
+                let leading = EDGES[step] + (EDGES[step + 1] - EDGES[step]) * random.fraction();
+                let size = leading * 10_f64.powi(exponent);
+                let decimals = if is_whole { 0 } else { (2 - exponent).max(1) as usize };
+                Some(format!("{}{size:.decimals$}", if is_negative { "-" } else { "" }))
+            }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_number(&self) -> bool {
+        matches!(self, Self::Digit(_) | Self::Range { .. })
+    }
+}
+
+/// Whether a text is a usual spelling of the missing value.
+pub fn is_missing(text: &str) -> bool {
+    matches!(text, "" | "NA" | "<NA>" | "NaN" | "nan" | "NULL" | "null" | "\\N" | "*")
+}
+
+/// Ages fall into bands of twenty years, which end at 100.
+const EDGES: [f64; 6] = [1.0, 2.0, 4.0, 6.0, 8.0, 10.0];

@@ -1,0 +1,101 @@
+//! Invents single values.
+
+use super::key;
+use crate::cell::Cell;
+use crate::histogram::{Histogram, Random};
+use crate::profile::{Question, TableProfile};
+use crate::{Values, is_missing};
+
+impl TableProfile<'_> {
+    /// A number, a category or a text. In a long table it fits the row's item.
+    pub(super) fn draw_value(&self, column: usize, item: &str, random: &mut Random) -> String {
+        // The counts hide a few missing values, which a script must survive all the same.
+        if random.below(MISSING_ONE_IN) == 0 {
+            return self.missing_value(column, random);
+        }
+
+        let by_item = self.histogram(Question::ValueByItem(column));
+        let values = self.histogram(Question::Value(column));
+        let cell =
+            match by_item.draw(random, |it| matches!(it, Cell::OfItem(own, _) if own == item)) {
+                Some(Cell::OfItem(_, cell)) => Some(&**cell),
+                _ if self.draws_rare(values, random) => None,
+                _ => values.draw(random, |_| true),
+            };
+        let value = cell.and_then(|cell| cell.value(random));
+        value.unwrap_or_else(|| stand_in(self.table.columns[column].values, values, random))
+    }
+
+    pub(super) fn missing_value(&self, column: usize, random: &mut Random) -> String {
+        let values = self.histogram(Question::Value(column));
+        let cell = values.draw(random, |cell| matches!(cell, Cell::Exact(it) if is_missing(it)));
+        cell.and_then(|cell| cell.value(random)).unwrap_or_default()
+    }
+
+    /// The number of rows of a patient who has any.
+    pub(super) fn draw_row_count(&self, random: &mut Random) -> usize {
+        if self.table.link.column().is_some_and(|at| self.table.columns[at].is_primary) {
+            return 1;
+        }
+        let counts = self.histogram(Question::RowsPerPatient);
+        let cell = counts.draw(random, |_| true);
+        let usual = cell.and_then(|cell| cell.value(random)?.parse().ok()).unwrap_or(1);
+        let more = if self.draws_rare(counts, random) { random.below(4) } else { 0 };
+        MAX_ROWS.min(usual + more)
+    }
+
+    /// A row of a list of codes.
+    pub(super) fn list_row(&self, random: &mut Random) -> Vec<String> {
+        let columns = self.table.columns.iter().enumerate();
+        columns
+            .map(|(at, column)| match column.values {
+                values if values.is_pseudonym() => key(column, 0, 0),
+                values if values.is_date() => self.draw_day(at, random).to_string(),
+                values => stand_in(values, &Histogram::default(), random),
+            })
+            .collect()
+    }
+
+    /// Whether a value is among those that the histogram hides. A small rest is mostly noise.
+    fn draws_rare(&self, histogram: &Histogram, random: &mut Random) -> bool {
+        let hidden = self.patients.saturating_sub(histogram.total());
+        hidden * 10 > self.patients && random.below(self.patients) < hidden
+    }
+}
+
+/// A value of the right type in place of one that is too rare to show.
+fn stand_in(values: Values, known: &Histogram, random: &mut Random) -> String {
+    match values {
+        Values::Removed => String::new(),
+        Values::Text => "dummy text".to_owned(),
+        Values::Year => (1990 + random.below(30)).to_string(),
+        Values::Mixed
+            if codes(known).next().is_none() || known.draw(random, Cell::is_number).is_some() =>
+        {
+            stand_in(Values::Number, known, random)
+        }
+        Values::Number => match known.draw(random, Cell::is_number) {
+            // A flag needs its other value.
+            Some(Cell::Digit(digit)) if known.cells.len() == 1 => (digit - 1).abs().to_string(),
+            Some(cell) => cell.value(random).unwrap_or_default(),
+            None => (1 + random.below(90)).to_string(),
+        },
+        _ if has_numeric_codes(known) => format!("-99{}", 1 + random.below(STAND_INS)),
+        _ => format!("dummy-{}", 1 + random.below(STAND_INS)),
+    }
+}
+
+fn has_numeric_codes(known: &Histogram) -> bool {
+    codes(known).next().is_some() && codes(known).all(|code| code.parse::<f64>().is_ok())
+}
+
+fn codes(known: &Histogram) -> impl Iterator<Item = &String> {
+    known.cells.iter().filter_map(|(cell, _)| match cell {
+        Cell::Exact(code) if !is_missing(code) => Some(code),
+        _ => None,
+    })
+}
+
+const MISSING_ONE_IN: usize = 200;
+const MAX_ROWS: usize = 100;
+const STAND_INS: usize = 3;

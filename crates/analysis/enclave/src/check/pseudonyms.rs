@@ -1,0 +1,62 @@
+//! Finds pseudonyms, also within longer words such as the name of a model's coefficient.
+
+use foldhash::HashMap;
+
+use super::{Block, Checked};
+use crate::Table;
+
+/// Everything in the outputs that could be a pseudonym, and whether the data have it.
+pub(super) struct Pseudonyms(HashMap<Prefix, bool>);
+
+/// Twelve letters are 60 bits: enough against chance, and a shortened pseudonym is still found.
+type Prefix = [u8; LETTERS];
+
+impl Pseudonyms {
+    pub(super) fn new(outputs: &[Checked]) -> Self {
+        let texts = outputs.iter().flat_map(|output| [output.name.as_str(), output.text()]);
+        Self(texts.flat_map(candidates).map(|prefix| (prefix, false)).collect())
+    }
+
+    pub(super) fn observe(&mut self, table: &Table, row: &[String]) {
+        for (column, cell) in table.columns.iter().zip(row) {
+            if column.values.is_pseudonym()
+                && let Some(is_found) = self.0.get_mut(&prefix(cell.as_bytes()))
+            {
+                *is_found = true;
+            }
+        }
+    }
+
+    pub(super) fn judge(&self, outputs: &mut [Checked]) {
+        for output in outputs {
+            let is_in_name = self.occur_in(&output.name);
+            if is_in_name || self.occur_in(output.text()) {
+                output.content = Err(Block::Pseudonym);
+            }
+            if is_in_name {
+                "*".clone_into(&mut output.name);
+            }
+        }
+    }
+
+    fn occur_in(&self, text: &str) -> bool {
+        candidates(text).any(|prefix| self.0.get(&prefix) == Some(&true))
+    }
+}
+
+fn candidates(text: &str) -> impl Iterator<Item = Prefix> {
+    let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
+    let windows = words.flat_map(|word| word.as_bytes().windows(LETTERS));
+
+    // An integer pseudonym may be short. The decimals of an estimate would match it by chance.
+    let numbers = text.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
+    let integers = numbers.filter_map(|number| number.split('.').find(|part| !part.is_empty()));
+    windows.chain(integers.filter(|it| it.len() >= DIGITS).map(str::as_bytes)).map(prefix)
+}
+
+fn prefix(text: &[u8]) -> Prefix {
+    std::array::from_fn(|at| text.get(at).map_or(0, u8::to_ascii_uppercase))
+}
+
+const LETTERS: usize = 12;
+const DIGITS: usize = 6;

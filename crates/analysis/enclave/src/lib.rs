@@ -1,0 +1,49 @@
+//! The analysis goes to the data: a researcher's script runs on exact records that they never see.
+//!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
+//! ```text
+//! host         create -> load ----------------> run_next --> check -----------------> destroy
+//! researcher              `-> kit -> submit ----^              |           results
+//! two reviewers                    (dummy tables)              `-> review ----^
+//! ```
+//!
+//! A [`Study`] is a folder in which data, scripts and outputs are encrypted. Its methods take the
+//! [`Member`] who acts, and enforce what that member may see, so a front end decides nothing.
+//!
+//! The steps also work without a study, for a host that keeps its state elsewhere:
+//! [`Script::run`], [`check::screen`] and [`evidence::seal`] need only a [`Source`] and a
+//! [`HostKey`].
+//!
+//! The host sees the data. The checks catch mistakes: neither they nor a review can stop a script
+//! that encodes records on purpose.
+
+pub mod check;
+mod error;
+pub mod evidence;
+mod key;
+mod kit;
+pub mod report;
+mod script;
+mod sealed;
+mod study;
+
+use std::collections::BTreeMap;
+
+pub use medveil_dummy::{Column, Link, Source, Table, Values, csv};
+pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox};
+
+pub use crate::error::EnclaveError;
+pub use crate::key::HostKey;
+pub use crate::script::Script;
+pub use crate::study::{
+    Decision, Extract, Held, Member, Overview, Role, Run, Status, Study, Submission, Withdrawal,
+};
+
+/// Texts by their relative paths.
+pub type Files = BTreeMap<String, String>;
+
+/// The number of people other than the author who must approve a file.
+pub const APPROVALS: usize = 2;
+
+type Result<T> = std::result::Result<T, EnclaveError>;

@@ -1,0 +1,207 @@
+//! The life of the data: deliveries, withdrawals and destruction.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead};
+use std::num::NonZeroU16;
+
+use medveil_dummy::{PatientFinder, Profile};
+use medveil_words::Language;
+use sha2::{Digest, Sha256};
+
+use super::store::DeliveryFiles;
+use super::{State, Status, Study, today};
+use crate::evidence::{self, Delivery, Statement};
+use crate::key::random;
+use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
+
+/// Tables without direct identifiers, and with pseudonyms for keys.
+pub struct Extract<'a> {
+    pub tables: Vec<Table>,
+    pub source: &'a dyn Source,
+    /// Each number by which the hospital knows a patient, with that patient's pseudonym.
+    pub patients: &'a mut dyn Iterator<Item = io::Result<[String; 2]>>,
+    /// See [`Delivery::inexact`].
+    pub inexact: Vec<String>,
+}
+
+/// What a list of withdrawals has done.
+#[derive(Debug, Default)]
+pub struct Withdrawal {
+    /// The patients whose rows were deleted.
+    pub removed: usize,
+    /// The positions of the numbers that the study does not know. They count for later loads.
+    pub unknown: Vec<usize>,
+}
+
+pub(super) struct DummyTables(pub(super) Files);
+
+impl Study {
+    /// Replaces the data, without the patients who have withdrawn. Dummy tables are made, and
+    /// `epsilon` is spent, only if the columns are new or it is larger than before.
+    pub fn load(&self, extract: Extract<'_>, epsilon: NonZeroU16) -> Result<Delivery> {
+        let Extract { tables, source, patients, inexact } = extract;
+        self.update(|state| {
+            if state.overview.destroyed.is_some() {
+                return Err(EnclaveError::Destroyed);
+            }
+            let is_new = state.tables != tables || epsilon.get() > state.epsilon;
+            state.tables = tables;
+            let roster = patients.map(|it| it.map(|[id, alias]| [self.patient_tag(&id), alias]));
+            self.deliver(state, source, roster, inexact)?;
+            if is_new {
+                self.make_dummy_tables(state, epsilon)?;
+            }
+            Ok(state.latest_delivery().clone())
+        })
+    }
+
+    /// Deletes the rows of these patients, and every unreleased output that was made with them.
+    pub fn withdraw(&self, numbers: &[String]) -> Result<Withdrawal> {
+        self.update(|state| {
+            let data = self.data(state)?;
+            let tags: Vec<String> = numbers.iter().map(|id| self.patient_tag(id)).collect();
+            let mut unknown: BTreeSet<&String> = tags.iter().collect();
+            let mut is_needed = false;
+            for entry in roster(&data)? {
+                let [tag, _] = entry?;
+                is_needed |= unknown.remove(&tag) && !state.withdrawn.contains(&tag);
+            }
+            let unknown = (0..tags.len()).filter(|at| unknown.contains(&tags[*at])).collect();
+
+            state.withdrawn.extend(tags);
+            let inexact = state.latest_delivery().inexact.clone();
+            let removed =
+                if is_needed { self.deliver(state, &data, roster(&data)?, inexact)? } else { 0 };
+            Ok(Withdrawal { removed, unknown })
+        })
+    }
+
+    /// Ends the study, and returns the certificate. Released results stay.
+    pub fn destroy(&self, language: Language) -> Result<Files> {
+        let statement = self.update(|state| {
+            state.data_key = None;
+            state.withdrawn.clear();
+            state.move_runs(&[Status::Waiting, Status::Running, Status::Held], Status::Stopped);
+            let destroyed = state.overview.destroyed.get_or_insert_with(today).clone();
+            Ok(Statement {
+                study: state.overview.name.clone(),
+                purpose: state.overview.purpose.clone(),
+                deliveries: state.deliveries.clone(),
+                run: None,
+                destroyed,
+            })
+        })?;
+
+        // Nothing is certified while a sandbox still has its working copy.
+        self.lock(super::runner::LOCK)?;
+        evidence::seal(statement, Files::new(), &self.key, language)
+    }
+
+    pub(super) fn dummy_tables(&self, state: &State) -> Result<DummyTables> {
+        self.data(state)?;
+        self.kept("dummy", state.overview.dummy_editions).map(DummyTables)
+    }
+
+    fn make_dummy_tables(&self, state: &mut State, epsilon: NonZeroU16) -> Result<()> {
+        let profile = Profile::measure(&state.tables, &self.data(state)?, epsilon, random()?)?;
+        state.epsilon = epsilon.get();
+        let overview = &mut state.overview;
+        overview.dummy_editions += 1;
+        overview.epsilon_spent += u32::from(epsilon.get());
+        overview.threshold = profile.threshold();
+        self.keep("dummy", overview.dummy_editions, &profile.generate(DUMMY_PATIENTS, random()?))
+    }
+
+    /// Encrypts the next delivery under a new key. Returns the number of patients left out.
+    fn deliver(
+        &self,
+        state: &mut State,
+        source: &dyn Source,
+        roster: impl Iterator<Item = io::Result<[String; 2]>>,
+        inexact: Vec<String>,
+    ) -> Result<usize> {
+        let (number, key) = (state.deliveries.len() + 1, random()?);
+        let files = self.delivery_files(number, key);
+
+        let (mut file, mut withdrawn) = (files.create(ROSTER)?, BTreeSet::new());
+        for entry in roster {
+            let [tag, pseudonym] = entry?;
+            file.append(format!("{tag} {pseudonym}\n").as_bytes())?;
+            if state.withdrawn.contains(&tag) {
+                withdrawn.insert(pseudonym);
+            }
+        }
+        file.finish()?;
+
+        let mut finder = PatientFinder::new(&state.tables, |it: &str| withdrawn.contains(it));
+        let (mut tables, mut removed) = (BTreeMap::new(), BTreeSet::new());
+        for table in &state.tables {
+            let digest = copy_rows(table, source, &files, |row| {
+                let Some(patient) = finder.find(table, row) else { return true };
+                removed.insert(patient);
+                false
+            })?;
+            // Without a secret in it, a short table could be guessed from its digest.
+            let has_secret = table.link != Link::Reference;
+            let digest = if has_secret { digest } else { self.key.tag("list", &digest) };
+            tables.insert(table.file.clone(), digest);
+        }
+
+        state.deliveries.push(Delivery { number: number as u32, day: today(), tables, inexact });
+        state.data_key = Some(key);
+        state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
+        Ok(removed.len())
+    }
+
+    fn patient_tag(&self, number: &str) -> String {
+        self.key.tag("patient", number)
+    }
+}
+
+impl State {
+    pub(super) fn latest_delivery(&self) -> &Delivery {
+        self.deliveries.last().expect("a study with data has a delivery")
+    }
+}
+
+impl Source for DummyTables {
+    fn open(&self, file: &str) -> io::Result<Box<dyn BufRead + '_>> {
+        Ok(Box::new(self.0.get(file).ok_or(io::ErrorKind::NotFound)?.as_bytes()))
+    }
+}
+
+/// Encrypts the rows that stay, and returns the SHA-256 of their plain text.
+fn copy_rows(
+    table: &Table,
+    source: &dyn Source,
+    target: &DeliveryFiles,
+    mut stays: impl FnMut(&[String]) -> bool,
+) -> io::Result<String> {
+    let (mut file, mut text) = (target.create(&table.file)?, String::new());
+    csv::write_row(&mut text, &table.header());
+    file.append(text.as_bytes())?;
+    let mut digest = Sha256::new_with_prefix(&text);
+    table.for_each_row(source, |row| {
+        text.clear();
+        if stays(row) {
+            csv::write_row(&mut text, row);
+        }
+        digest.update(&text);
+        file.append(text.as_bytes())
+    })?;
+    file.finish()?;
+    Ok(hex::encode(digest.finalize()))
+}
+
+/// The tag of each patient number, with its pseudonym.
+fn roster(data: &DeliveryFiles) -> io::Result<impl Iterator<Item = io::Result<[String; 2]>>> {
+    Ok(data.open(ROSTER)?.lines().map(|line| {
+        let line = line?;
+        let (tag, pseudonym) = line.split_once(' ').ok_or(io::ErrorKind::InvalidData)?;
+        Ok([tag.to_owned(), pseudonym.to_owned()])
+    }))
+}
+
+/// No table has an absolute path, and only tables enter the sandbox.
+const ROSTER: &str = "/roster";
+const DUMMY_PATIENTS: usize = 1_000;

@@ -1,0 +1,134 @@
+//! The only way out: two reviewers approve a file, and neither refuses the run.
+
+use std::collections::BTreeSet;
+
+use medveil_words::Language;
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Role, State, Status, Study, label, today};
+use crate::check::{self, Checked};
+use crate::evidence::{self, Approval, RunRecord, Statement};
+use crate::{APPROVALS, EnclaveError, Files, Outcome, Result, Runtime};
+
+/// What a run on the real data has produced. Even its outcome is for reviewers only.
+#[derive(Serialize, Deserialize)]
+pub struct Held {
+    pub outcome: Outcome,
+    pub outputs: Vec<Checked>,
+    pub runtime: Runtime,
+    /// The day on which the sandbox ended, and its working copy with it.
+    pub destroyed: String,
+}
+
+/// A reviewer's decision.
+#[derive(Debug)]
+pub enum Decision {
+    /// These files may leave, if the other reviewer agrees.
+    Approve(BTreeSet<String>),
+    /// Nothing leaves, for this reason, which the researcher reads.
+    Refuse(String),
+}
+
+impl Study {
+    /// The outputs that wait for this reviewer.
+    pub fn held(&self, reviewer: &Member, number: u32) -> Result<Held> {
+        self.held_in(&mut self.state()?, reviewer, number)
+    }
+
+    /// Records a decision. The second approval releases the files that both have chosen.
+    pub fn review(&self, reviewer: &Member, number: u32, decision: Decision) -> Result<Status> {
+        self.update(|state| {
+            let held = self.held_in(state, reviewer, number)?;
+            let reviewer = reviewer.name().to_owned();
+            match decision {
+                Decision::Refuse(reason) => {
+                    let reason = self.checked_reason(state, &reason)?;
+                    let entry = state.entry(number)?;
+                    entry.approvals.clear();
+                    entry.run.status = Status::Refused;
+                    entry.run.refusal = Some(format!("{reviewer}: {reason}"));
+                }
+                Decision::Approve(files) => {
+                    let open = held.unblocked();
+                    if files.is_empty() || !files.iter().all(|name| open.contains_key(name)) {
+                        return Err(EnclaveError::Selection);
+                    }
+                    let approvals = &mut state.entry(number)?.approvals;
+                    approvals.push(Approval { reviewer, day: today(), files });
+                    if approvals.len() == APPROVALS {
+                        self.release(state, number, held)?;
+                    }
+                }
+            }
+            Ok(state.entry(number)?.run.status)
+        })
+    }
+
+    /// The released outputs of a run, with its script, report and evidence.
+    pub fn results(&self, number: u32) -> Result<Files> {
+        match self.state()?.entry(number)?.run.status {
+            Status::Released => self.kept("results", number),
+            _ => Err(EnclaveError::NotReleased(number)),
+        }
+    }
+
+    fn held_in(&self, state: &mut State, reviewer: &Member, number: u32) -> Result<Held> {
+        reviewer.require(Role::Reviewer)?;
+        if !state.entry(number)?.awaits(reviewer) {
+            return Err(EnclaveError::NotHeld(number));
+        }
+        self.data(state)?.held(number)
+    }
+
+    fn checked_reason(&self, state: &State, reason: &str) -> Result<String> {
+        let mut note =
+            Checked { name: String::new(), content: Ok(label(reason)?), lists_values: false };
+        check::compare(std::slice::from_mut(&mut note), &state.tables, &self.data(state)?)?;
+        note.content.map_err(|_| EnclaveError::ReasonQuotesData)
+    }
+
+    fn release(&self, state: &mut State, number: u32, held: Held) -> Result<()> {
+        // INVARIANT: a new delivery stops every held run, so this one has read the latest.
+        let (study, deliveries) = (state.overview.clone(), vec![state.latest_delivery().clone()]);
+        let entry = state.entry(number)?;
+
+        // Not even the name of a file leaves with one approval.
+        let mut outputs = held.unblocked();
+        outputs.retain(|name, _| entry.approvals.iter().all(|it| it.files.contains(name)));
+        for approval in &mut entry.approvals {
+            approval.files.retain(|name| outputs.contains_key(name));
+        }
+        if outputs.is_empty() {
+            entry.run.status = Status::Refused;
+            return Ok(());
+        }
+
+        let mut files = Files::new();
+        for (folder, own) in
+            [("output", outputs), ("script", self.submission(number)?.script.into())]
+        {
+            files.extend(own.into_iter().map(|(name, text)| (format!("{folder}/{name}"), text)));
+        }
+        let run = Some(RunRecord {
+            number,
+            title: entry.run.title.clone(),
+            author: entry.run.author.clone(),
+            runtime: held.runtime,
+            outcome: held.outcome,
+            approvals: entry.approvals.clone(),
+        });
+        let (purpose, destroyed) = (study.purpose, held.destroyed);
+        let statement = Statement { study: study.name, purpose, deliveries, run, destroyed };
+        let language = Language::of_tag(&entry.language).unwrap_or(Language::En);
+        entry.run.status = Status::Released;
+        self.keep("results", number, &evidence::seal(statement, files, &self.key, language)?)
+    }
+}
+
+impl Held {
+    /// The files that reviewers can approve.
+    pub fn unblocked(&self) -> Files {
+        let outputs = self.outputs.iter();
+        outputs.filter_map(|it| Some((it.name.clone(), it.content.clone().ok()?))).collect()
+    }
+}

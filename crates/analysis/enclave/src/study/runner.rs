@@ -1,0 +1,110 @@
+//! Runs the queued scripts on the real data, one at a time.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
+
+use medveil_platform::sharing;
+
+use super::store::DeliveryFiles;
+use super::{Held, Run, Status, Study, today};
+use crate::{Outcome, Result, Table, check};
+
+/// Held for as long as a working copy exists.
+pub(super) const LOCK: &str = "runner";
+
+impl Study {
+    /// Runs the oldest queued script, and holds all that it writes. `None` if the queue is empty.
+    pub fn run_next(&self, cancelled: &AtomicBool) -> Result<Option<Run>> {
+        let _runner = self.lock(LOCK)?;
+        let next = self.all_runs()?.into_iter().find(|run| run.status == Status::Waiting);
+        let Some(Run { number, .. }) = next else { return Ok(None) };
+        let (data, tables) = self.update(|state| {
+            state.move_runs(&[Status::Running], Status::Interrupted);
+            state.entry(number)?.run.status = Status::Running;
+            Ok((self.data(state)?, state.tables.clone()))
+        })?;
+
+        let held =
+            self.while_wanted(number, cancelled, |stop| self.execute(number, &tables, &data, stop));
+
+        let run = self.update(|state| {
+            let run = &mut state.entry(number)?.run;
+            match &held {
+                _ if run.status != Status::Running => {}
+                Ok(Some(held)) => {
+                    data.hold(number, held)?;
+                    run.status = Status::Held;
+                }
+                _ => run.status = Status::Interrupted,
+            }
+            Ok(run.clone())
+        })?;
+        // The files of a stopped run vanish under it, which is no fault.
+        match held {
+            Err(error) if run.status != Status::Stopped => Err(error),
+            _ => Ok(Some(run)),
+        }
+    }
+
+    /// Marks the run of a dead host. It is not repeated, because it may have caused the crash.
+    pub(super) fn recover(&self) -> Result<()> {
+        if self.all_runs()?.iter().all(|run| run.status != Status::Running) {
+            return Ok(());
+        }
+        let runner = self.lock_file(LOCK)?;
+        if sharing::try_lock(&runner).is_err() {
+            return Ok(());
+        }
+        self.update(|state| {
+            state.move_runs(&[Status::Running], Status::Interrupted);
+            Ok(())
+        })
+    }
+
+    /// The checked outputs, unless the run is cancelled.
+    fn execute(
+        &self,
+        number: u32,
+        tables: &[Table],
+        data: &DeliveryFiles,
+        stop: &AtomicBool,
+    ) -> Result<Option<Held>> {
+        let (sandbox, script) = (self.sandbox()?, self.submission(number)?.script);
+        let finished = script.run(&sandbox, tables, data, stop)?;
+        if finished.outcome == Outcome::Cancelled || stop.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        Ok(Some(Held {
+            outcome: finished.outcome,
+            destroyed: today(),
+            runtime: sandbox.runtime(script.interpreter())?,
+            outputs: check::screen(finished, tables, data)?,
+        }))
+    }
+
+    /// Gives `work` a flag that is set once the host shuts down, or any process stops the run.
+    fn while_wanted<T>(
+        &self,
+        number: u32,
+        cancelled: &AtomicBool,
+        work: impl FnOnce(&AtomicBool) -> T,
+    ) -> T {
+        let stop = &AtomicBool::new(false);
+        thread::scope(|scope| {
+            let (_working, ended) = mpsc::channel::<()>();
+            scope.spawn(move || {
+                while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    let status = self.state().and_then(|mut it| Ok(it.entry(number)?.run.status));
+                    if cancelled.load(Ordering::Relaxed) || !matches!(status, Ok(Status::Running)) {
+                        stop.store(true, Ordering::Relaxed);
+                    }
+                }
+            });
+            work(stop)
+        })
+    }
+}
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);

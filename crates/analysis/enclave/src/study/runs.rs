@@ -1,0 +1,176 @@
+//! Submitted scripts, and what each member may know of their progress.
+
+use std::sync::atomic::AtomicBool;
+
+use medveil_words::{Language, Text};
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Role, State, Study, label, today};
+use crate::check::{self, Block};
+use crate::evidence::Approval;
+use crate::{EnclaveError, Outcome, Result, Script};
+
+/// A submission and its progress.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Run {
+    pub number: u32,
+    pub title: String,
+    pub author: String,
+    pub day: String,
+    pub status: Status,
+    /// The reviewer who has refused it, with their reason.
+    pub refusal: Option<String>,
+}
+
+/// How far a run has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Status {
+    /// It failed on the dummy tables, and so never reaches the data.
+    TrialFailed,
+    /// It is queued. To a member, this also stands for each later step that they may not see.
+    Waiting,
+    Running,
+    Held,
+    Released,
+    Refused,
+    /// The data changed or were destroyed before its release.
+    Stopped,
+    /// The host failed during the run.
+    Interrupted,
+}
+
+/// A script with its trial on the dummy tables. It holds no patient data.
+#[derive(Serialize, Deserialize)]
+pub struct Submission {
+    pub script: Script,
+    pub outcome: Outcome,
+    pub log: String,
+    /// The outputs that would have been blocked.
+    pub blocked: Vec<(String, Block)>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Entry {
+    pub(super) run: Run,
+    pub(super) approvals: Vec<Approval>,
+    /// The tag of the language in which the report opens.
+    pub(super) language: String,
+}
+
+impl Study {
+    /// Tries a script on the dummy tables. If it completes, it is queued for the real ones.
+    pub fn submit(
+        &self,
+        author: &Member,
+        title: &str,
+        script: Script,
+        language: Language,
+        cancelled: &AtomicBool,
+    ) -> Result<Run> {
+        author.require(Role::Researcher)?;
+        let title = label(title)?;
+        let submission = self.try_script(script, cancelled)?;
+        let has_passed = submission.outcome == Outcome::Completed;
+
+        self.update(|state| {
+            self.data(state)?;
+            let run = Run {
+                number: state.runs.len() as u32 + 1,
+                title,
+                author: author.name().to_owned(),
+                day: today(),
+                status: if has_passed { Status::Waiting } else { Status::TrialFailed },
+                refusal: None,
+            };
+            self.keep("script", run.number, &submission)?;
+            let language = language.tag().to_owned();
+            state.runs.push(Entry { run: run.clone(), approvals: Vec::new(), language });
+            Ok(run)
+        })
+    }
+
+    /// All runs as the host sees them.
+    pub fn all_runs(&self) -> Result<Vec<Run>> {
+        Ok(self.state()?.runs.into_iter().map(|entry| entry.run).collect())
+    }
+
+    /// All runs as a member sees them. Only those that they can review now are [`Status::Held`].
+    pub fn runs(&self, member: &Member) -> Result<Vec<Run>> {
+        let runs = self.state()?.runs.into_iter().map(|mut entry| {
+            // A script could tell its author a value by the time that it takes.
+            if matches!(entry.run.status, Status::Running | Status::Held) && !entry.awaits(member) {
+                entry.run.status = Status::Waiting;
+            }
+            entry.run
+        });
+        Ok(runs.collect())
+    }
+
+    pub fn submission(&self, number: u32) -> Result<Submission> {
+        self.state()?.entry(number)?;
+        self.kept("script", number)
+    }
+
+    fn try_script(&self, script: Script, cancelled: &AtomicBool) -> Result<Submission> {
+        let _one_at_a_time = self.lock("trial")?;
+        let (state, mut sandbox) = (self.state()?, self.sandbox()?);
+        let dummies = self.dummy_tables(&state)?;
+        sandbox.seconds = sandbox.seconds.min(TRIAL_SECONDS);
+
+        let finished = script.run(&sandbox, &state.tables, &dummies, cancelled)?;
+        let (outcome, log) = (finished.outcome, check::readable_log(&finished.log));
+        if outcome == Outcome::Failed {
+            // A missing interpreter is not the script's fault.
+            sandbox.runtime(script.interpreter())?;
+        }
+        let outputs = check::screen(finished, &state.tables, &dummies)?.into_iter();
+        let blocked = outputs.filter_map(|it| Some((it.name, it.content.err()?))).collect();
+        Ok(Submission { script, outcome, log, blocked })
+    }
+}
+
+impl Status {
+    pub fn title(self) -> Text {
+        match self {
+            Self::TrialFailed => Text::new("Failed on the dummy tables", "在模拟表上运行失败"),
+            Self::Waiting => Text::new("Waiting for the run or a review", "等待运行或审核"),
+            Self::Running => Text::new("Running", "正在运行"),
+            Self::Held => Text::new("Ready for review", "待审核"),
+            Self::Released => Text::new("Released", "已放行"),
+            Self::Refused => Text::new("Refused", "未获放行"),
+            Self::Stopped => Text::new(
+                "Stopped: its data were replaced or destroyed",
+                "已中止：数据已更新或销毁",
+            ),
+            Self::Interrupted => {
+                Text::new("Interrupted at the host: submit it again", "托管方运行中断，请重新提交")
+            }
+        }
+    }
+}
+
+impl Entry {
+    pub(super) fn awaits(&self, member: &Member) -> bool {
+        self.run.status == Status::Held
+            && member.role() == Role::Reviewer
+            && self.approvals.iter().all(|approval| approval.reviewer != member.name())
+    }
+}
+
+impl State {
+    pub(super) fn entry(&mut self, number: u32) -> Result<&mut Entry> {
+        let entry = self.runs.iter_mut().find(|entry| entry.run.number == number);
+        entry.ok_or(EnclaveError::NoRun(number))
+    }
+
+    pub(super) fn move_runs(&mut self, from: &[Status], to: Status) {
+        for entry in self.runs.iter_mut().filter(|entry| from.contains(&entry.run.status)) {
+            entry.run.status = to;
+            entry.approvals.clear();
+        }
+    }
+}
+
+/// The author waits for the trial.
+const TRIAL_SECONDS: u32 = 120;

@@ -1,0 +1,74 @@
+//! The command line of bubblewrap, which is the whole isolation policy.
+
+use std::ffi::OsString;
+use std::io::{PipeReader, PipeWriter};
+use std::os::fd::AsRawFd;
+use std::process::Command;
+
+use crate::{MAX_OUTPUT_BYTES, Sandbox};
+
+/// The command up to the script's own arguments.
+pub(super) fn bubblewrap<'a>(
+    sandbox: &Sandbox,
+    files: impl Iterator<Item = (&'a str, &'a PipeReader)>,
+    info: &PipeWriter,
+) -> Command {
+    let mut command = Command::new("bwrap");
+    command.current_dir("/");
+    command.args(["--unshare-all", "--unshare-user", "--disable-userns", "--cap-drop", "ALL"]);
+    command.args(["--die-with-parent", "--new-session", "--as-pid-1", "--hostname", "enclave"]);
+    command.args(["--info-fd", &info.as_raw_fd().to_string()]);
+
+    command.args(["--clearenv", "--setenv", "PATH"]).arg(search_path(sandbox));
+    command.args(["--setenv", "MEDVEIL_OUTPUT_BYTES", &MAX_OUTPUT_BYTES.to_string()]);
+    for (name, value) in ENVIRONMENT {
+        command.args(["--setenv", name, value]);
+    }
+
+    // Every file system here is memory, so each is either sized or read-only.
+    command.args(["--proc", "/proc", "--dev", "/dev"]);
+    command.args(["--size", &bytes(1), "--tmpfs", "/dev/shm"]);
+    command.args(["--size", &bytes(sandbox.disk_mb), "--tmpfs", "/work"]);
+    command.args(["--dir", "/work/output", "--tmpfs", "/work/data"]);
+    command.args(["--dir", "/work/.tmp", "--symlink", "work/.tmp", "/tmp"]);
+    for path in sandbox.visible_paths() {
+        command.arg("--ro-bind-try").args([path, path]);
+    }
+    for (path, pipe) in files {
+        command.args(["--ro-bind-data", &pipe.as_raw_fd().to_string(), &format!("/work/{path}")]);
+    }
+    for path in ["/work/data", "/dev", "/"] {
+        command.args(["--remount-ro", path]);
+    }
+
+    // Set inside the user namespace, the limit on processes counts only this sandbox's.
+    command.args(["--chdir", "/work", "--", "prlimit", "--core=0"]);
+    command.arg(format!("--nproc={}", sandbox.processes));
+    command.arg(format!("--data={}", bytes(sandbox.memory_mb)));
+    command.args(["bash", "-c", include_str!("init.sh"), "sandbox", "nice", "-n", "5"]);
+    command
+}
+
+fn search_path(sandbox: &Sandbox) -> OsString {
+    let mut path = OsString::new();
+    for folder in &sandbox.software {
+        path.push(folder.join("bin:"));
+    }
+    path.push("/usr/local/bin:/usr/bin:/bin");
+    path
+}
+
+/// To a memory file system, the size 0 would mean no limit.
+fn bytes(megabytes: u32) -> String {
+    (u64::from(megabytes.max(1)) << 20).to_string()
+}
+
+const ENVIRONMENT: [(&str, &str); 6] = [
+    ("HOME", "/tmp"),
+    ("LANG", "C.UTF-8"),
+    ("TZ", "UTC"),
+    ("PYTHONUNBUFFERED", "1"),
+    // With a thread for each core, a large server would pass the limit on processes.
+    ("OMP_NUM_THREADS", "1"),
+    ("OPENBLAS_NUM_THREADS", "1"),
+];

@@ -1,0 +1,116 @@
+//! The one page of a review: the outputs, beside the script and everything released before.
+
+use maud::{Markup, html};
+use medveil_enclave::check::{Checked, LOG, has_small_count};
+use medveil_enclave::report::{self, both};
+use medveil_enclave::{EnclaveError, Held, Member, Run, Status, Study};
+use medveil_page::{name, say};
+
+use crate::pages;
+
+pub(crate) fn page(
+    study: &Study,
+    reviewer: &Member,
+    run: &Run,
+    token: &str,
+) -> Result<Markup, EnclaveError> {
+    let held = study.held(reviewer, run.number)?;
+    let mut earlier = study.runs(reviewer)?;
+    earlier.retain(|run| run.status == Status::Released);
+    Ok(html! {
+        (pages::heading(run))
+        p { (say("Purpose of the study: ", "研究目的：")) (name(&study.overview()?.purpose)) }
+        div .verdict { div {
+            p .say { (both(report::outcome(held.outcome))) }
+            p { (say(
+                "Approve a file only if it serves the purpose and tells nothing about one patient, \
+                 also when compared with earlier outputs. The checks cannot find records that a \
+                 script encodes on purpose, so refuse a script that you do not understand.",
+                "文件须符合研究目的，且即使与此前的结果对比也不会暴露单个患者，才可批准。\
+                 自动检查无法发现脚本蓄意编码的记录；看不懂的脚本请拒绝。",
+            )) }
+        } }
+        div .review {
+            section { (decision_forms(&held, token)) }
+            section {
+                (pages::script(&study.submission(run.number)?.script))
+                h2 { (say("Earlier outputs", "此前放行的结果")) }
+                @if earlier.is_empty() { p { (say("Nothing has left yet.", "暂无。")) } }
+                @for (at, other) in earlier.iter().rev().enumerate() {
+                    details open[at == 0] {
+                        summary { (other.number) " · " (name(&other.title)) }
+                        (pages::outputs(&study.results(other.number)?))
+                    }
+                }
+            }
+        }
+    })
+}
+
+/// The answer to a decision.
+pub(crate) fn recorded(status: Status) -> Markup {
+    html! {
+        (pages::back())
+        h1 { (say("Your decision is recorded", "已记录您的决定")) }
+        p role="status" {
+            @if status == Status::Held {
+                (say("The outputs wait for a second reviewer.", "结果还需另一名审核人审核。"))
+            } @else {
+                (both(status.title()))
+            }
+        }
+    }
+}
+
+fn decision_forms(held: &Held, token: &str) -> Markup {
+    html! {
+        h2 { (say("Held outputs", "待审结果")) }
+        form method="post" {
+            input type="hidden" name="token" value=(token);
+            @for checked in &held.outputs { (output(checked)) }
+            @if held.outputs.iter().any(|output| output.content.is_ok()) {
+                button name="decision" value="approve" {
+                    (say("Approve the ticked files", "批准勾选的文件"))
+                }
+            } @else {
+                p { (say("There is no file that can leave.", "没有可以放行的文件。")) }
+            }
+        }
+        form method="post" {
+            input type="hidden" name="token" value=(token);
+            label {
+                (say("Reason to refuse, which the researcher reads", "拒绝理由（研究者可见）"))
+                input name="reason" maxlength="500" required;
+            }
+            button .quiet name="decision" value="refuse" { (say("Refuse all", "全部拒绝")) }
+        }
+    }
+}
+
+fn output(output: &Checked) -> Markup {
+    html! {
+        h3 { (name(&output.name)) }
+        @match &output.content {
+            Err(block) => p .blocked { (say("Blocked. ", "已拦截：")) (both(block.reason())) },
+            Ok(text) => {
+                @let is_marked = has_small_count(text);
+                ul .warnings {
+                    @if is_marked { li { (say(
+                        "Numbers from 1 to 9 are marked. Do they count patients?",
+                        "已标出 1 至 9 的数字。它们是否为患者人数？",
+                    )) } }
+                    @if output.lists_values { li { (say(
+                        "Some lines have values that only one patient has.",
+                        "有些行的取值只属于一名患者。",
+                    )) } }
+                }
+                (report::file(&output.name, text, true))
+                @let is_plain = !is_marked && !output.lists_values && output.name != LOG;
+                label {
+                    input type="checkbox" name="file" value=(output.name) checked[is_plain];
+                    (say("Release ", "放行 ")) (name(&output.name))
+                }
+            }
+        }
+    }
+}

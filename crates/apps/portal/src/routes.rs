@@ -1,0 +1,148 @@
+//! The routes. Each needs an access code.
+
+use std::io::{self, Cursor, Write};
+use std::sync::Arc;
+
+use axum::extract::multipart::MultipartError;
+use axum::extract::{DefaultBodyLimit, Multipart, Path};
+use axum::http::header;
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::{get, post};
+use axum::{Form, Router, middleware};
+use medveil_enclave::{Decision, EnclaveError, Files, Script, Status};
+
+use crate::visitor::{Reply, Visitor};
+use crate::{Portal, pages, review};
+
+type Fields = Vec<(String, String)>;
+
+#[derive(Default)]
+struct Upload {
+    fields: Fields,
+    files: Vec<(String, Vec<u8>)>,
+}
+
+pub(crate) fn router(portal: Arc<Portal>) -> Router {
+    Router::new()
+        .route("/", get(home).post(sign_in))
+        .route("/sign-out", post(sign_out))
+        .route("/kit.zip", get(kit))
+        .route("/runs", get(home).post(submit))
+        .route("/runs/{number}", get(run).post(decide))
+        .route("/runs/{number}/results.zip", get(results))
+        .layer(DefaultBodyLimit::max(2 * Script::MAX_BYTES))
+        .layer(middleware::map_response(protect))
+        .with_state(portal)
+}
+
+async fn protect(response: Response) -> impl IntoResponse {
+    let headers = [
+        (header::CACHE_CONTROL, "no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::X_FRAME_OPTIONS, "DENY"),
+    ];
+    (headers, response)
+}
+
+async fn sign_in(mut visitor: Visitor, Form(fields): Form<Fields>) -> Response {
+    field(&fields, "code").trim().clone_into(&mut visitor.code);
+    visitor.answer(|it, _| Ok((it.set_cookie(&it.code), Redirect::to("/")).into_response())).await
+}
+
+async fn sign_out(visitor: Visitor) -> Response {
+    visitor.answer(|it, _| Ok((it.set_cookie(""), Redirect::to("/")).into_response())).await
+}
+
+async fn home(visitor: Visitor) -> Response {
+    let reply = visitor.answer(|visitor, member| {
+        let study = &visitor.portal.study;
+        let (overview, runs) = (study.overview()?, study.runs(member)?);
+        Ok(visitor.page(&pages::home(&overview, member, &runs, &visitor.form_token())))
+    });
+    reply.await
+}
+
+async fn kit(visitor: Visitor) -> Response {
+    visitor.answer(|visitor, _| archive("kit", &visitor.portal.study.kit()?)).await
+}
+
+async fn submit(visitor: Visitor, form: Multipart) -> Response {
+    let upload = read_upload(form).await;
+    let reply = visitor.answer(|visitor, member| {
+        let Upload { fields, files } = upload.map_err(|_| EnclaveError::ScriptSize)?;
+        visitor.check_form(field(&fields, "token"))?;
+        let (title, script) = (field(&fields, "title"), Script::new(files)?);
+        let Portal { study, stop, .. } = &*visitor.portal;
+        let run = study.submit(member, title, script, visitor.language, stop)?;
+        Ok(Redirect::to(&format!("/runs/{}", run.number)).into_response())
+    });
+    reply.await
+}
+
+async fn run(visitor: Visitor, Path(number): Path<u32>) -> Response {
+    let reply = visitor.answer(move |visitor, member| {
+        let study = &visitor.portal.study;
+        let runs = study.runs(member)?;
+        let run =
+            runs.iter().find(|run| run.number == number).ok_or(EnclaveError::NoRun(number))?;
+        let body = match run.status {
+            Status::Held => review::page(study, member, run, &visitor.form_token())?,
+            Status::Released => {
+                pages::run(run, &study.submission(number)?, &study.results(number)?)
+            }
+            _ => pages::run(run, &study.submission(number)?, &Files::new()),
+        };
+        Ok(visitor.page(&body))
+    });
+    reply.await
+}
+
+async fn decide(visitor: Visitor, Path(number): Path<u32>, Form(fields): Form<Fields>) -> Response {
+    let reply = visitor.answer(move |visitor, member| {
+        visitor.check_form(field(&fields, "token"))?;
+        let decision = if field(&fields, "decision") == "approve" {
+            let files = fields.into_iter().filter(|(name, _)| name == "file");
+            Decision::Approve(files.map(|(_, file)| file).collect())
+        } else {
+            Decision::Refuse(field(&fields, "reason").to_owned())
+        };
+        let status = visitor.portal.study.review(member, number, decision)?;
+        Ok(visitor.page(&review::recorded(status)))
+    });
+    reply.await
+}
+
+async fn results(visitor: Visitor, Path(number): Path<u32>) -> Response {
+    let name = format!("results-{number}");
+    visitor.answer(move |visitor, _| archive(&name, &visitor.portal.study.results(number)?)).await
+}
+
+async fn read_upload(mut form: Multipart) -> Result<Upload, MultipartError> {
+    let mut upload = Upload::default();
+    while let Some(part) = form.next_field().await? {
+        let name = part.name().unwrap_or_default().to_owned();
+        match part.file_name().map(str::to_owned) {
+            Some(file) => upload.files.push((file, part.bytes().await?.into())),
+            None => upload.fields.push((name, part.text().await?)),
+        }
+    }
+    Ok(upload)
+}
+
+fn field<'a>(fields: &'a [(String, String)], wanted: &str) -> &'a str {
+    fields.iter().find(|(name, _)| name == wanted).map_or("", |(_, value)| value)
+}
+
+fn archive(name: &str, files: &Files) -> Reply {
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (path, text) in files {
+        zip.start_file(format!("{name}/{path}"), zip::write::SimpleFileOptions::default())
+            .map_err(io::Error::from)?;
+        zip.write_all(text.as_bytes())?;
+    }
+    let headers = [
+        (header::CONTENT_TYPE, "application/zip".to_owned()),
+        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.zip\"")),
+    ];
+    Ok((headers, zip.finish().map_err(io::Error::from)?.into_inner()).into_response())
+}

@@ -1,0 +1,102 @@
+//! `medveil enclave load`: an ordinary de-identification, whose release goes into the study.
+
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::path::Path;
+
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Plan;
+use medveil_enclave::{Extract, csv};
+use medveil_run::temporary::PrivateFolder;
+use medveil_run::{Released, Run, RunOptions};
+use medveil_words::words;
+
+use super::args::LoadArgs;
+use super::note;
+use super::plain_tables::PlainTables;
+use crate::command::plan_file::{load_needs, load_schema};
+use crate::command::{extract_summary, job, left_out};
+use crate::console::Console;
+use crate::failure::Failure;
+
+pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
+    let study = args.study.open()?;
+    let scratch = PrivateFolder::new_in(&args.study.path).map_err(Failure::invalid)?;
+    let [release, crosswalk, plain] =
+        ["release", "ids.csv", "tables"].map(|name| scratch.path().join(name));
+    let released = deidentify(args, &release, &crosswalk, console)?;
+    let plain = PlainTables(plain);
+    let (tables, inexact) = plain.import(&release, &released.receipt)?;
+
+    let patients = &mut patients(&crosswalk).map_err(Failure::invalid)?;
+    let extract = Extract { tables, source: &plain, patients, inexact };
+    let delivery = study.load(extract, args.epsilon)?;
+
+    extract_summary::records(&released, console);
+    left_out::print_unreleased(&released, console);
+    if !delivery.inexact.is_empty() {
+        let label =
+            console.text("Values were changed or removed in: ", "以下变量有取值被改动或删除：");
+        console.warn(format_args!("{label}{}", console.list(&delivery.inexact, 40)));
+    }
+    let overview = study.overview()?;
+    let summary = words!(
+        "Delivery {} is encrypted, without any patient who has withdrawn. The dummy tables show \
+         categories of about {} patients or more, and have cost epsilon {} in all.",
+        "第 {} 批数据已加密保存，不含撤回同意的患者。模拟表只显示约 {} 名以上患者共有的类别，\
+         累计消耗 epsilon {}。",
+        delivery.number,
+        overview.threshold,
+        overview.epsilon_spent
+    );
+    note(console, &summary);
+    Ok(())
+}
+
+/// The plan for hosted data. It is not built in, so that nobody picks it for a release that leaves.
+pub(super) fn plan() -> String {
+    let rules = Kind::ALL.iter().map(|kind| {
+        let action = match kind.class() {
+            _ if kind.namespace() == Kind::PatientId.namespace() => "pseudonymize",
+            Class::DirectIdentifier => "redact",
+            Class::FreeText => "clean-text",
+            Class::QuasiIdentifier | Class::Sensitive | Class::Other => "keep",
+        };
+        format!("[[rule]]\nmatch = {{ kind = \"{kind}\" }}\naction = \"{action}\"\n")
+    });
+    format!("{}\n{}", include_str!("plan.toml"), Vec::from_iter(rules).join("\n"))
+}
+
+/// The pseudonyms never leave, so their key is used once and forgotten.
+fn deidentify(
+    args: &LoadArgs,
+    out: &Path,
+    crosswalk: &Path,
+    console: &Console,
+) -> Result<Released, Failure> {
+    let mut options = RunOptions::default();
+    options.schema = Some(load_schema(Some(&args.schema))?);
+    options.needs = args.needs.as_deref().map(load_needs).transpose()?;
+    options.require_confirmed = true;
+    options.crosswalk = Some(crosswalk.to_owned());
+    let plan = Plan::from_toml(&plan()).expect("the plan for hosted data is valid");
+    let run = Run::new(plan, options).map_err(Failure::invalid)?;
+    let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
+
+    // A signal ends the process, and removes the private folder.
+    let cancelled = false.into();
+    Ok(medveil_run::deidentify(&request, out, false, &job(&args.run, &cancelled, &|_| ()))?)
+}
+
+/// The first and the last column of a crosswalk: a patient's number, and their pseudonym.
+fn patients(crosswalk: &Path) -> io::Result<impl Iterator<Item = io::Result<[String; 2]>>> {
+    let mut reader = csv::Reader::new(BufReader::new(File::open(crosswalk)?), b',');
+    reader.next_row()?;
+    Ok(std::iter::from_fn(move || {
+        let row = reader.next_row().transpose()?;
+        // An apostrophe keeps spreadsheets from reading a number as a formula.
+        Some(row.map(|row| {
+            [&row[0], &row[row.len() - 1]].map(|it| it.strip_prefix('\'').unwrap_or(it).to_owned())
+        }))
+    }))
+}

@@ -1,0 +1,139 @@
+//! `medveil enclave`, from a hospital's export to verified results.
+
+use std::fmt::Write;
+
+use crate::{Home, Said};
+
+#[test]
+fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
+    let home = study();
+    home.write("draft.toml", "version = 3\n");
+    assert_eq!(run(&home, "enclave load study raw.csv --schema draft.toml").code, Some(1));
+
+    home.write("withdrawn.txt", "P7003\nP9999\n");
+    let said = run(&home, "enclave withdraw study withdrawn.txt");
+    assert!(said.stderr.contains("patients removed: 1") && !said.all().contains("P9999"));
+    assert_eq!(said.code, Some(1));
+    assert!(crate::names(&home.path("study")).iter().all(|name| !name.starts_with('.')));
+}
+
+#[test]
+fn a_study_takes_a_workbook() {
+    let home = study();
+    let mut workbook = rust_xlsxwriter::Workbook::new();
+    let sheet = workbook.add_worksheet();
+    sheet.write_row(0, 0, ["patient_id", "sex"]).unwrap();
+    for row in 1..30 {
+        sheet.write_row(row, 0, [format!("P80{row:02}").as_str(), "F"]).unwrap();
+    }
+    workbook.save(home.path("ward.xlsx")).unwrap();
+    ok(&home, "review ward.xlsx --schema ward.toml --plan study/plan.toml --by Lin --confirm all");
+    ok(&home, "enclave load study ward.xlsx --schema ward.toml");
+    home.write("withdrawn.txt", "P8003");
+    assert!(ok(&home, "enclave withdraw study withdrawn.txt").stderr.contains("removed: 1"));
+}
+
+#[test]
+fn without_a_sandbox_nothing_runs_and_the_error_says_how_to_install_it() {
+    let home = study();
+    home.write("a.py", "print('ran')");
+    let mut command = home.command(&Vec::from_iter(SUBMIT.split(' ')));
+    let said = Said::from(command.env("PATH", home.path("nowhere")).output().unwrap());
+    assert!(said.stderr.contains("bubblewrap") && said.stderr.contains("install"));
+    assert_eq!(ok(&home, "enclave status study --json").json()["runs"], serde_json::json!([]));
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_script_gets_exact_values_without_identifiers() {
+    let home = study();
+    home.write(
+        "a.py",
+        "import csv
+rows = list(csv.DictReader(open('data/raw.csv')))
+ages = sum(int(row['age'] or 0) for row in rows)
+print(ages, min(row['admit_date'] for row in rows), '1380013' in str(rows), '女' in str(rows))",
+    );
+    ok(&home, SUBMIT);
+    ok(&home, "enclave run study");
+    ok(&home, "enclave review study 1 --code Bo --approve run.log");
+    assert_eq!(run(&home, "enclave fetch study 1 --out results").code, Some(1));
+    ok(&home, "enclave review study 1 --code Cy --approve run.log");
+    ok(&home, "enclave fetch study 1 --out results");
+    assert_eq!(home.text("results/output/run.log"), "3180 2024-01-10 False True\n");
+
+    let status = ok(&home, "enclave status study --json").json();
+    let key = status["study"]["host_key"].as_str().unwrap();
+    ok(&home, &format!("enclave verify results --host {key}"));
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_killed_host_leaves_no_script_running_and_nothing_to_release() {
+    let home = study();
+    let script = "import os
+if 'DUMMY' not in open('data/raw.csv').read(): os.execvp('sleep', ['sleep', '300'])";
+    home.write("a.py", script);
+    ok(&home, SUBMIT);
+    let mut host = home.command(&["enclave", "run", "study"]).spawn().unwrap();
+    let script = wait_for(|| sleeper(&host.id().to_string()));
+    host.kill().unwrap();
+    host.wait().unwrap();
+
+    wait_for(|| std::fs::read_link(format!("/proc/{script}/root")).err());
+    assert_eq!(ok(&home, "enclave status study --json").json()["runs"][0]["status"], "interrupted");
+    assert_eq!(run(&home, "enclave review study 1 --code Bo").code, Some(1));
+    for name in crate::names(&home.path("study/private")) {
+        let bytes = home.read(&format!("study/private/{name}"));
+        assert!(!String::from_utf8_lossy(&bytes).contains("2024-01-10"));
+    }
+}
+
+const SUBMIT: &str = "enclave submit study a.py --title Ages --code Ada";
+
+/// A study of 40 patients aged 60 to 99, exported in GB 18030 with semicolons.
+fn study() -> Home {
+    let home = Home::new();
+    let mut table = "patient_id;phone;sex;age;admit_date\n".to_owned();
+    for n in 0..40 {
+        let (sex, age, month, day) = (["男", "女"][n % 2], 60 + n, 1 + n % 9, 10 + n % 17);
+        writeln!(table, "P70{n:02};138001380{n:02};{sex};{age};2024-0{month}-{day}").unwrap();
+    }
+    home.write("raw.csv", encoding_rs::GB18030.encode(&table).0);
+    ok(&home, "enclave create study --name Ages --purpose Ageing");
+    let source = "raw.csv --encoding gb18030 --schema dictionary.toml";
+    ok(&home, &format!("review {source} --plan study/plan.toml --by Lin --confirm all"));
+    ok(&home, &format!("enclave load study {source}"));
+    for (role, name) in [("researcher", "Ada"), ("reviewer", "Bo"), ("reviewer", "Cy")] {
+        home.write(name, ok(&home, &format!("enclave invite study --{role} {name}")).stdout);
+    }
+    home
+}
+
+/// The process `sleep` among the descendants of a process.
+fn sleeper(process: &str) -> Option<String> {
+    if std::fs::read_to_string(format!("/proc/{process}/comm")).ok()? == "sleep\n" {
+        return Some(process.to_owned());
+    }
+    let parent = format!("\nPPid:\t{process}\n");
+    crate::names("/proc".as_ref()).into_iter().find_map(|other| {
+        let status = std::fs::read_to_string(format!("/proc/{other}/status")).ok()?;
+        status.contains(&parent).then(|| sleeper(&other))?
+    })
+}
+
+fn wait_for<T>(check: impl Fn() -> Option<T>) -> T {
+    let found = (0..600).find_map(|_| {
+        std::thread::sleep(std::time::Duration::from_millis(100));
+        check()
+    });
+    found.expect("it happens within a minute")
+}
+
+fn run(home: &Home, line: &str) -> Said {
+    home.run(&Vec::from_iter(line.split(' ')))
+}
+
+fn ok(home: &Home, line: &str) -> Said {
+    home.ok(&Vec::from_iter(line.split(' ')))
+}
