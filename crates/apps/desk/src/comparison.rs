@@ -63,7 +63,9 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let scan = visitor.scan(&work).await?;
     let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let title = look.say("Before and after", "处理前后对比");
-    let at = visitor.table(&scan);
+    let released =
+        first_released(&run, &scan).filter(|_| !visitor.parameters.contains_key("table"));
+    let at = released.unwrap_or_else(|| visitor.table(&scan));
     let found = scan.tables.get(at).filter(|table| table.has_columns()).zip(scan.sources.get(at));
     let (output, (table, source)) = match (run.job.outcome(PAGE_TIMEOUT).await, found) {
         (None, _) => return Ok(visitor.wait(&work, title, &run.job)),
@@ -100,6 +102,15 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             }
         }
     }))
+}
+
+/// The first table of patients that the study's list does not leave out.
+fn first_released(run: &Run, scan: &Scan) -> Option<usize> {
+    let output = run.job.peek()?.ok()?;
+    scan.tables.iter().position(|table| {
+        let file = output.figures.file(&table.path);
+        patient_column(table).is_some() && file.is_some_and(|file| file.output.records > 0)
+    })
 }
 
 /// A link to each table. `url` ends where the parameter `table` can follow.

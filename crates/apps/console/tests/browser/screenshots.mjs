@@ -25,6 +25,7 @@ async function save({ page, run }, name, width = 1120, height = 670) {
   await page.setViewportSize({ width, height });
   await page.waitForLoadState();
   await page.evaluate(() => document.querySelector(".demo")?.remove());
+  await page.evaluate(() => document.querySelectorAll("*").forEach((it) => it.scrollTo(0, 0)));
   await page.screenshot({ path: `${IMAGES}/${name}${run.lang === "zh" ? ".zh-CN" : ""}.png` });
 }
 
