@@ -116,7 +116,7 @@ section_release() {
 }
 
 section_referral() {
-  local patients record code
+  local patients record code start
   for patients in 33000 330000; do
     synthesise "$patients"
     start_consortium 1
@@ -129,7 +129,10 @@ section_referral() {
       eventually medveil care refer --to clinic --record "$record"
       code=$(medveil care refer --to clinic --record "$record" |
         grep -m1 -oE '[0-9A-Z]{4}(-[0-9A-Z]{4}){3}')
+      start=$(date +%s%3N)
       measure care open "$code" --json --account net/clinic/keys/administrator.key
+      (($(date +%s%3N) - start <= 1000)) ||
+        echo "the referral of $record among $patients took over a second" >>"$scratch/failed"
     done
     du -b net/hospital-1/data/care/records/*/index.sqlite
     stop_consortium

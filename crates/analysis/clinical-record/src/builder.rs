@@ -5,12 +5,15 @@
 
 use serde_json::{Value, json};
 
+use crate::entry::Doubt;
 use crate::{Section, State, json};
 
 /// What the URLs of Medveil's own extensions begin with.
 pub(crate) const OWN: &str = "urn:medveil:source:";
 /// A [code](State::code), or the source's word for a state that has none.
 pub(crate) const STATE: &str = "urn:medveil:source:state";
+/// The [code](Doubt::code) of a reason why an entry's state is not known.
+pub(crate) const DOUBT: &str = "urn:medveil:source:doubt";
 /// A labelled value that is shown.
 pub(crate) const DETAIL: &str = "urn:medveil:source:detail";
 /// A labelled value that makes its entry incomplete.
@@ -107,6 +110,23 @@ impl ResourceBuilder {
     /// Adds a status whose meaning is not known.
     pub fn add_unknown_state(&mut self, word: &str) {
         self.push("modifierExtension", json!({ "url": STATE, "valueString": word }));
+    }
+
+    pub(crate) fn add_doubt(&mut self, doubt: Doubt) {
+        self.push("modifierExtension", json!({ "url": DOUBT, "valueCode": doubt.code() }));
+    }
+
+    /// Takes over the details and the note of an earlier version.
+    pub(crate) fn inherit(&mut self, earlier: &Self) {
+        for detail in json::items(&earlier.resource["extension"]) {
+            let mut own = json::items(&self.resource["extension"]).iter();
+            if own.all(|own| labelled(own).0 != labelled(detail).0) {
+                self.push("extension", detail.clone());
+            }
+        }
+        if !self.note.contains(&earlier.note) {
+            self.note.insert_str(0, &earlier.note);
+        }
     }
 
     /// Adds a value that is shown under this label.

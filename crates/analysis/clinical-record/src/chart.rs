@@ -10,8 +10,9 @@ use crate::{
 /// Some vendors add this LOINC code to every vital sign.
 const VITAL_SIGNS: &str = "8716-3";
 
-/// HL7's interpretations of a susceptibility test (table 0078).
-const SUSCEPTIBILITIES: [&str; 7] = ["S", "I", "R", "SDD", "NS", "MS", "VS"];
+/// HL7's interpretations of a susceptibility test (table 0078), and their names.
+const SUSCEPTIBILITIES: &str =
+    "S I R SDD NS MS VS susceptible sensitive intermediate resistant 敏感 中介 耐药";
 
 /// An entry in its place among the others.
 #[non_exhaustive]
@@ -86,6 +87,7 @@ fn apply_dates(entry: &mut Entry, now: ClinicalTime) {
         if entry.states.contains(&State::Active) {
             entry.warn(Warning::PastItsEnd);
         } else if !entry.states.contains(&State::Recurrent) {
+            entry.states.retain(|state| *state != State::InProgress);
             entry.add_state(State::Ended);
         }
     }
@@ -130,7 +132,7 @@ fn tests(chart: &[ChartEntry]) -> Vec<Vec<usize>> {
         let namesake = namesakes.first().filter(|_| namesakes.len() == 1);
         let key = coded_key(entry).or_else(|| namesake.cloned()).unwrap_or_else(|| name(entry));
         // A susceptibility is about one isolate, which the source need not name.
-        let isolate = is_susceptibility(entry).then_some(at);
+        let isolate = (entry.has_isolate || is_susceptibility(entry)).then_some(at);
         tests.entry((key, isolate)).or_default().push(at);
     }
     tests.into_values().collect()
@@ -141,8 +143,13 @@ fn is_susceptibility(result: &Entry) -> bool {
         ResultValue::Concept(concept) => Some(concept),
         _ => None,
     });
-    let mut judgements = result.interpretations.iter().chain(value);
-    judgements.any(|it| it.has_code(&SUSCEPTIBILITIES) || SUSCEPTIBILITIES.contains(&it.name()))
+    let judgements = result.interpretations.iter().chain(value);
+    let terms = judgements.flat_map(|judgement| {
+        judgement.codings.iter().map(|coding| coding.code.as_str()).chain([judgement.name()])
+    });
+    let text = result.value.as_ref().map(ResultValue::text).unwrap_or_default();
+    let mut terms = terms.chain(text.split([' ', '(', ')', '（', '）']));
+    terms.any(|term| SUSCEPTIBILITIES.split(' ').any(|known| known.eq_ignore_ascii_case(term)))
 }
 
 /// Splits the results of a test into a series for each unit. Those that are no quantity, such as a

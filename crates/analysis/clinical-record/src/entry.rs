@@ -45,6 +45,8 @@ pub struct Entry {
     pub parent_abnormality: Option<Abnormality>,
     /// The specimen, body site and organism, which tell tests of one name apart.
     pub sample: String,
+    /// Whether it is about one isolate of a culture, so that no other result replaces it.
+    pub(crate) has_isolate: bool,
     /// The severe ones first.
     pub reactions: Vec<Reaction>,
     /// In the order in which they are taken.
@@ -121,6 +123,64 @@ pub enum Warning {
     UnreadableAttachment,
     SeveralUnits,
     UnknownOrder,
+    Doubt(Doubt),
+}
+
+/// Why the state of an entry from a table or a message is not known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Doubt {
+    MissingParent,
+    SeveralParents,
+    MissingOrder,
+    EmptyStatus,
+    UnconfirmedStatus,
+    EndBeforeStart,
+}
+
+impl Doubt {
+    pub(crate) const ALL: [Self; 6] = [
+        Self::MissingParent,
+        Self::SeveralParents,
+        Self::MissingOrder,
+        Self::EmptyStatus,
+        Self::UnconfirmedStatus,
+        Self::EndBeforeStart,
+    ];
+
+    pub(crate) const fn code(self) -> &'static str {
+        match self {
+            Self::MissingParent => "missing-parent",
+            Self::SeveralParents => "several-parents",
+            Self::MissingOrder => "missing-order",
+            Self::EmptyStatus => "empty-status",
+            Self::UnconfirmedStatus => "unconfirmed-status",
+            Self::EndBeforeStart => "end-before-start",
+        }
+    }
+
+    fn describe(self) -> Words {
+        match self {
+            Self::MissingParent => words(
+                "The report, order or code to which it belongs was not found.",
+                "未找到其所属的报告、医嘱或字典项。",
+            ),
+            Self::SeveralParents => words(
+                "Several different reports, orders or codes have its number.",
+                "有多条不同的报告、医嘱或字典项与其编号相同。",
+            ),
+            Self::MissingOrder => words(
+                "This stops or changes an order that was not found. Ask the source which one.",
+                "该消息停止或变更了某条医嘱，但未找到原医嘱，请向来源医院核实。",
+            ),
+            Self::EmptyStatus => words("Its status is empty.", "状态为空。"),
+            Self::UnconfirmedStatus => words(
+                "The source has not said how it marks cancelled results.",
+                "来源医院尚未说明如何标记已作废的结果。",
+            ),
+            Self::EndBeforeStart => words("It ends before it begins.", "结束时间早于开始时间。"),
+        }
+    }
 }
 
 impl Entry {
@@ -229,6 +289,7 @@ impl Warning {
                  later.",
                 "该项目另有使用其他单位的结果，已单独列出，其时间可能更晚。",
             ),
+            Self::Doubt(doubt) => doubt.describe(),
             Self::UnknownOrder => words(
                 "This test has several results that the times do not put in order. Read all.",
                 "该项目有多个结果，无法按时间区分先后，请一并查看。",

@@ -5,6 +5,7 @@
 //! ```text
 //! FHIR ---------.                    .--fhir::read--> Entry --> Chart
 //! HL7 v2 --hl7--+--> FHIR resources -+--ips--> a patient summary
+//! rows --tables-'
 //! ```
 //!
 //! Every source becomes FHIR R4 first, so there is one reader, and one form for a caller to filter.
@@ -22,7 +23,8 @@
 //! | `chart` | entries in order, and the latest result of each test |
 //! | `resources`, `json` | Bundles and references; JSON that keeps the spelling of decimals |
 //! | `fhir` | reads a resource |
-//! | `builder`, `hl7` | make resources from other sources |
+//! | `builder`, `hl7`, `tables` | make resources from other sources |
+//! | `skin_tests` | lists a positive skin test with the allergies |
 //! | `ips` | fits a resource to the International Patient Summary |
 
 #[doc(hidden)]
@@ -39,7 +41,10 @@ pub mod ips;
 pub mod json;
 #[doc(hidden)]
 pub mod resources;
+mod skin_tests;
 mod state;
+#[doc(hidden)]
+pub mod tables;
 #[cfg(test)]
 mod tests;
 mod time;
@@ -48,7 +53,7 @@ mod value;
 #[doc(hidden)]
 pub use self::{
     chart::{ChartEntry, chart},
-    entry::{Detail, Dose, Entry, Prominence, Reaction, Section, SourceElement, Warning},
+    entry::{Detail, Dose, Doubt, Entry, Prominence, Reaction, Section, SourceElement, Warning},
     state::{Standing, State},
     time::ClinicalTime,
     value::{Abnormality, Coding, Concept, Quantity, ReferenceRange, ResultValue},

@@ -35,6 +35,8 @@ macro_rules! states {
         }
 
         impl State {
+            const ALL: &[Self] = &[$(Self::$state),*];
+
             /// The name for programs.
             pub const fn code(self) -> &'static str {
                 match self { $(Self::$state => $code,)* }
@@ -94,6 +96,14 @@ states! {
 }
 
 impl State {
+    /// The terms that [`parse`](Self::parse) reads, each with its state.
+    pub(crate) fn terms() -> impl Iterator<Item = (&'static str, Self)> {
+        let synonyms = SYNONYMS
+            .into_iter()
+            .flat_map(|(state, terms)| terms.split(' ').map(move |term| (term, state)));
+        Self::ALL.iter().map(|state| (state.code(), *state)).chain(synonyms)
+    }
+
     /// Reads a FHIR status, or one that a table spells out. Only whole terms count, because
     /// `not cancelled` contains `cancelled`.
     pub fn parse(text: &str) -> Option<Self> {

@@ -11,20 +11,19 @@ use crate::*;
 /// 2026-03-09T00:00:00Z.
 const DAY: i64 = 1_773_014_400;
 
-fn chart_from(records: impl IntoIterator<Item = Value>) -> Vec<ChartEntry> {
+pub(crate) fn chart_from(records: impl IntoIterator<Item = Value>) -> Vec<ChartEntry> {
     let mut set = ResourceSet::default();
     records.into_iter().for_each(|record| set.add(record, 0, |_, _| ()));
     let resources = Vec::from_iter(set.link().into_iter().map(|resource| resource.value));
-    let read = |at| fhir::read(&resources, at).into_iter().map(move |entry| (at, entry));
     let now = ClinicalTime::parse("2026-06-01T00:00:00Z").unwrap();
-    chart((0..resources.len()).flat_map(read).collect(), now)
+    chart(fhir::read_all(&resources), now)
 }
 
 fn entry_from(resource: Value) -> Entry {
     chart_from([resource]).remove(0).entry
 }
 
-fn from_messages(messages: &[String]) -> Vec<Value> {
+pub(crate) fn from_messages(messages: &[String]) -> Vec<Value> {
     let messages = Vec::from_iter(messages.iter().map(String::as_bytes));
     hl7::convert(&messages).resources.into_iter().map(|converted| converted.resource).collect()
 }
@@ -359,4 +358,15 @@ proptest! {
             prop_assert!(lost.is_none(), "{kind}.{name} lost {lost:?} of {text}");
         }
     }
+}
+
+#[test]
+fn a_result_is_void_if_all_its_reports_are() {
+    let result = with(potassium("2026-01-01", "4.0", "final"), json!({ "id": "k" }));
+    let [void, valid] = ["entered-in-error", "final"].map(|status| {
+        let results = json!([{ "reference": "Observation/k" }]);
+        json!({ "resourceType": "DiagnosticReport", "status": status, "result": results })
+    });
+    assert!(latest(&chart_from([result.clone(), void.clone()])).is_empty());
+    assert_eq!(latest(&chart_from([result, void, valid])), ["4.0"]);
 }

@@ -121,6 +121,18 @@ impl Quantity {
     }
 }
 
+impl ResultValue {
+    /// The value without its unit.
+    pub(crate) fn text(&self) -> String {
+        match self {
+            Self::Quantity(quantity) => quantity.amount(),
+            Self::Concept(concept) => concept.name().to_owned(),
+            Self::Boolean(truth) => truth.to_string(),
+            Self::Text(text) => text.clone(),
+        }
+    }
+}
+
 impl ReferenceRange {
     /// The limits. Their unit is named only if it is not that of the result.
     pub fn describe(&self, result: Option<&Quantity>) -> String {

@@ -10,6 +10,7 @@ use medveil_schema::clinical::{ClinicalRole, ClinicalRoles, is_personal};
 use medveil_schema::{Column, Schema, Table, ValueType, table_name};
 
 use crate::completion;
+use crate::entry_rules::EntryRules;
 use crate::model::{Domain, Field};
 use crate::source::mentions;
 
@@ -41,7 +42,21 @@ pub fn draft(schema: &Schema, dictionary: Option<&Path>) -> String {
     if let Some(source) = tables.iter().rev().max_by_key(demographics) {
         source.person(&mut text);
     }
-    tables.iter().for_each(|source| source.events(&mut text));
+
+    // What a steward has said about a table's rows is not guessed again.
+    let confirmed = EntryRules::new(schema);
+    for table in schema.tables() {
+        let source = tables.iter().find(|source| source.table.file == table.file);
+        match (confirmed.rules(table), source) {
+            (Some(rules), Some(source)) => {
+                source.death(&mut text);
+                text += &rules;
+            }
+            (Some(rules), None) => text += &rules,
+            (None, Some(source)) => source.events(&mut text),
+            (None, None) => {}
+        }
+    }
     let rules = text.lines().filter(|line| line.starts_with("from = "));
     let rules = String::from_iter(rules.map(str::to_lowercase));
     let names = schema.tables().iter().map(|table| table_name(&table.file));
@@ -94,13 +109,19 @@ impl<'a> Source<'a> {
         self.rule(Domain::Person, &fields, "", text);
     }
 
-    fn events(&self, text: &mut String) {
-        let is_day = |column: &&Column| column.value_type == ValueType::Date;
-        let (deaths, mut dates): (Vec<_>, Vec<_>) = (self.all(Kind::EventDate).filter(is_day))
-            .partition(|column| self.has(column, ClinicalRole::Death));
-        if let Some(death) = deaths.first() {
+    fn days(&self) -> impl Iterator<Item = &'a Column> + use<'a> {
+        self.all(Kind::EventDate).filter(|column| column.value_type == ValueType::Date)
+    }
+
+    fn death(&self, text: &mut String) {
+        if let Some(death) = self.days().find(|column| self.has(column, ClinicalRole::Death)) {
             self.rule(Domain::Death, &[(Field::Date, Some(death))], "", text);
         }
+    }
+
+    fn events(&self, text: &mut String) {
+        self.death(text);
+        let mut dates = Vec::from_iter(self.days().filter(|it| !self.has(it, ClinicalRole::Death)));
         let is_end = |column: &Column| self.has(column, ClinicalRole::End);
         dates.sort_by_key(|column| (!self.has(column, ClinicalRole::Date), is_end(column)));
         let Some(date) = dates.first().copied() else { return };
@@ -218,7 +239,7 @@ fn is_coded(column: &Column) -> bool {
 }
 
 /// The system that the dictionary gives a column, or else a proposal.
-fn system_line(column: Option<&Column>, usual: &str) -> String {
+pub(crate) fn system_line(column: Option<&Column>, usual: &str) -> String {
     let declared = column.and_then(|column| column.code_system.as_deref());
     format!("system = {}", toml::Value::from(declared.unwrap_or(usual)))
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input::{MAX_TEXT_BYTES, parse_toml, read_text};
 use medveil_errors::{Coded as _, Message, message};
-use medveil_identifiers::code::calendar::Order;
+use medveil_identifiers::code::calendar::{Date, Order};
 use medveil_identifiers::number::Mark;
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +42,8 @@ pub struct Mapping {
     pub(crate) vocabulary: Option<PathBuf>,
     pub(crate) date_order: Option<Order>,
     decimal_comma: Option<bool>,
+    /// The day on which the hospital's electronic records begin.
+    records_begin: Option<String>,
     /// The source dictionary.
     pub(crate) dictionary: Option<PathBuf>,
     /// Whether HL7 v2 messages fill the tables of FHIR resources.
@@ -150,6 +152,10 @@ impl Mapping {
         serde_json::to_string(&Vec::from_iter(files.map(state))).unwrap_or_default()
     }
 
+    pub(crate) fn records_begin(&self) -> Option<Date> {
+        medveil_schema::dates::day(self.records_begin.as_ref()?)
+    }
+
     pub(crate) fn decimal_mark(&self) -> Mark {
         self.decimal_comma.map_or(Mark::Unknown, |is| if is { Mark::Comma } else { Mark::Point })
     }
@@ -225,6 +231,7 @@ impl Mapping {
             vocabulary: upper.vocabulary.or(self.vocabulary),
             date_order: upper.date_order.or(self.date_order),
             decimal_comma: upper.decimal_comma.or(self.decimal_comma),
+            records_begin: upper.records_begin.or(self.records_begin),
             files: [upper.files, self.files].concat(),
             ..self
         }
@@ -236,6 +243,13 @@ impl Mapping {
                 "mapping.invalid",
                 "a mapping needs a `[[person]]` rule",
                 "映射文件须包含 `[[person]]` 规则"
+            ));
+        }
+        if self.records_begin.is_some() && self.records_begin().is_none() {
+            return Err(message!(
+                "mapping.invalid",
+                "write `records-begin` as a day, such as \"2015-01-01\"",
+                "`records-begin` 须写成日期，如 \"2015-01-01\""
             ));
         }
         let mut rules = self.rules().map(|(domain, place, rule)| (place, rule.check(domain)));

@@ -444,6 +444,7 @@ fn with_schema(mut utility: Value, study: &Study) -> Value {
     for table in study.extract().iter().flat_map(|extract| extract.schema().tables()) {
         let mut bare = table.clone();
         bare.file.clear();
+        bare.clear_entries();
         bare.columns.iter_mut().for_each(|column| column.label = None);
         // The name of the person who confirmed stays in the hospital, where a patient may share it.
         let confirmers = bare.columns.iter_mut().map(|column| &mut column.confirmed_by);

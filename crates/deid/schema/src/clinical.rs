@@ -2,13 +2,13 @@
 //!
 //! An entry that has a set, even an empty one, has said all. Only a missing set is drafted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_words::Text;
 use serde::{Deserialize, Serialize};
 
-use crate::model::Column;
+use crate::model::{Column, Table};
 
 /// A grant needs all classes of a variable, and all of its table. If neither has any, the variable
 /// is unclassified, and needs every class.
@@ -16,6 +16,9 @@ pub type VariableClasses = BTreeSet<VariableClass>;
 
 /// All that a variable is to credentials, mappings, referrals and the patient index.
 pub type ClinicalRoles = BTreeSet<ClinicalRole>;
+
+/// What each code of a column means. A code that is not listed is unknown.
+pub type ClinicalCodes = BTreeMap<String, CodeMeaning>;
 
 macro_rules! vocabulary {
     ($(#[$doc:meta])* $type:ident { $($value:ident, $name:literal, $en:literal, $zh:literal;)* })
@@ -75,10 +78,23 @@ vocabulary! {
         Dose, "dose", "Dose of the row's drug", "本行的用药剂量";
         Unit, "unit", "Unit of the result or dose", "结果或剂量的单位";
         Range, "range", "Reference range", "参考范围";
+        RangeLow, "range-low", "Lower limit of the reference range", "参考范围下限";
+        RangeHigh, "range-high", "Upper limit of the reference range", "参考范围上限";
+        Flag, "flag", "Judgement, such as high or resistant", "结果判读（如偏高、耐药）";
+        Status, "status", "Whether the row is valid or still applies", "记录或医嘱的状态";
+        Panel, "panel", "Name of the panel or culture", "组合或培养项目的名称";
+        Specimen, "specimen", "Kind of specimen", "标本类型";
+        Organism, "organism", "Organism of a culture", "培养检出的病原体";
+        Qualifier, "qualifier", "Site, method or timing of a test", "检验的部位、方法或时点";
+        Route, "route", "Route of the row's drug", "给药途径";
+        Frequency, "frequency", "How often the drug is given", "用药频次";
+        Reaction, "reaction", "Reaction to the row's allergen", "过敏反应";
+        SkinTest, "skin-test", "Outcome of a skin test", "皮试结果";
 
         Date, "date", "Date of the row's event", "本行事件的日期";
         Time, "time", "Time of day for the date before it", "前一日期对应的时刻";
         End, "end", "Date on which the event ended", "事件的结束日期";
+        Reported, "reported", "Date on which it was reported", "报告日期";
         Death, "death", "Date on which the patient died", "患者的死亡日期";
         VisitDate, "visit-date", "Date that tells of a visit", "就诊相关的日期";
 
@@ -96,6 +112,104 @@ vocabulary! {
         IdentityNumber, "identity-number", "The patient's identity number", "患者本人的证件号码";
         SourceNumber, "source-number", "The hospital's number of the patient", "患者的院内编号";
         OtherPerson, "other-person", "About a relative or staff", "家属或医务人员的信息";
+    }
+}
+
+vocabulary! {
+    /// What a row is on a doctor's page, and to a mapping.
+    EntryType {
+        Plain, "plain", "Doctors see a plain table", "向医生显示原始表格";
+        Allergy, "allergy", "Allergies", "过敏记录";
+        Diagnosis, "diagnosis", "Diagnoses", "诊断记录";
+        Medication, "medication", "Drugs that are ordered or taken", "用药医嘱或用药记录";
+        Result, "result", "Results of tests", "检验或检查结果";
+        Procedure, "procedure", "Procedures", "手术与操作记录";
+        Visit, "visit", "Visits", "就诊记录";
+        Report, "report", "Reports or notes", "报告单或文书";
+        Other, "other", "Other records, such as diets", "其他记录（如饮食医嘱）";
+        Context, "context", "Orders, specimens or codes for other rows", "供引用的申请、标本或字典";
+        Mixed, "mixed", "Several kinds, told apart by a code", "多种记录，按类别代码区分";
+    }
+}
+
+vocabulary! {
+    /// What a status code says about its row, and about the rows that belong to that.
+    RowStatus {
+        Valid, "valid", "Valid, and no more is known", "记录有效，无其他含义";
+        Active, "active", "Applies now", "当前有效或执行中";
+        Final, "final", "Final report", "正式报告";
+        Preliminary, "preliminary", "Preliminary report", "初步报告";
+        Corrected, "corrected", "Corrected", "已更正";
+        Provisional, "provisional", "Suspected", "疑似";
+        OnHold, "on-hold", "On hold", "已暂停";
+        Stopped, "stopped", "Stopped", "已停止";
+        Completed, "completed", "Completed", "已完成";
+        Given, "given", "Given", "已给药";
+        Inactive, "inactive", "No longer applies", "已不再适用";
+        Planned, "planned", "Planned", "计划中";
+        Pending, "pending", "Result pending", "结果未出";
+        Refuted, "refuted", "Ruled out", "已排除";
+        NotDone, "not-done", "Not done", "未执行";
+        Cancelled, "cancelled", "Cancelled or voided", "已取消或作废";
+        EnteredInError, "entered-in-error", "Entered in error", "录入错误";
+    }
+}
+
+vocabulary! {
+    /// What a code for a result, a flag or a skin test stands for.
+    CodedOutcome {
+        Positive, "positive", "Positive", "阳性";
+        Negative, "negative", "Negative", "阴性";
+        Normal, "normal", "Normal", "正常";
+        Abnormal, "abnormal", "Abnormal", "异常";
+        High, "high", "High", "偏高";
+        Low, "low", "Low", "偏低";
+        Critical, "critical", "Critical", "危急值";
+    }
+}
+
+/// The meaning of one of a source's codes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected a status, a type of entry or an outcome")]
+pub enum CodeMeaning {
+    Status(RowStatus),
+    Entry(EntryType),
+    Outcome(CodedOutcome),
+}
+
+impl CodeMeaning {
+    pub fn all() -> impl Iterator<Item = Self> {
+        let statuses = RowStatus::ALL.iter().copied().map(Self::Status);
+        let types = EntryType::ALL.iter().copied().filter(|it| *it != EntryType::Mixed);
+        let outcomes = CodedOutcome::ALL.iter().copied().map(Self::Outcome);
+        statuses.chain(types.map(Self::Entry)).chain(outcomes)
+    }
+
+    /// The word in a dictionary.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Status(status) => status.name(),
+            Self::Entry(entry) => entry.name(),
+            Self::Outcome(outcome) => outcome.name(),
+        }
+    }
+
+    pub const fn title(self) -> Text {
+        match self {
+            Self::Status(status) => status.title(),
+            Self::Entry(entry) => entry.title(),
+            Self::Outcome(outcome) => outcome.title(),
+        }
+    }
+}
+
+impl Table {
+    /// Removes what only referrals and mappings read. Its codes are values from the source.
+    #[doc(hidden)]
+    pub fn clear_entries(&mut self) {
+        self.entries = None;
+        self.codes.clear();
+        self.belongs_to.clear();
     }
 }
 

@@ -10,7 +10,7 @@ use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
-use crate::clinical::{ClinicalRoles, VariableClasses};
+use crate::clinical::{ClinicalCodes, ClinicalRoles, EntryType, VariableClasses};
 use crate::evidence::Assessment;
 use crate::forms::Form;
 use crate::meaning::{Derivation, RowUnit, Stability};
@@ -66,6 +66,19 @@ pub struct Table {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_class: Option<VariableClasses>,
+    /// What its rows are on a doctor's page.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entries: Option<EntryType>,
+    /// The meanings of codes, by column. They stand with the table, so that the loss of a column
+    /// of statuses is noticed.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub codes: BTreeMap<String, ClinicalCodes>,
+    /// The `table.column` in which a column finds its row's report, order or code.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub belongs_to: BTreeMap<String, String>,
     /// Who has confirmed its patient and its joins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirmed_by: Option<String>,
@@ -379,7 +392,9 @@ impl Schema {
     pub fn to_toml(&self) -> String {
         let mut out = format!("{PREAMBLE}\nversion = {VERSION}\n");
         for table in &self.tables {
-            let head = Table { columns: Vec::new(), ..table.clone() };
+            let mut head = Table { columns: Vec::new(), ..table.clone() };
+            let codes = inline_setting("codes", &std::mem::take(&mut head.codes));
+            let parents = inline_setting("belongs-to", &std::mem::take(&mut head.belongs_to));
             let head = toml::to_string(&head).expect("a table has only strings and booleans");
             // It ends in the empty list of columns, which is reopened.
             out.extend(["\n[[table]]\n", head.trim_end().trim_end_matches(']'), "\n"]);
@@ -393,7 +408,7 @@ impl Schema {
                 written.expect("a column has only strings, numbers and booleans");
                 out.push_str(",\n");
             }
-            out.push_str("]\n");
+            out.extend(["]\n", &codes, &parents]);
         }
         out
     }
@@ -596,6 +611,17 @@ pub fn table_name(file: &str) -> &str {
     let name =
         [".gz", ".zst", ".zstd"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name);
     name.rsplit_once('.').map_or(name, |(stem, _)| stem)
+}
+
+/// The line of a setting that is a map, unless that is empty.
+fn inline_setting<T: Serialize>(name: &str, map: &BTreeMap<String, T>) -> String {
+    if map.is_empty() {
+        return String::new();
+    }
+    let mut line = format!("{name} = ");
+    let written = map.serialize(toml::ser::ValueSerializer::new(&mut line));
+    written.expect("the map has only strings");
+    line + "\n"
 }
 
 const VERSION: u32 = 3;

@@ -11,10 +11,12 @@ use medveil_deid_core::input::value;
 use medveil_deid_core::kind::Kind;
 use medveil_identifiers::number::Mark;
 use medveil_ledger::vocabulary::DataClass;
-use medveil_schema::clinical::{ClinicalRoles, VariableClass, VariableClasses};
+use medveil_schema::clinical::{
+    ClinicalRole, ClinicalRoles, EntryType, VariableClass, VariableClasses, is_personal,
+};
 use medveil_schema::drafting::{self, Consumer};
 use medveil_schema::variables::Notation;
-use medveil_schema::{Column, Schema, Table, ValueType, table_name};
+use medveil_schema::{Column, Role, Schema, Table, ValueType, table_name};
 
 use crate::confirmed_schema::names_link;
 use crate::layout::SchemaFile;
@@ -111,6 +113,30 @@ pub(crate) fn stated(file: &SchemaFile) -> Table {
         let columns = file.column_names().map(|name| bare(name, file.content_kind(name)));
         table_with(&file.path, columns.collect())
     })
+}
+
+/// The rows of a table whose results and tests a person confirmed before dictionaries had clinical
+/// roles. Nothing is known of its other columns, so each of them tells results apart.
+pub(crate) fn older_results(model: &Table) -> Option<Table> {
+    let is_older = model.entries.is_none()
+        && model.through.is_none()
+        && model.columns.iter().all(|it| it.is_confirmed_by_person() && it.clinical_role.is_none());
+    let results = model.columns.iter().find(|it| is_older && it.roles.contains(&Role::Results))?;
+    let test = &model.columns[model.position(results.of.as_ref()?)?];
+    let has_one_date = model.columns.iter().filter(|it| it.is_date()).count() == 1;
+
+    let mut table = model.clone();
+    table.entries = Some(EntryType::Result);
+    for column in table.columns.iter_mut().filter(|it| !it.kind.is_some_and(is_personal)) {
+        let role = match &*column {
+            own if own == results => ClinicalRole::Value,
+            own if own == test => ClinicalRole::ItemName,
+            own if own.is_date() && has_one_date => ClinicalRole::Date,
+            _ => ClinicalRole::Qualifier,
+        };
+        column.clinical_role = Some([role].into());
+    }
+    test.roles.contains(&Role::TestName).then_some(table)
 }
 
 /// The table of a dictionary that describes a file: by its path, or else by its name.

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, ChainId, Digest, OrganisationId, ReleaseId, Slug};
@@ -223,10 +224,31 @@ impl Store {
         db.execute_batch(crate::register::ANCHOR_TABLES)?;
         db.execute_batch(crate::selection::TABLES)?;
         db.execute_batch(crate::trace::TABLES)?;
-        // An earlier run may have erased rows just before it ended.
-        let mut store = Store { db, unclean: true };
-        store.clean()?;
-        Ok(store)
+
+        // An earlier run may have erased rows just before it ended. A doctor's request must not
+        // wait for that while the file is in use, and the custodian tries again in each turn.
+        db.busy_timeout(Duration::ZERO)?;
+        let unclean = !truncate_log(&db)?;
+        db.busy_handler(Some(wait_for_lock))?;
+        Ok(Store { db, unclean })
+    }
+
+    /// Writes very many items in short transactions, between which other connections can write.
+    pub(crate) fn write_in_slices<T>(
+        &self,
+        items: impl IntoIterator<Item = T>,
+        mut write: impl FnMut(T) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let (mut slice, mut start) = (self.db.unchecked_transaction()?, Instant::now());
+        for item in items {
+            if start.elapsed() > WRITE_SLICE {
+                slice.commit()?;
+                std::thread::sleep(4 * LOCK_POLL);
+                (slice, start) = (self.db.unchecked_transaction()?, Instant::now());
+            }
+            write(item)?;
+        }
+        Ok(slice.commit()?)
     }
 
     /// The number of the last event that has become jobs.
@@ -273,9 +295,7 @@ impl Store {
         if !self.unclean {
             return Ok(());
         }
-        let busy: i64 =
-            self.db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0))?;
-        self.unclean = busy != 0;
+        self.unclean = !truncate_log(&self.db)?;
         if self.unclean {
             tracing::warn!(
                 "the custodian's database is in use: erased data remains on disk until the other \
@@ -597,6 +617,21 @@ pub(crate) fn number(row: &rusqlite::Row<'_>, at: usize) -> rusqlite::Result<u64
     Ok(u64::try_from(row.get::<_, i64>(at)?).unwrap_or_default())
 }
 
+/// Returns whether no other connection has prevented it.
+fn truncate_log(db: &Connection) -> rusqlite::Result<bool> {
+    db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| Ok(row.get::<_, i64>(0)? == 0))
+}
+
+/// SQLite's own handler sleeps for up to 100 ms, and would miss the pause between two slices.
+fn wait_for_lock(tries: i32) -> bool {
+    std::thread::sleep(LOCK_POLL);
+    LOCK_POLL * tries.unsigned_abs() < LOCK_TIMEOUT
+}
+
+const WRITE_SLICE: Duration = Duration::from_millis(200);
+const LOCK_POLL: Duration = Duration::from_millis(2);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -645,7 +680,7 @@ mod tests {
         let organisation = OrganisationId::new("hospital-1").unwrap();
         let path = folder.path().join("private");
         let mut store = Store::open(&path, ChainId([1; 32]), organisation).unwrap();
-        store.db.busy_timeout(std::time::Duration::ZERO).unwrap();
+        store.db.busy_timeout(Duration::ZERO).unwrap();
         let tie = Tie { patient: "one".into(), handle: AccountId([1; 32]), salt: Digest([0; 32]) };
         let seed = [0x5a; 32];
         store.set_ties([(&tie, &seed)]).unwrap();

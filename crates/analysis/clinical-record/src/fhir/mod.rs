@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `element` | a cursor that removes what it reads |
 //! | `facts`, `states` | the typed part of an entry |
+//! | `members` | what results inherit from their reports |
 //! | `describe`, `timing`, `vocabulary` | all other elements, in clinical words |
 
 mod describe;
 mod element;
 mod facts;
+mod members;
 mod states;
 mod timing;
 pub mod vocabulary;
@@ -59,6 +61,20 @@ pub fn read_facts(resource: &mut Value) -> Vec<Entry> {
         Vec::from_iter(components.map(|mut it| facts::read_component(&mut it, &whole)));
     if entries.is_empty() || whole.value.is_some() {
         entries.insert(0, whole);
+    }
+    entries
+}
+
+/// The entries of all [linked](crate::resources) resources, each with the number of its resource.
+pub fn read_all(resources: &[Value]) -> Vec<(usize, Entry)> {
+    let reports = members::Reports::new(resources);
+    let mut entries = Vec::new();
+    for number in 0..resources.len() {
+        for mut entry in read(resources, number) {
+            reports.pass_on(number, &mut entry);
+            let allergy = crate::skin_tests::allergy(&entry);
+            entries.extend([entry].into_iter().chain(allergy).map(|entry| (number, entry)));
+        }
     }
     entries
 }
@@ -131,6 +147,9 @@ impl Describer<'_> {
         let specimen = linked(&source["specimen"]).cloned();
         let specimen = facts::read(&mut Element::new(&mut specimen.unwrap_or_default()));
         self.entry.start = self.entry.start.or(specimen.start);
+        self.entry
+            .states
+            .extend(specimen.states.iter().filter(|it| it.standing() == Standing::Void));
         let site = Element::new(&mut source["bodySite"].clone()).concept();
         let display = source["specimen"]["display"].as_str().filter(|_| {
             // The display of a real reference is often the specimen's number.
@@ -217,8 +236,10 @@ impl Describer<'_> {
         if self.entry.section == Section::Diagnoses && key == "rank" {
             (label, value) = (Words::default(), diagnosis_rank(text));
         }
-        // The last two name the organism of a susceptibility test.
-        if key == "specimen" || key == "parent_result" || key == "group" && text.contains(' ') {
+        let names_isolate =
+            key == "organism" || key == "parent_result" || key == "group" && text.contains(' ');
+        self.entry.has_isolate |= names_isolate;
+        if names_isolate || ["specimen", "qualifier", "reported_in"].contains(&key.as_str()) {
             self.entry.sample.push_str(text);
         }
         let is_narrative = !column["extension"][1]["valueMarkdown"].is_null();

@@ -3,9 +3,9 @@
 use serde_json::Value;
 
 use super::element::Element;
-use crate::builder::STATE;
+use crate::builder::{DOUBT, STATE};
 use crate::value::SNOMED;
-use crate::{Concept, Entry, Section, State, Warning};
+use crate::{Concept, Doubt, Entry, Section, State, Warning};
 
 const STATUSES: [&str; 5] =
     ["status", "lifecycleStatus", "docStatus", "clinicalStatus", "verificationStatus"];
@@ -54,6 +54,10 @@ pub(super) fn read(resource: &mut Element<'_>, kind: &str, entry: &mut Entry) {
             Some(state) => add(state, kind, entry),
             None => reject(Warning::UnknownState(word.to_owned()), entry),
         }
+    }
+    for own in resource.extensions("modifierExtension", DOUBT) {
+        let doubt = Doubt::ALL.into_iter().find(|doubt| own["valueCode"] == doubt.code());
+        reject(doubt.map_or(Warning::UnknownModifier, Warning::Doubt), entry);
     }
     // US Core records a drug that the patient takes on their own as a reported plan.
     let is_reported =

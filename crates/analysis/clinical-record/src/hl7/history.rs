@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Draft;
+use super::dosage::Dosage;
 use super::segment::{Segment, component};
 use crate::builder::DetailType;
 use crate::{Section, State};
@@ -101,9 +102,9 @@ pub(super) fn procedure(segment: &mut Segment<'_>) -> Draft {
     draft
 }
 
-/// Names the drug, and leaves the rest unread. Whether an order still runs follows from a dialogue
-/// of messages that differs between hospitals, so only an administration gets a state.
-pub(super) fn drug(segment: &mut Segment<'_>, control: &[String; 2]) -> Draft {
+/// An order gets its state from [its controls](super::orders). A dispensing or a schedule does not
+/// tell whether the order still runs, and stays unclear.
+pub(super) fn drug(segment: &mut Segment<'_>, control: &str) -> Draft {
     let field = match segment.name.as_str() {
         "RXO" => 1,
         "RXG" => 4,
@@ -124,7 +125,12 @@ pub(super) fn drug(segment: &mut Segment<'_>, control: &[String; 2]) -> Draft {
         draft.apply_action(&segment.code(21));
         return draft;
     }
-    draft.builder.add_unknown_state(format!("{} {}", segment.name, control.join(" ")).trim());
+    if matches!(segment.name.as_str(), "RXO" | "RXE") {
+        (draft.dosage, draft.is_ordered) = (Some(Dosage::read(segment)), true);
+    }
+    if !draft.is_ordered || control.is_empty() {
+        draft.unknown = Some(format!("{} {control}", segment.name).trim().to_owned());
+    }
     draft
 }
 

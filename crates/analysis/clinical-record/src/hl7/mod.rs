@@ -6,16 +6,25 @@
 //! | module | subject |
 //! |---|---|
 //! | `segment` | a cursor that removes the fields that it reads |
-//! | `results` | orders, results and documents |
+//! | `results`, `isolates` | tests, results and documents; the culture behind a susceptibility |
+//! | `orders`, `dosage` | what control codes do to an order; a drug's dose and timing |
 //! | `history` | the patient, allergies, diagnoses, procedures and drugs |
 
+mod dosage;
 mod history;
+mod isolates;
+mod orders;
 mod results;
 mod segment;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use dosage::{Dosage, Timing};
+use isolates::Finding;
 use medveil_hl7::{DecodedSegment, Reading};
+use orders::{Control, OrderNumbers};
 use results::Order;
 use segment::Segment;
 use serde_json::Value;
@@ -56,19 +65,34 @@ struct Draft {
     item: String,
     time: String,
     state: Option<State>,
+    /// The state to which a refused request returns it.
+    previous: Option<State>,
+    /// A status that is not understood.
+    unknown: Option<String>,
+    /// Whether control codes apply to it.
+    is_ordered: bool,
+    numbers: OrderNumbers,
+    parent_order: OrderNumbers,
+    /// For an ordered drug.
+    dosage: Option<Dosage>,
+    /// For a susceptibility: the draft that reports its organism.
+    isolate: Option<usize>,
     /// Whether it replaces earlier versions of its item.
     is_revision: bool,
     message: usize,
 }
 
-/// Reads the segments of one message.
+/// Reads the segments of one message after another.
 #[derive(Default)]
 struct MessageReader {
     number: usize,
+    /// MSH-7 and MSH-9 of that message.
+    sent: String,
+    message_type: String,
+    findings: Vec<Finding>,
     drafts: Vec<Draft>,
     order: Option<Order>,
-    /// The codes of the last ORC: its control, and its status.
-    control: [String; 2],
+    control: Option<Control>,
     /// The draft that a following NTE is about.
     subject: Option<usize>,
 }
@@ -82,22 +106,29 @@ pub fn convert(messages: &[&[u8]]) -> Conversion {
             Err(_) => conversion.skipped.push((number, String::new())),
         }
     }
-    decoded.sort_by_cached_key(|(_, it)| Some(ClinicalTime::parse(&sent(it))?.span(0).start));
-    let mut drafts = Vec::new();
+    decoded.sort_by_cached_key(|(_, it)| Some(ClinicalTime::parse(&header(it, 7))?.span(0).start));
+    let mut reader = MessageReader::default();
     for (number, segments) in decoded {
-        let sent = sent(&segments);
+        let sent = header(&segments, 7);
         let zone = sent.find(['+', '-']).map_or("", |sign| &sent[sign..]);
-        let mut reader = MessageReader { number, ..MessageReader::default() };
+        (reader.number, reader.message_type) = (number, header(&segments, 9));
+        reader.sent.clone_from(&sent);
         for segment in results::join_wrapped_lines(segments) {
             reader.read(Segment::new(segment, zone), &mut conversion);
         }
-        reader.close_order();
-        drafts.extend(reader.drafts);
+        reader.close_control();
     }
+    let mut drafts = reader.drafts;
     apply_revisions(&mut drafts);
+    isolates::withdraw_with_cultures(&mut drafts);
+
     // Every message about a stay repeats the allergies and diagnoses.
     let mut seen = BTreeMap::new();
-    for Draft { mut builder, segments, message, state, .. } in drafts {
+    for Draft { mut builder, segments, message, state, unknown, dosage, .. } in drafts {
+        let state = dosage.map_or(state, |dosage| dosage.write(&mut builder, state));
+        if let Some(word) = unknown {
+            builder.add_unknown_state(&word);
+        }
         state.into_iter().for_each(|state| builder.add_state(state));
         let resource = builder.build();
         let at = *seen.entry(resource.to_string()).or_insert(conversion.resources.len());
@@ -124,11 +155,7 @@ impl MessageReader {
                 self.subject = None;
                 return;
             }
-            "ORC" => {
-                self.close_order();
-                (self.control, self.subject) = ([1, 5].map(|field| segment.code(field)), None);
-                return;
-            }
+            "ORC" => return self.read_control(&mut segment),
             "OBR" => self.read_order(&mut segment),
             "TXA" => self.read_document(&mut segment),
             "OBX" => self.read_observation(&mut segment),
@@ -137,7 +164,21 @@ impl MessageReader {
             "DG1" => self.add(history::diagnosis(&mut segment)),
             "PR1" => self.add(history::procedure(&mut segment)),
             "RXA" | "RXD" | "RXE" | "RXG" | "RXO" => {
-                self.add(history::drug(&mut segment, &self.control))
+                let control = self.control.as_ref().map_or("", |control| &control.codes);
+                self.add(history::drug(&mut segment, control))
+            }
+            "RXR" | "TQ1"
+                if let Some(subject) = self.subject
+                    && let Some(dosage) = &mut self.drafts[subject].dosage =>
+            {
+                dosage.add(&mut segment);
+                subject
+            }
+            "TQ1" if let (Some(control), None) = (&mut self.control, self.subject) => {
+                return Timing::add_segment(&mut control.steps, &mut segment);
+            }
+            "NTE" if let (Some(control), None) = (&mut self.control, self.subject) => {
+                return control.reason.extend(["\n", &segment.text(3)]);
             }
             "NTE" => self.read_note(&mut segment),
             "RXR" | "RXC" | "TQ1" | "IAR" if let Some(subject) = self.subject => subject,
@@ -182,6 +223,13 @@ impl Draft {
             item,
             time: String::new(),
             state: None,
+            previous: None,
+            unknown: None,
+            is_ordered: false,
+            numbers: OrderNumbers::default(),
+            parent_order: OrderNumbers::default(),
+            dosage: None,
+            isolate: None,
             is_revision: false,
             message: 0,
         }
@@ -197,7 +245,7 @@ impl Draft {
         match table.iter().find(|(codes, _)| codes.split(' ').any(|known| known == code)) {
             Some((_, state)) => self.apply_state(*state),
             None if code.is_empty() => {}
-            None => self.builder.add_unknown_state(code),
+            None => self.unknown = Some(code.to_owned()),
         }
     }
 
@@ -241,6 +289,9 @@ fn apply_revisions(drafts: &mut [Draft]) {
     let mut groups = BTreeMap::<String, Vec<usize>>::new();
     for number in 0..drafts.len() {
         let (before, [later, ..]) = drafts.split_at_mut(number) else { continue };
+        if later.dosage.is_some() {
+            continue;
+        }
         let group = groups.entry(later.group.clone()).or_default();
         group.retain(|earlier| {
             let earlier = &mut before[*earlier];
@@ -254,8 +305,8 @@ fn apply_revisions(drafts: &mut [Draft]) {
     }
 }
 
-/// MSH-7, as it was written.
-fn sent(segments: &[DecodedSegment]) -> String {
+/// A field of MSH, as it was written.
+fn header(segments: &[DecodedSegment], field: usize) -> String {
     let header = segments.iter().find(|segment| segment.name == "MSH");
-    header.map(|header| Segment::new(header.clone(), "").code(7)).unwrap_or_default()
+    header.map(|header| Segment::new(header.clone(), "").code(field)).unwrap_or_default()
 }

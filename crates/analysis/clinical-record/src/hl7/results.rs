@@ -7,6 +7,8 @@ use base64::engine::general_purpose::STANDARD;
 use medveil_hl7::DecodedSegment;
 use serde_json::{Value, json};
 
+use super::isolates::Finding;
+use super::orders::{Control, OrderNumbers};
 use super::segment::{Segment, component, concept, name};
 use super::{Draft, MessageReader};
 use crate::builder::{self, DetailType, ResourceBuilder, TERMINOLOGY};
@@ -53,6 +55,8 @@ pub(super) struct Order {
     specimen: String,
     /// The result that this order follows up, such as the organism of a susceptibility test.
     parent: String,
+    /// The sub-ID of that result. A correction for one isolate must not replace another's result.
+    isolate_number: String,
     results: Vec<usize>,
     text: String,
     heading: String,
@@ -63,13 +67,13 @@ pub(super) struct Order {
 impl MessageReader {
     pub(super) fn read_order(&mut self, request: &mut Segment<'_>) -> usize {
         let test = request.components(4);
-        let number = [3, 2].map(|field| request.code(field)).into_iter().find(|it| !it.is_empty());
-        let mut draft = report(&test, number);
+        let numbers = OrderNumbers::read(request);
+        let mut draft = report(&test, numbers.best().cloned());
+        (draft.numbers, draft.is_ordered) = (numbers, true);
         draft.set_time(request.time(7));
         draft.builder.set("issued", request.time(22));
         draft.apply_status(&request.code(25), &ORDER_STATES);
-        let [control, status] = std::mem::take(&mut self.control);
-        if ["CA", "OC", "CR"].contains(&control.as_str()) || status == "CA" {
+        if self.control.as_ref().and_then(Control::state) == Some(State::Cancelled) {
             draft.apply_state(State::Cancelled);
         }
         let section = request.code(24);
@@ -86,8 +90,22 @@ impl MessageReader {
         }
         draft.builder.add_detail("clinical information", &request.names(13), DetailType::Narrative);
         draft.builder.add_detail("reason", &request.names(31), DetailType::Code);
-        let (specimen, parent) = (words(&request.text(15)), words(&request.text(26)));
-        let order = Order { service, specimen, parent, ..Order::default() };
+
+        // The culture may be the order that is still open.
+        self.close_order();
+        let link = request.components(26);
+        let (mut specimen, mut parent) = (words(&request.text(15)), words(&link.join("^")));
+        if let Some(finding) = self.parent_finding(&link, request, &draft.numbers) {
+            draft.isolate = Some(finding.draft);
+            if component(&link, 3).is_empty() {
+                parent.clone_from(&finding.name);
+            }
+            if specimen.is_empty() {
+                specimen.clone_from(&finding.specimen);
+            }
+        }
+        let isolate_number = component(&link, 2).to_owned();
+        let order = Order { service, specimen, parent, isolate_number, ..Order::default() };
         self.open_order(draft, Order { name: name(&test).to_owned(), ..order })
     }
 
@@ -163,6 +181,15 @@ impl MessageReader {
         let section = if is_report { Section::Reports } else { Section::Results };
         let mut draft = Draft::new(section, concept(&test));
         draft.item.push_str(&part);
+        if let ([value], "CE" | "CWE" | "ST") = (&values[..], ty.as_str()) {
+            self.findings.push(Finding {
+                draft: self.drafts.len(),
+                test: component(&test, 1).to_owned(),
+                sub_id: part.clone(),
+                name: name(value).to_owned(),
+                specimen: String::new(),
+            });
+        }
         draft.set_time(result.time(14));
         draft.builder.set("issued", result.time(19));
         draft.apply_status(&status, &OBSERVATION_STATES);
@@ -199,11 +226,18 @@ impl MessageReader {
             report.state = report.state.or(Some(State::Ordered));
         }
         order.describe(&mut report.builder);
+        for finding in self.findings.iter_mut().rev().take_while(|it| it.draft > order.report) {
+            finding.specimen.clone_from(&order.specimen);
+        }
         for at in &order.results {
             let result = &mut later[at - order.report - 1];
             let id = format!("v2-{}-{at}", self.number);
             report.builder.push("result", result.builder.identify(&id));
             result.group.clone_from(&report.group);
+            result.item.push_str(&order.isolate_number);
+            result.numbers = report.numbers.clone();
+            (result.is_ordered, result.isolate) = (report.is_ordered, report.isolate);
+            result.unknown = result.unknown.take().or_else(|| report.unknown.clone());
             result.state = result.state.filter(|_| !report.is_void()).or(report.state);
             if result.time.is_empty() {
                 result.set_time(report.time.clone());

@@ -65,7 +65,13 @@ impl<'a> Segment<'a> {
 
     /// Reads a time as ISO 8601. An unreadable one stays as it was written.
     pub(super) fn time(&mut self, field: usize) -> String {
-        let mut text = self.code(field);
+        let text = self.code(field);
+        self.to_iso(&text)
+    }
+
+    /// The same for a time within a field.
+    pub(super) fn to_iso(&self, text: &str) -> String {
+        let mut text = text.split('&').next().unwrap_or_default().to_owned();
         if text.len() == "YYYYMM".len() && text.is_ascii() {
             text.insert(4, '-');
         }

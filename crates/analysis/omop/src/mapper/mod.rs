@@ -30,6 +30,7 @@ use crate::dates::{Dates, DayTexts};
 use crate::identities::IdentityNumbers;
 use crate::mapping::Mapping;
 use crate::model::{Domain, Field};
+use crate::observed::RecordsBegin;
 use crate::results::TestResult;
 use crate::source::{Input, Reading};
 use crate::terminology::Terminology;
@@ -162,6 +163,7 @@ struct Mapper<'a> {
     days: DayTexts,
     codes: Codes<'a>,
     persons: Persons,
+    begin: RecordsBegin,
     coverage: Coverage,
     accounts: Accounts,
     /// The memory of one row, reused for the next.
@@ -185,6 +187,7 @@ impl<'a> Mapper<'a> {
             days: DayTexts::default(),
             codes: Codes::new(terms.0, terms.1, !mapping.is_strict()),
             persons: Persons::default(),
+            begin: RecordsBegin::new(mapping.records_begin()),
             coverage: Coverage::default(),
             accounts: Accounts::new(),
             result: TestResult::default(),

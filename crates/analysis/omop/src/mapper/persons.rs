@@ -13,6 +13,7 @@ use crate::coverage::{Counts, Issue};
 use crate::dates::Dates;
 use crate::identities::IdentityNumbers;
 use crate::model::{Domain, Field};
+use crate::observed::{Observed, RecordsBegin};
 use crate::source::Row;
 
 #[derive(Default)]
@@ -26,8 +27,7 @@ pub(super) struct Person {
     is_male: Option<bool>,
     birth_year: Option<i32>,
     death: Option<Date>,
-    /// The first and the last day of the patient's events.
-    period: Option<(Date, Date)>,
+    observed: Observed,
 }
 
 impl Persons {
@@ -58,7 +58,7 @@ impl Persons {
             return Ok(Fate::Context);
         }
         self.positions.insert(id.into(), self.all.len() as u32);
-        self.all.push(Person { is_male, birth_year, death: None, period: None });
+        self.all.push(Person { is_male, birth_year, death: None, observed: Observed::default() });
         let origins = [row.get(Field::Race), row.get(Field::Ethnicity)];
         let [race, ethnicity] = [race_concept(origins[0]), ethnicity_concept(origins[1])];
         let is_lost =
@@ -94,8 +94,9 @@ impl Persons {
     pub(super) fn periods(&self) -> impl Iterator<Item = (&str, Date, Date)> {
         let mut ids = vec![""; self.all.len()];
         self.positions.iter().for_each(|(id, at)| ids[*at as usize] = id);
-        let period =
-            |(id, person): (_, &Person)| person.period.map(|(first, last)| (id, first, last));
+        let period = |(id, person): (_, &Person)| {
+            person.observed.period(person.death).map(|(first, last)| (id, first, last))
+        };
         ids.into_iter().zip(&self.all).filter_map(period)
     }
 }
@@ -107,6 +108,7 @@ impl Person {
         domain: Domain,
         start: Date,
         end: Option<Date>,
+        begin: &mut RecordsBegin,
         counts: &mut Counts,
     ) -> bool {
         if domain == Domain::Death {
@@ -118,10 +120,10 @@ impl Person {
             }
             self.death = Some(start);
         }
-        // The end of a prescription lies in the future, when nobody has observed the patient.
-        let end = end.filter(|_| domain == Domain::Visit).unwrap_or(start).max(start);
-        let (first, last) = self.period.unwrap_or((start, end));
-        self.period = Some((first.min(start), last.max(end)));
+
+        // A child's record may begin with the pregnancy.
+        let is_before_birth = self.birth_year.is_some_and(|year| start.year() < year - 1);
+        self.observed.add(domain, start, end, is_before_birth || begin.is_history(domain, start));
         true
     }
 }

@@ -59,7 +59,7 @@ impl RuleMapper<'_, '_> {
         let Some(person) = mapper.persons.get(&id) else { return Ok(Fate::NoPerson) };
         let Some(start) = mapper.dates.day(row.get(Field::Date)) else { return Ok(Fate::NoDate) };
         let end = mapper.dates.end(start, row, &mut output.counts);
-        if !person.add_event(domain, start, end, &mut output.counts) {
+        if !person.add_event(domain, start, end, &mut mapper.begin, &mut output.counts) {
             return Ok(Fate::Context);
         }
         let is_open = matches!(domain, Domain::Condition | Domain::Procedure | Domain::Device);

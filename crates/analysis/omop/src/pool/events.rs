@@ -165,7 +165,7 @@ impl Copier<'_> {
         } else if domain == Domain::Visit && !key.is_empty() {
             self.visits.entry(key.into()).or_insert(self.events.tables[&domain].1 + 1);
         }
-        self.persons.add_event(person, start);
+        self.persons.add_event(person, domain, start);
         let (person, visit) = (self.persons.id(person), self.visits.get(key).copied());
         self.counts.without_visit += u64::from(visit.is_none() && !key.is_empty());
         self.route(

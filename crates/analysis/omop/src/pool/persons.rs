@@ -13,6 +13,7 @@ use super::output::Output;
 use super::site::Site;
 use crate::mapper::FROM_EHR;
 use crate::model::{Domain, PERSON_ID};
+use crate::observed::Observed;
 
 const DEMOGRAPHICS: [&str; 4] =
     ["gender_concept_id", "year_of_birth", "race_concept_id", "ethnicity_concept_id"];
@@ -41,9 +42,9 @@ struct Person {
     pseudonym: Box<str>,
     /// What each of the person's sites has released, in the order of the sites.
     views: Vec<View>,
-    /// The stated periods of observation, and the first and last day of all events.
+    /// The stated periods of observation, and the one that the events give.
     periods: Vec<(Date, Date)>,
-    events: Option<(Date, Date)>,
+    events: Observed,
     /// Each site's day of death, with the concept, code and source concept of its cause.
     deaths: Vec<(Date, [String; 3])>,
 }
@@ -114,9 +115,8 @@ impl Persons {
         self.all[number as usize - 1].id
     }
 
-    pub(super) fn add_event(&mut self, number: u32, day: Date) {
-        let events = &mut self.all[number as usize - 1].events;
-        *events = Some(events.map_or((day, day), |(first, last)| (first.min(day), last.max(day))));
+    pub(super) fn add_event(&mut self, number: u32, domain: Domain, day: Date) {
+        self.all[number as usize - 1].events.add(domain, day, None, false);
     }
 
     pub(super) fn add_period(&mut self, number: u32, first: Date, last: Date) {
@@ -253,7 +253,7 @@ impl Person {
     fn merged_periods(&self) -> Vec<(Date, Date)> {
         let mut periods = self.periods.clone();
         if periods.is_empty() {
-            periods.extend(self.events);
+            periods.extend(self.events.period(self.deaths.iter().map(|(day, _)| *day).max()));
         }
         periods.sort_unstable();
         periods.dedup_by(|(first, last), (_, end)| {

@@ -19,6 +19,7 @@ use super::fhir::{Ids, Loader};
 use super::visits::{self, Segments, Visits};
 use crate::balance::Fate;
 use crate::mapping::Mapping;
+use crate::model::Domain;
 
 /// The name in the balance of the messages from which no resource can be made.
 const REJECTED: &str = "HL7 message";
@@ -106,13 +107,22 @@ fn convert(patient: &str, messages: &[&[u8]], loader: &mut Loader<'_>) -> Result
     for (id, encounter) in visits.encounters() {
         loader.resource("Encounter", id, encounter, &ids)?;
     }
-    for ConvertedResource { mut resource, message, repeats, .. } in conversion.resources {
+    for ConvertedResource { mut resource, message, repeats, segments, .. } in conversion.resources {
         let kind = json::resource_type(&resource).to_owned();
         if kind == "Patient" {
             loader.resource(&kind, patient, resource, &ids)?;
             continue;
         }
-        // Of the segments about drugs, only RXA states a fact.
+        if segments.contains("ORC") {
+            // It is about an order that no message has.
+            continue;
+        }
+        // Of the segments about drugs, only RXA says whether one was given.
+        if kind == "MedicationStatement" && !segments.contains("RXA") {
+            *loader.unclear.entry(Domain::Drug).or_default() += 1;
+            loader.count("MedicationAdministration", Fate::UnclearState);
+            continue;
+        }
         let kind = if kind == "MedicationStatement" { "MedicationAdministration" } else { &kind };
         // A diagnosis without a date is made anew in each visit that lists it.
         let is_undated = kind == "Condition" && resource["recordedDate"].is_null();

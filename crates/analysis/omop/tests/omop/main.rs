@@ -6,6 +6,8 @@ mod balance;
 mod built_in;
 mod codes;
 mod conventions;
+mod entries;
+mod periods;
 mod rules;
 mod typed_cells;
 

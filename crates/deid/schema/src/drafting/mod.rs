@@ -7,6 +7,7 @@
 
 mod catalogue;
 mod classes;
+mod entries;
 mod persons;
 mod proposal;
 mod referrals;

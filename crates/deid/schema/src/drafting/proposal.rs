@@ -35,6 +35,7 @@ pub fn propose_clinical(mut schema: Schema) -> Schema {
         }
         propose_units(table);
     }
+    super::entries::propose(&mut schema.tables);
     schema
 }
 

@@ -3,12 +3,13 @@
 //! Roles count here only as signs of what must stay in the hospital. They give a row no meaning.
 
 use medveil_clinical_record::builder::WITHHELD;
+use medveil_clinical_record::tables::read_time;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_schema::clinical::ClinicalRole::{Allergy, Diagnosis, Range, Remark, Test};
 use medveil_schema::screen::{announced, can_be, is_false_address};
 
-use super::column::{Column, read_time};
+use super::column::Column;
 use super::masking::{Masker, TextKind};
 use super::restricted;
 use super::table::{Row, Table};
@@ -25,10 +26,10 @@ pub(super) fn withhold_restricted(table: &Table, row: &mut Row) -> bool {
     let is_withheld = cells.any(|(column, cell)| {
         cell.as_deref().is_some_and(|cell| is_restricted_subject(table, column, cell))
     });
-    let mut has_allergy = false;
+    let (mut has_allergy, lists_allergy) = (false, table.is_allergy(row));
     for (column, cell) in table.columns.iter().zip(row) {
         let Some(cell) = cell.as_mut().filter(|_| column.is_clinical) else { continue };
-        let is_allergy = column.has(Allergy) && !column.is_date();
+        let is_allergy = lists_allergy || column.has(Allergy) && !column.is_date();
         has_allergy |= is_allergy;
         if is_withheld && !is_allergy || is_restricted_code(table, column, cell) {
             WITHHELD.clone_into(cell);
@@ -43,7 +44,8 @@ pub(super) fn mask(table: &Table, row: &Row, masker: &Masker<'_>) -> Vec<String>
     let mut cells = Vec::new();
     for &at in &table.shown {
         let (column, mut cell) = (&table.columns[at], row[at].clone().unwrap_or_default());
-        let time = column.is_date().then(|| read_time(column, &cell, table.dates)).flatten();
+        let time =
+            column.is_date().then(|| read_time(column.value_type, &cell, table.dates)).flatten();
         let is_identifier = items.iter().any(|&(item, kind)| item != at && can_be(kind, &cell));
         if let Some(time) = time {
             // The reader does not know whether the source writes the day or the month first.

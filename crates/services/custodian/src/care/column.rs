@@ -2,14 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use medveil_clinical_record::ClinicalTime;
 use medveil_deid_core::cell::same_header;
-use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_schema::ValueType;
 use medveil_schema::clinical::{ClinicalRole, is_personal};
-use medveil_schema::dates::day_of;
 
 use crate::classes::columns::classify;
 use crate::completion::Entry;
@@ -73,21 +70,5 @@ impl Column {
     pub(super) fn is_date(&self) -> bool {
         self.kind == Some(Kind::EventDate)
             && !matches!(self.value_type, ValueType::Time | ValueType::DayNumber)
-    }
-}
-
-/// The time in a cell, if it has a single reading. A guess could swap day and month.
-pub(super) fn read_time(column: &Column, cell: &str, dates: DateFormat) -> Option<ClinicalTime> {
-    match column.value_type {
-        ValueType::UnixTime => {
-            let ticks: i64 = cell.split('.').next()?.parse().ok()?;
-            let day = day_of(ValueType::UnixTime, cell);
-            let mut readings =
-                [ticks, ticks / 1000].into_iter().filter_map(ClinicalTime::from_unix);
-            readings.find(|time| time.day() == day)
-        }
-        form @ (ValueType::DecimalYear | ValueType::ShortDate) => Some(day_of(form, cell)?.into()),
-        ValueType::DayNumber => None,
-        _ => ClinicalTime::parse_cell(cell, dates),
     }
 }

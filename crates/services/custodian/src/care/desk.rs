@@ -311,7 +311,7 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             let Some((dataset, _)) = self.custodian.datasets.get(id) else { continue };
             let number = self.custodian.store.number_in((*id, dataset.label), &patient)?;
             let (extract, age) = loop {
-                let found = index::extract(&self.indexes, dataset.label, &number)
+                let found = index::extract(&self.indexes, dataset, &number)
                     .and_then(|extract| Ok((self.age(dataset, &extract)?, extract)));
                 let is_arriving = match &found {
                     Ok((age, _)) => age.is_arriving,

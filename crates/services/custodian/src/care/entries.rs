@@ -17,8 +17,7 @@ use serde_json::Value;
 
 /// The entries of masked resources, the newest first.
 pub(super) fn read(resources: &[Value], now: ClinicalTime) -> Vec<CareEntry> {
-    let numbered = |at| fhir::read(resources, at).into_iter().map(move |entry| (at, entry));
-    let chart = chart((0..resources.len()).flat_map(numbered).collect(), now);
+    let chart = chart(fhir::read_all(resources), now);
     let entries = chart.iter().map(|it| care_entry(it, resource_type(&resources[it.resource])));
     without_repeated_diagnoses(entries.collect())
 }
@@ -61,7 +60,9 @@ fn care_entry(placed: &ChartEntry, kind: &str) -> CareEntry {
         alert: warns && !entry.states.iter().any(has_ended),
         series: placed.series,
         latest: placed.is_latest,
-        resource: Some(placed.resource),
+        // A skin test among the allergies must not pass its drug off as one.
+        resource: Some(placed.resource)
+            .filter(|_| entry.section != Section::Allergies || kind == "AllergyIntolerance"),
         table: None
     })
 }

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! FHIR, HL7 v2 --> FHIR resources --> withheld or masked --> typed entries --> sections
-//! tables ---------------------------> withheld or masked --------------------> plain tables
+//! tables --> withheld or masked --+--> FHIR resources, if confirmed --^
+//!                                 '--> plain tables
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -93,7 +94,11 @@ impl History {
             self.has_records |= !found.records.is_empty();
             let records = found.records.iter().map(Vec::as_slice);
             match file.layout() {
-                Some(layout) if layout.is_table() && !reaches_patients(file, patient) => {
+                Some(layout)
+                    if layout.is_table()
+                        && !found.is_code_list
+                        && !reaches_patients(file, patient) =>
+                {
                     self.unlinked.push(PublicNames::new(&[]).table(file, &[]));
                 }
                 Some(layout) if layout.is_table() => {
@@ -123,7 +128,8 @@ impl History {
             found.header.as_deref().and_then(|header| layout.access().names(layout, header));
         let names = names.unwrap_or_else(|| file.column_names().map(str::to_owned).collect());
         let mut table = Table::new(file, names, patient, &self.classes);
-        table.is_shared = found.is_shared;
+        table.is_shared = found.is_shared || found.is_code_list;
+        table.model.reference = found.is_code_list;
         let variables = Variables::new(file, patient, &self.classes);
         for record in &found.records {
             let Some(cells) = layout.access().cells(layout, record) else {
@@ -133,7 +139,9 @@ impl History {
             let trimmed = cells.into_iter().map(|cell| Some(cell?.trim().to_owned()));
             let mut row: Row = trimmed.map(|cell| cell.filter(|cell| !cell.is_empty())).collect();
             row.resize(table.columns.len(), None);
-            self.person.add_row(&table.name, &table.columns, &row, table.dates);
+            if !found.is_code_list {
+                self.person.add_row(&table.name, &table.columns, &row, table.dates);
+            }
             if variables.as_ref().is_none_or(|it| it.apply(&table, &mut row, &mut self.person)) {
                 table.rows.push(row);
             } else if variables.as_ref().is_some_and(|it| it.has_new_item(&row))
@@ -215,12 +223,13 @@ impl History {
             let is_shown = resource.origin && resource_type(&resource.value) != "Binary";
             if is_shown { masker.mask(&resource.value) } else { Value::Null }
         };
-        let resources = Vec::from_iter(linked.iter().map(mask));
+        let mut resources = Vec::from_iter(linked.iter().map(mask));
         let now = ClinicalTime::from_unix((now_ms / 1000) as i64)
             .expect("the ledger's time lies before the year 10000");
         let patient = has_demographics.then(|| self.person.describe(is_identified, now.day()));
         let tables = self.tables.show(&masker);
         notices.extend(tables.notices);
+        resources.extend(tables.resources);
         let notices = notices
             .into_iter()
             .map(|text| CareDetail::new(DetailRole::Warning, Words::default(), text));

@@ -7,7 +7,8 @@
 //!
 //! The links keep a version readable while the next one is indexed. Records that are not in their
 //! file byte for byte, such as the rows of Parquet, are stored in the index instead. So are the
-//! FHIR resources that patients share, such as drugs, under their `Type/id`.
+//! FHIR resources that patients share, such as drugs, under their `Type/id`, and the rows of
+//! [code lists](super::code_lists).
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -23,19 +24,21 @@ use rusqlite::{Connection, OpenFlags, Statement, params};
 use serde_json::Value;
 
 use super::CareError;
+use super::code_lists::CodeLists;
 use crate::files::{make_private, remove};
+use crate::layout::SchemaFile;
 use crate::ledger::Reader;
 use crate::preview::read_only;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
-use crate::settings::Settings;
+use crate::settings::{DatasetSettings, Settings};
 use crate::source::Dataset;
 use crate::store::{integer, number};
 
 const FILE: &str = "index.sqlite";
 
 /// What the key of a record without a patient begins with. A patient's id is trimmed.
-const SHARED: char = ' ';
+pub(super) const SHARED: char = ' ';
 
 /// The key of an empty run, which says that a file has clinical records without a patient.
 const UNATTRIBUTED: &str = " ";
@@ -75,6 +78,8 @@ pub(super) struct ExtractedFile {
     pub(super) records: Vec<Vec<u8>>,
     /// Whether the file has the records of several patients.
     pub(super) is_shared: bool,
+    /// Whether it is a code list, of which `records` are those that the patient's rows use.
+    pub(super) is_code_list: bool,
 }
 
 /// Indexes the latest version of a dataset in `folder`, unless that is done, and removes the
@@ -124,8 +129,13 @@ fn build(
     let about = params![integer(version), schema, integer(copied_ms)];
     db.execute("INSERT INTO about VALUES (?1, ?2, ?3)", about)?;
     let mut insert = db.prepare("INSERT INTO run VALUES (?1, ?2, ?3, ?4, ?5)")?;
+    let lists = CodeLists::new(&dataset.schema, patient_column);
     for (file, records) in dataset.files.iter().enumerate() {
         db.execute("INSERT INTO header VALUES (?1, ?2)", params![file as i64, records.header()])?;
+        if lists.is_list(file) {
+            add_codes(&mut insert, (file, records), &lists)?;
+            continue;
+        }
         let (original, link) = (copy.join(&records.name), out.join(file.to_string()));
         let is_linked = original.is_file() && fs::hard_link(original, &link).is_ok();
         let verbatim = is_linked.then(|| Verbatim::open(&link, records.header())).transpose()?;
@@ -135,6 +145,24 @@ fn build(
     db.execute_batch("CREATE INDEX run_patient ON run (patient); COMMIT;")?;
     db.close().map_err(|(_, error)| error)?;
     Ok(File::open(out.join(FILE))?.sync_all()?)
+}
+
+fn add_codes(
+    insert: &mut Statement<'_>,
+    (file, records): (usize, &Records),
+    lists: &CodeLists<'_>,
+) -> Result<(), CareError> {
+    let mut stored = Ok(0);
+    let read = records.each(|_, record| {
+        let length = (record.len() as u32).to_le_bytes();
+        for key in lists.own_keys(file, record) {
+            if stored.is_ok() {
+                stored = insert.execute(params![key, file as i64, 0, length, record]);
+            }
+        }
+    });
+    read.map_err(CareError::failed)?;
+    Ok(stored.map(drop)?)
 }
 
 fn add_runs(
@@ -244,9 +272,13 @@ impl Verbatim {
 }
 
 /// Reads a patient's records from the newest index of a dataset. The id must be in normal form.
-pub(super) fn extract(folder: &Path, label: Slug, patient: &str) -> Result<Extract, CareError> {
-    let index = newest(&folder.join(label.as_str())).ok_or(CareError::Preparing)?;
-    match read(&index, patient) {
+pub(super) fn extract(
+    folder: &Path,
+    dataset: &DatasetSettings,
+    patient: &str,
+) -> Result<Extract, CareError> {
+    let index = newest(&folder.join(dataset.label.as_str())).ok_or(CareError::Preparing)?;
+    match read(&index, &dataset.patient, patient) {
         // The next version's index has just replaced it.
         Err(_) if !index.join(FILE).exists() => Err(CareError::Preparing),
         result => result,
@@ -261,13 +293,22 @@ fn newest(home: &Path) -> Option<PathBuf> {
     versions.max().map(|(_, path)| path)
 }
 
-fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
+fn read(index: &Path, patient_column: &str, patient: &str) -> Result<Extract, CareError> {
     let db = Connection::open_with_flags(index.join(FILE), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     let mut headers = db.prepare("SELECT bytes FROM header ORDER BY file")?;
     let files = headers.query_map([], |row| {
         Ok(ExtractedFile { header: row.get(0)?, ..ExtractedFile::default() })
     })?;
     let mut files = files.collect::<Result<Vec<_>, _>>()?;
+    let about = |row: &rusqlite::Row<'_>| Ok((number(row, 0)?, row.get(1)?, number(row, 2)?));
+    let (version, schema, copied_ms): (_, String, _) =
+        db.query_row("SELECT * FROM about", [], about)?;
+    let described = SchemaFile::parse(&schema).ok_or(CareError::Failed)?;
+    let lists = CodeLists::new(&described, patient_column);
+    for (at, file) in files.iter_mut().enumerate() {
+        file.is_code_list = lists.is_list(at);
+    }
+
     let sql = "SELECT file, start, lengths, bytes FROM run WHERE patient = ?1 ORDER BY rowid";
     let mut query = db.prepare(sql)?;
     let (mut pending, mut seen) = (vec![patient.to_owned()], BTreeSet::new());
@@ -276,7 +317,8 @@ fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
         while let Some(run) = runs.next()? {
             let (file, records) = (number(run, 0)? as usize, read_run(index, run)?);
             let shared = records.iter().flat_map(|record| shared_keys(record));
-            pending.extend(shared.filter(|key| seen.insert(key.clone())));
+            let codes = records.iter().flat_map(|record| lists.used_keys(file, record));
+            pending.extend(shared.chain(codes).filter(|key| seen.insert(key.clone())));
             let damaged = || CareError::failed("an index of patients is damaged");
             files.get_mut(file).ok_or_else(damaged)?.records.extend(records);
         }
@@ -287,8 +329,6 @@ fn read(index: &Path, patient: &str) -> Result<Extract, CareError> {
         }
     }
     let has_unattributed = query.exists([UNATTRIBUTED])?;
-    let about = |row: &rusqlite::Row<'_>| Ok((number(row, 0)?, row.get(1)?, number(row, 2)?));
-    let (version, schema, copied_ms) = db.query_row("SELECT * FROM about", [], about)?;
     Ok(Extract { version, schema, copied_ms, files, has_unattributed })
 }
 

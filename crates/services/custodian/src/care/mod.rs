@@ -16,6 +16,7 @@
 //! | `index` | finds one patient's records without reading the others |
 //! | `history`, `person` | a whole history; who the patient is |
 //! | `tables`, `table`, `column`, `cells` | plain tables, and what of them may leave |
+//! | `rows`, `code_lists` | the entries of confirmed tables; the codes that their rows use |
 //! | `classes`, `restricted` | the classes that a resource needs; what needs `restricted` |
 //! | `masking`, `attachments` | removes what must not leave; the text of documents |
 //! | `entries`, `summary` | the entries of a view; a view as a FHIR document |
@@ -25,6 +26,7 @@ mod attachments;
 mod cells;
 mod classes;
 mod code;
+mod code_lists;
 pub(crate) mod column;
 mod desk;
 mod entries;
@@ -35,6 +37,7 @@ mod permission;
 mod person;
 mod referrals;
 pub(crate) mod restricted;
+mod rows;
 mod summary;
 mod table;
 mod tables;

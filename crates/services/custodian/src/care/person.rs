@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_clinical_record::ClinicalTime;
 use medveil_clinical_record::json::{items, resource_type};
+use medveil_clinical_record::tables::read_time;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::input::value::DateFormat;
@@ -12,7 +13,7 @@ use medveil_protocol::care::CarePatient;
 use medveil_schema::clinical::ClinicalRole::{NamePart, OtherPerson, PatientName, PatientSex};
 use serde_json::Value;
 
-use super::column::{Column, read_time};
+use super::column::Column;
 
 /// What all records say about the patient, whichever classes are permitted.
 #[derive(Default)]
@@ -51,7 +52,7 @@ impl Person {
                 Kind::PersonName if column.has(PatientName) => name = Some(cell.clone()),
                 Kind::PersonName if column.has(NamePart) => parts.push(cell.as_str()),
                 Kind::BirthDate if is_own() => {
-                    let day = read_time(column, cell, dates).and_then(ClinicalTime::day);
+                    let day = read_time(column.value_type, cell, dates).and_then(ClinicalTime::day);
                     self.births.extend(day.map(Date::day_number));
                 }
                 Kind::CnResidentId | Kind::SocialSecurityNumber if is_own() => {

@@ -4,15 +4,17 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use medveil_clinical_record::ClinicalTime;
-use medveil_deid_core::cell::identity;
+use medveil_clinical_record::tables::{read_time, row_type};
+use medveil_deid_core::cell::{identity, same_header};
 use medveil_deid_core::input::value::DateFormat;
 use medveil_deid_core::kind::Kind;
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 use medveil_schema::clinical::ClinicalRole::{Code, Time, VisitDate};
+use medveil_schema::clinical::EntryType;
 use medveil_schema::{ValueType, table_name};
 
 use super::classes::permits;
-use super::column::{Column, read_time};
+use super::column::Column;
 use crate::layout::SchemaFile;
 
 /// The trimmed cells of a row. An empty one is `None`.
@@ -21,6 +23,8 @@ pub(super) type Row = Vec<Option<String>>;
 /// A table of a dataset, before its cells are masked.
 pub(super) struct Table {
     pub(super) name: String,
+    /// Its entry in the dictionary.
+    pub(super) model: medveil_schema::Table,
     /// Whether it has several patients. The name of another file may be a patient's.
     pub(super) is_shared: bool,
     /// The classes that all its rows need.
@@ -64,6 +68,7 @@ impl Table {
         let order = file.latest_model().and_then(|model| model.date_order);
         Self {
             name: name.to_owned(),
+            model: crate::completion::stated(file),
             is_shared: false,
             topics: file.completed().topics.clone(),
             dates: order.map_or_else(DateFormat::default, DateFormat::declared),
@@ -103,6 +108,17 @@ impl Table {
         }
     }
 
+    pub(super) fn position(&self, header: &str) -> Option<usize> {
+        let exact = self.columns.iter().position(|column| column.name == header);
+        exact.or_else(|| self.columns.iter().position(|column| same_header(&column.name, header)))
+    }
+
+    /// Whether the dictionary says that a row is an allergy.
+    pub(super) fn is_allergy(&self, row: &Row) -> bool {
+        let entry = row_type(&self.model, |header| row[self.position(header)?].as_deref());
+        entry == Some(EntryType::Allergy)
+    }
+
     /// The value of a key, in the form in which rows are joined.
     pub(super) fn key_value(&self, row: &Row, at: usize) -> Option<String> {
         let value = identity(row[at].as_deref()?);
@@ -115,7 +131,7 @@ impl Table {
         for &at in &self.shown {
             let (column, cell) = (&self.columns[at], row[at].as_deref());
             if column.is_date() {
-                day = cell.and_then(|cell| read_time(column, cell, self.dates));
+                day = cell.and_then(|cell| read_time(column.value_type, cell, self.dates));
                 times.push(day);
             } else if column.value_type == ValueType::Time || column.has(Time) {
                 times.push(day.zip(cell).and_then(|(day, clock)| day.at(clock)));

@@ -1,11 +1,12 @@
-//! The tables of a view, under their own names and headers.
+//! The tables of a view.
 //!
-//! No schema says whether a row is an order or an allergy, or whether it still counts. So no row
-//! becomes an allergy, a drug or a result, and the doctor reads it as the source has it.
+//! A row becomes an entry only if the dictionary says what it is, and whether it still counts. The
+//! doctor reads all others as the source has them, under their own names and headers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_clinical_record::fhir::vocabulary::verbatim;
+use medveil_clinical_record::tables::{ParentLink, declared_parents};
 use medveil_deid_core::cell::same_header;
 use medveil_protocol::build;
 use medveil_protocol::care::{CareDetail, CareEntry, CareTable, DetailRole};
@@ -13,7 +14,7 @@ use medveil_words::{Words, words};
 
 use super::masking::{Masker, TextKind};
 use super::table::{Row, Table};
-use super::{cells, entries};
+use super::{cells, entries, rows};
 use crate::layout::{self, SchemaFile};
 
 /// The column of a mapped dataset that has the codes of tests. No column has their names.
@@ -28,6 +29,8 @@ pub(super) struct Tables(Vec<JoinedTable>);
 pub(super) struct ShownTables {
     pub(super) tables: Vec<CareTable>,
     pub(super) rows: Vec<CareEntry>,
+    /// The masked resources of the rows that are entries.
+    pub(super) resources: Vec<serde_json::Value>,
     pub(super) unclassified: BTreeSet<String>,
     /// The number of tables that are withheld as a whole.
     pub(super) withheld: u64,
@@ -40,16 +43,8 @@ struct JoinedTable {
     /// Keys do not lead from one dataset into another.
     dataset: usize,
     is_mapped: bool,
-    /// The tables through which its rows reach the patient, such as the reports of results.
-    parents: Vec<Join>,
-}
-
-/// A row belongs to those of `parent` whose `parent_column` equals its `column`.
-#[derive(Clone, Copy)]
-struct Join {
-    column: usize,
-    parent: usize,
-    parent_column: usize,
+    /// The tables to which its rows belong, such as the reports of results.
+    parents: Vec<ParentLink>,
 }
 
 /// The numbers that stand for the values of keys, by dataset, key and value.
@@ -72,20 +67,12 @@ impl Tables {
     ) {
         let first = self.0.len();
         let is_mapped = schema.iter().any(|file| file.mapping.is_some());
-        let joins = tables.iter().map(|(file, table)| {
-            let link = schema[*file].through(patient)?;
-            let column = position(table, &link.name)?;
-            let parents = layout::parents(schema, link, patient).into_iter();
-            let joins = parents.filter_map(|(file, key)| {
-                let parent = tables.iter().position(|(other, _)| *other == file)?;
-                let parent_column = position(&tables[parent].1, &key.name)?;
-                Some(Join { column, parent: first + parent, parent_column })
-            });
-            Some(Vec::from_iter(joins))
-        });
-        let joins = Vec::from_iter(joins.map(Option::unwrap_or_default));
-        for ((_, mut table), parents) in tables.into_iter().zip(joins) {
+        let joins = Vec::from_iter((0..tables.len()).map(|at| joins(schema, &tables, at, patient)));
+        for ((_, mut table), mut parents) in tables.into_iter().zip(joins) {
             table.sort();
+            for join in &mut parents {
+                join.table += first;
+            }
             self.0.push(JoinedTable { table, dataset: first, is_mapped, parents });
         }
     }
@@ -94,9 +81,13 @@ impl Tables {
         if !masker.shows_restricted() {
             self.withhold_restricted();
         }
+        let conversions = self.0.chunk_by(|a, b| a.dataset == b.dataset).flat_map(|dataset| {
+            rows::convert(&Vec::from_iter(dataset.iter().map(|joined| &joined.table)), masker)
+        });
 
         let (mut shown, mut numbers) = (ShownTables::default(), KeyNumbers::new());
-        for joined in &self.0 {
+        let mut hidden = Vec::new();
+        for (joined, conversion) in self.0.iter().zip(conversions) {
             let table = &joined.table;
             let mut name = table.name.clone();
             masker.text(&mut name, TextKind::Term);
@@ -104,18 +95,35 @@ impl Tables {
             if table.is_shared || is_shown && name == table.name {
                 shown.unclassified.extend(table.unclassified());
             }
-            if is_shown {
-                let grid = self.grid(joined, masker, &mut numbers);
-                shown.add(name, table, grid, masker);
+            if !is_shown || table.model.reference {
+                continue;
             }
+
+            shown.resources.extend(conversion.resources);
+            if conversion.covered.len() == table.rows.len() {
+                let keys = Vec::from_iter(
+                    (0..table.columns.len()).filter(|at| table.columns[*at].key.is_some()),
+                );
+                hidden.extend(hidden_headers(table, &keys).map(|it| format!("{name}.{it}")));
+                continue;
+            }
+            let mut grid = self.grid(joined, masker, &mut numbers);
+            let rest = grid.rows.into_iter().enumerate();
+            grid.rows =
+                rest.filter(|(at, _)| !conversion.covered.contains(at)).map(|it| it.1).collect();
+            shown.add(name, table, grid, masker);
         }
 
+        if !hidden.is_empty() {
+            let (en, zh) = (hidden.join(", "), hidden.join("、"));
+            shown.notices.push(words!("Columns withheld: {en}", "以下各列未共享：{zh}"));
+        }
         if !shown.tables.is_empty() {
             shown.notices.push(words(
-                "Some records are only in the source's tables, below. Nobody has confirmed what \
-                 their rows mean, so they are in no section and raise no alert. Read them for \
+                "Some records are only in the source's tables, below. Nobody has confirmed all \
+                 that their rows mean, so the sections and alerts may lack them. Read them for \
                  allergies, drugs and results. A row may have been cancelled or stopped.",
-                "部分记录仅见于下方的原始表格。各行的临床含义未经确认，因此未归入任何栏目，\
+                "部分记录仅见于下方的原始表格。各行的临床含义尚未完全确认，因此可能未归入栏目，\
                  也不会触发警示。请在表格中查看过敏史、用药和检验结果；\
                  其中可能有已作废或已停止的记录。",
             ));
@@ -140,15 +148,17 @@ impl Tables {
         // The results of a report may be called only "Interpretation" or "Viral load".
         while let Some((parent, row)) = removed.pop() {
             for child in 0..self.0.len() {
-                let join = self.0[child].parents.iter().find(|join| join.parent == parent);
-                let Some(&Join { column, parent_column, .. }) = join else { continue };
-                let Some(key) = self.0[parent].table.key_value(&row, parent_column) else {
-                    continue;
-                };
+                let joins = self.0[child].parents.iter().filter(|join| join.table == parent);
+                let keys = Vec::from_iter(joins.filter_map(|join| {
+                    Some((join.clone(), parent_key(&self.0[parent].table, &row, join)?))
+                }));
                 let table = &mut self.0[child].table;
-                let (members, others): (Vec<Row>, _) = std::mem::take(&mut table.rows)
-                    .into_iter()
-                    .partition(|row| table.key_value(row, column).as_ref() == Some(&key));
+                let (members, others): (Vec<Row>, _) =
+                    std::mem::take(&mut table.rows).into_iter().partition(|row| {
+                        keys.iter()
+                            .any(|(join, key)| own_key(table, row, join).as_ref() == Some(key))
+                            && !table.is_allergy(row)
+                    });
                 table.rows = others;
                 removed.extend(members.into_iter().map(|row| (child, row)));
             }
@@ -169,7 +179,7 @@ impl Tables {
         }
 
         for join in &joined.parents {
-            grid.add_parent(table, &self.0[join.parent].table, *join, masker);
+            grid.add_parent(table, &self.0[join.table].table, join, masker);
         }
 
         // A key identifies a record, so a number that is valid only in this view stands for it.
@@ -276,7 +286,13 @@ impl ShownTables {
 
 impl Grid {
     /// Repeats the parent's cells in each row. A report's status decides whether its results count.
-    fn add_parent(&mut self, table: &Table, parent: &Table, join: Join, masker: &Masker<'_>) {
+    fn add_parent(
+        &mut self,
+        table: &Table,
+        parent: &Table,
+        join: &ParentLink,
+        masker: &Masker<'_>,
+    ) {
         if !parent.is_shared && parent.shown.is_empty() {
             return;
         }
@@ -284,18 +300,18 @@ impl Grid {
         masker.text(&mut name, TextKind::Term);
         let headers = parent.shown.iter().map(|at| parent.columns[*at].name.as_str());
         self.headers.extend(headers.map(|header| format!("{name}.{header}")));
-        let key = [join.parent_column];
+        let key = Vec::from_iter(join.columns.iter().map(|(_, at)| *at));
         self.withheld.extend(hidden_headers(parent, &key).map(|header| format!("{name}.{header}")));
 
-        let mut by_key = BTreeMap::<String, Vec<Vec<String>>>::new();
+        let mut by_key = BTreeMap::<Vec<String>, Vec<Vec<String>>>::new();
         for row in &parent.rows {
-            if let Some(key) = parent.key_value(row, join.parent_column) {
+            if let Some(key) = parent_key(parent, row, join) {
                 by_key.entry(key).or_default().push(cells::mask(parent, row, masker));
             }
         }
 
         for (cells, row) in self.rows.iter_mut().zip(&table.rows) {
-            let found = table.key_value(row, join.column).and_then(|key| by_key.get(&key));
+            let found = own_key(table, row, join).and_then(|key| by_key.get(&key));
             for at in 0..parent.shown.len() {
                 // Of several parents none is chosen, and a missing one must not look like a blank.
                 let values = found.into_iter().flatten().map(|cells| cells[at].as_str());
@@ -322,6 +338,42 @@ fn hidden_headers<'a>(table: &'a Table, keys: &'a [usize]) -> impl Iterator<Item
     headers.filter(|header| !same_header(header, &table.patient))
 }
 
-fn position(table: &Table, header: &str) -> Option<usize> {
-    table.columns.iter().position(|column| same_header(&column.name, header))
+/// The parents of one of a dataset's tables: those that it names, and those that give its patient.
+fn joins(
+    schema: &[SchemaFile],
+    tables: &[(usize, Table)],
+    at: usize,
+    patient: &str,
+) -> Vec<ParentLink> {
+    let (file, table) = &tables[at];
+    let models = Vec::from_iter(tables.iter().map(|(_, table)| &table.model));
+    let declared = declared_parents(&table.model, &models).into_iter().filter_map(|link| {
+        let parent = &tables[link.table].1;
+        let columns = link.columns.iter().map(|(own, other)| {
+            let (own, other) = (&table.model.columns[*own], &parent.model.columns[*other]);
+            table.position(&own.name).zip(parent.position(&other.name))
+        });
+        Some(ParentLink { table: link.table, columns: columns.collect::<Option<_>>()? })
+    });
+    let mut joins = Vec::from_iter(declared);
+
+    let Some(link) = schema[*file].through(patient) else { return joins };
+    for (file, key) in layout::parents(schema, link, patient) {
+        if let Some(parent) = tables.iter().position(|(other, _)| *other == file)
+            && let Some(columns) =
+                table.position(&link.name).zip(tables[parent].1.position(&key.name))
+            && joins.iter().all(|join| join.table != parent || !join.columns.contains(&columns))
+        {
+            joins.push(ParentLink { table: parent, columns: vec![columns] });
+        }
+    }
+    joins
+}
+
+fn own_key(table: &Table, row: &Row, join: &ParentLink) -> Option<Vec<String>> {
+    join.columns.iter().map(|(at, _)| table.key_value(row, *at)).collect()
+}
+
+fn parent_key(parent: &Table, row: &Row, join: &ParentLink) -> Option<Vec<String>> {
+    join.columns.iter().map(|(_, at)| parent.key_value(row, *at)).collect()
 }

@@ -36,9 +36,6 @@ pub(crate) const TABLES: &str = "
     ) WITHOUT ROWID;
 ";
 
-/// The patients of one transaction. Commands that write to the database wait for its end.
-const CHUNK: usize = 20_000;
-
 /// Bounds the comparisons for a value that very many records have.
 const MAX_COMPARED: usize = 256;
 
@@ -186,21 +183,16 @@ impl Store {
     pub(super) fn set_roster(&self, label: &str, roster: &Roster) -> Result<(), StoreError> {
         let mut delete = self.db.prepare("DELETE FROM person WHERE number = ?1 AND label = ?2")?;
         let mut insert = self.db.prepare("INSERT INTO person VALUES (?1, ?2, ?3, ?4, ?5, ?6)")?;
-        for chunk in Vec::from_iter(&roster.patients).chunks(CHUNK) {
-            let write = self.db.unchecked_transaction()?;
-            for (number, found) in chunk {
-                delete.execute(params![number, label])?;
-                let (name, birth) = (found.name, found.birth);
-                let known = found.identities.iter().map(|&(id, is_valid)| (Some(id), is_valid));
-                let unknown = found.identities.is_empty().then_some((None, false));
-                for (id, is_well_formed) in known.chain(unknown) {
-                    insert.execute(params![number, label, id, is_well_formed, name, birth])?;
-                }
-                self.set_further_facts(label, number, found)?;
+        self.write_in_slices(&roster.patients, |(number, found)| {
+            delete.execute(params![number, label])?;
+            let (name, birth) = (found.name, found.birth);
+            let known = found.identities.iter().map(|&(id, is_valid)| (Some(id), is_valid));
+            let unknown = found.identities.is_empty().then_some((None, false));
+            for (id, is_well_formed) in known.chain(unknown) {
+                insert.execute(params![number, label, id, is_well_formed, name, birth])?;
             }
-            write.commit()?;
-        }
-        Ok(())
+            self.set_further_facts(label, number, found)
+        })
     }
 
     /// An export that leaves these empty does not erase them, so no refusal loses its way.
@@ -232,12 +224,7 @@ impl Store {
     }
 
     pub(super) fn add_links(&self, links: &[Link]) -> Result<(), StoreError> {
-        for chunk in links.chunks(CHUNK) {
-            let write = self.db.unchecked_transaction()?;
-            chunk.iter().try_for_each(|link| self.add_link(link))?;
-            write.commit()?;
-        }
-        Ok(())
+        self.write_in_slices(links, |link| self.add_link(link))
     }
 
     /// Whether this version of a dataset was indexed, or a later one.

@@ -570,3 +570,78 @@ fn a_patient_named_under_a_list_of_consents_is_not_referred() {
     assert!(hospital.refer(1, Purpose::Referral).is_err());
     assert!(hospital.refer(2, Purpose::Referral).is_ok());
 }
+
+#[test]
+fn a_referral_does_not_wait_for_a_long_reader_of_the_custodians_database() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    let path = hospital.world.settings().folder.join("custodian.sqlite");
+    let reader = rusqlite::Connection::open(path).unwrap();
+    reader.execute_batch("BEGIN; SELECT * FROM about").unwrap();
+    hospital.open(code).unwrap();
+
+    // The timeout for a lock is five seconds.
+    let start = std::time::Instant::now();
+    hospital.desk();
+    assert!(start.elapsed().as_secs() < 4);
+}
+
+/// Reports, results that name their tests by codes, and the list of those codes.
+const LABORATORY: &str = "version = 3
+    [[table]]
+    file = 'bg.csv'
+    patient = 'patient_id'
+    entries = 'context'
+    codes = { zt = { 1 = 'final', 9 = 'cancelled' } }
+    TABLE
+    columns = [
+        { name = 'patient_id', kind = 'patient-id', key = 'p', OK },
+        { name = 'dh', key = 'dh', primary = true, OK },
+        { name = 'sj', type = 'date', clinical-role = ['date'], OK }, { name = 'zt', OK },
+    ]
+    [[table]]
+    file = 'jg.csv'
+    through = 'dh'
+    entries = 'result'
+    belongs-to = { dm = 'zd.dm' }
+    TABLE
+    columns = [
+        { name = 'dh', key = 'dh', OK }, { name = 'dm', OK },
+        { name = 'z', clinical-role = ['value'], OK },
+    ]
+    [[table]]
+    file = 'zd.csv'
+    reference = true
+    entries = 'context'
+    TABLE
+    columns = [{ name = 'dm', OK }, { name = 'mc', clinical-role = ['item-name'], OK }]";
+
+#[test]
+fn confirmed_rows_become_entries_and_a_code_hides_nothing_from_the_masks() {
+    let reports = "patient_id,dh,sj,zt\n@,R7701,2025-12-01,1\n@,R7702,2025-12-02,9\n\
+                   @,R7703,2025-12-03,5\n";
+    let results =
+        "dh,dm,z\nR7701,NA,118\nR7702,NA,140\nR7703,NA,139\nR7701,V,52000\nR7701,T,6655443\n";
+    let dictionary = LABORATORY
+        .replace("TABLE", "confirmed-by = 'Li'\ndata-class = ['observations']")
+        .replace("OK", "known-as = 'chart', data-class = [], confirmed-by = 'Li'");
+    let view = view_of(&[
+        ("bg.csv", reports.replace('@', &patient(1))),
+        ("jg.csv", results.to_owned()),
+        ("zd.csv", "dm,mc\nNA,Sodium\nV,HIV-1 RNA\nT,联系电话\nU,Urea\n".to_owned()),
+        (DICTIONARY, dictionary),
+    ]);
+    let sodium = view.facts().filter(|entry| entry.title == "Sodium");
+    let shown = sodium.map(|entry| (entry.value.as_deref().unwrap(), entry.standing, entry.latest));
+    let expected = [
+        ("139", CareStanding::Uncertain, false),
+        ("140", CareStanding::Void, false),
+        ("118", CareStanding::Current, true),
+    ];
+    assert_eq!(Vec::from_iter(shown), expected, "{}", json!(view));
+    assert!(view.caveat().is_none(), "{}", json!(view));
+    for hidden in ["HIV", "\"52000", "6655443", "R770", "Urea"] {
+        assert!(!text(&view).contains(hidden), "{hidden}");
+    }
+}

@@ -115,7 +115,10 @@ fn confirm(sheet: &Sheet, args: &ReviewArgs, by: &str) -> Result<Schema, SheetEr
 }
 
 /// Splits each `NAME=ANSWER`. Either part may contain `=`.
-fn pairs<'a>(texts: &'a [String], sheet: &Sheet) -> Result<BTreeMap<&'a str, &'a str>, SheetError> {
+pub(super) fn pairs<'a>(
+    texts: &'a [String],
+    sheet: &Sheet,
+) -> Result<BTreeMap<&'a str, &'a str>, SheetError> {
     let mut pairs = BTreeMap::new();
     for text in texts {
         let mut splits = text.rmatch_indices('=').map(|(at, _)| (&text[..at], &text[at + 1..]));

@@ -3,14 +3,16 @@
 mod answers;
 mod display;
 mod flags;
+mod meaning;
 mod prompt;
 
 use std::io::{self, IsTerminal};
 use std::path::Path;
 
+use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_run::sheet::{Sheet, Values};
-use medveil_run::{Run, RunOptions};
+use medveil_run::{DatasetError, Request, Run, RunOptions};
 use medveil_schema::Schema;
 use serde_json::json;
 
@@ -35,7 +37,14 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     }
     review.update(answers::apply(&args.answer, &review.sheet.questions, &review.dictionary)?)?;
     flags::apply(&mut review)?;
+    review.update(meaning::apply(&review).map_err(Failure::invalid)?)?;
+    if let Some(patient) = &args.preview {
+        review.save()?;
+        return meaning::preview(&review, patient);
+    }
     let lists = [
+        &args.codes,
+        &args.belongs_to,
         &args.answer,
         &args.patient,
         &args.join,
@@ -131,6 +140,16 @@ impl Review<'_> {
 }
 
 fn make_sheet(args: &ReviewArgs, dictionary: &Schema, console: &Console) -> Result<Sheet, Failure> {
+    inspect(args, dictionary, console, Sheet::new)
+}
+
+/// Reads the inputs under a dictionary, and changes no file.
+fn inspect<T>(
+    args: &ReviewArgs,
+    dictionary: &Schema,
+    console: &Console,
+    read: impl FnOnce(&Request<'_>, &Job<'_>) -> Result<T, DatasetError>,
+) -> Result<T, Failure> {
     let mut options = RunOptions::default();
     (options.schema, options.require_reviewed) = (Some(dictionary.clone()), true);
     options.needs = args.needs.as_deref().map(load_needs).transpose()?;
@@ -142,5 +161,5 @@ fn make_sheet(args: &ReviewArgs, dictionary: &Schema, console: &Console) -> Resu
     let run = Run::new(plan, options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
     let cancelled = interruptible();
-    Ok(Sheet::new(&request, &job(&args.run, &cancelled, &|_| ()))?)
+    Ok(read(&request, &job(&args.run, &cancelled, &|_| ()))?)
 }
