@@ -6,8 +6,7 @@ use medveil_run::TableColumns;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-use crate::census::Census;
-use crate::doubt::Doubt;
+use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::inference::Inference;
 use crate::input::{Attrition, Preparation, Records};
@@ -15,19 +14,22 @@ use crate::joint::Joint;
 use crate::learning::{Convergence, Model};
 use crate::model_answer;
 use crate::noise::Noise;
+use crate::notes::Note;
 use crate::people::People;
+use crate::precision::CellPrecision;
 use crate::query::Query;
 use crate::question::{Kind, Question};
 use crate::regression::Regression;
 use crate::rules::Rules;
 use crate::strength::Strength;
+use crate::study::{self, Analysis};
 use crate::survival::Survival;
 use crate::table::{Figures, Table};
 use crate::table_one::{self, TableOne};
 use crate::told::Told;
 
 /// A checked answer.
-#[derive(Clone, Serialize)]
+#[derive(Clone)]
 pub struct Answer {
     /// The title of the question.
     pub title: String,
@@ -36,31 +38,29 @@ pub struct Answer {
     /// The rules that were applied.
     pub rules: Rules,
     /// The reasons for the minimum number of patients of these rules, if they follow from a case.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub strength: Option<Strength>,
     /// The hospitals, if the answer was made in rounds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub joint: Option<Joint>,
     /// The noise in the figures.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub noise: Option<Noise>,
     /// The result.
-    #[serde(flatten)]
     pub found: Found,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) inference: Option<Inference>,
-    #[serde(rename = "table-one", skip_serializing_if = "Option::is_none")]
     pub(crate) table_one: Option<TableOne>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) convergence: Option<Convergence>,
     /// The rows that were read, left out and used.
     pub attrition: Attrition,
     /// The patients behind each figure, for the record of what was told. The name is that of the
     /// measured column, or empty for counts.
-    #[serde(skip)]
     pub(crate) people: Vec<(String, People)>,
-    #[serde(skip)]
     pub(crate) doubts: Vec<Doubt>,
+    pub(crate) notes: Vec<Note>,
+    /// For each cell of a table with noise.
+    pub(crate) precision: Vec<Option<CellPrecision>>,
+    /// The further analyses of a study.
+    pub(crate) analyses: Vec<Analysis>,
+    /// In a study, the doubts about the first analysis. `doubts` has those about all.
+    pub(crate) first_doubts: Vec<Doubt>,
 }
 
 /// The result of a question.
@@ -115,6 +115,35 @@ impl Answer {
         told: &Told,
     ) -> Result<Answer, JobError> {
         query.check()?;
+        let mut analyses = records.by_analysis(query)?.into_iter();
+        let (first, records) = analyses.next().expect("a query has an analysis");
+        let mut whole = Answer::from_records(&first, records, key, rules, told)?;
+        if query.analysis.is_empty() {
+            return Ok(whole);
+        }
+
+        let mut told = told.clone();
+        told.remember(&whole.people);
+        for (analysis, records) in analyses {
+            let outcome = match Answer::from_records(&analysis, records, key, rules, &told) {
+                Ok(answer) => {
+                    told.remember(&answer.people);
+                    Ok(answer)
+                }
+                Err(error) => Err(study::refusal(error)?),
+            };
+            whole.add_analysis(analysis.question, outcome);
+        }
+        Ok(Answer { question: hex::encode(query.digest()), ..whole })
+    }
+
+    fn from_records(
+        query: &Query,
+        records: Records,
+        key: &Prf,
+        rules: Rules,
+        told: &Told,
+    ) -> Result<Answer, JobError> {
         let (tables, preparation) = records.prepare(query, key)?;
         Answer::from_prepared(query, &tables, &preparation, key, rules, told)
     }
@@ -152,10 +181,9 @@ impl Answer {
             }
             return Ok(table_one::combine(query, parts.remove(0), parts));
         }
-        let (found, people) = match question.kind {
+        let answer = match question.kind {
             Kind::Table if question.privacy.is_none() => {
-                let (table, people) = Table::pooled(query, tables, key, rules, told)?;
-                (Found::Table(table), people)
+                Table::pooled(query, tables, key, rules, told)?
             }
             Kind::Table | Kind::Learning => {
                 return Err(JobError::Protocol(term(
@@ -164,10 +192,11 @@ impl Answer {
                 )));
             }
             Kind::Regression | Kind::Survival => {
-                return model_answer::local(query, tables, key, rules, told);
+                model_answer::local(query, tables, key, rules, told)?
             }
         };
-        Ok(Answer { people, ..Answer::of(query, rules, found) })
+        let recorded = Vec::from_iter(answer.people.iter().map(|(_, people)| people.count));
+        answer.if_recorded(recorded.into_iter())
     }
 
     pub(crate) fn of(query: &Query, rules: Rules, found: Found) -> Answer {
@@ -187,11 +216,16 @@ impl Answer {
             attrition: Attrition::default(),
             people,
             doubts: Vec::new(),
+            notes: Vec::new(),
+            precision: Vec::new(),
+            analyses: Vec::new(),
+            first_doubts: Vec::new(),
         }
     }
 
-    pub(crate) fn with_census(self, census: &Census) -> Answer {
-        Answer { doubts: census.review.raised.clone(), ..self }
+    pub(crate) fn with_doubts(mut self, review: &Review) -> Answer {
+        self.notes.extend(review.raised.contains(&Doubt::Distorted).then(Note::distorted));
+        Answer { doubts: review.raised.clone(), ..self }
     }
 
     /// The doubts about a model. If a [holding](crate::joint::Combiner::holding) combiner returns
@@ -215,8 +249,22 @@ impl Answer {
         hex::encode(Sha256::digest(self.to_json()))
     }
 
-    /// The answer as a table for spreadsheets.
+    /// The answer as a table for spreadsheets. Each further analysis of a study follows after an
+    /// empty line and its title.
     pub fn to_csv(&self) -> String {
+        let mut csv = self.own_csv();
+        for analysis in &self.analyses {
+            csv.push('\n');
+            csv += &line(&[analysis.title().to_owned()]);
+            csv += &match analysis {
+                Analysis::Answered { answer, .. } => answer.own_csv(),
+                Analysis::Refused { refused, .. } => line(std::slice::from_ref(&refused.en)),
+            };
+        }
+        csv
+    }
+
+    fn own_csv(&self) -> String {
         match (&self.found, &self.inference) {
             (Found::Table(table), _) => {
                 self.table_one.as_ref().map_or_else(|| table.to_csv(), TableOne::to_csv)
@@ -245,7 +293,11 @@ impl Answer {
                 (points + survival.hazards.len(), 0)
             }
         };
-        (all - hidden, hidden)
+        let further = self.analyses.iter().map(|analysis| match analysis {
+            Analysis::Answered { answer, .. } => answer.count_figures(),
+            Analysis::Refused { .. } => (0, 1),
+        });
+        further.fold((all - hidden, hidden), |sum, more| (sum.0 + more.0, sum.1 + more.1))
     }
 }
 

@@ -1,14 +1,16 @@
 //! The counts behind a model, by which it is refused, doubted or given noise.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::utility::Lifetime;
 use medveil_errors::term;
 
 use crate::cell_key::{Meaning, Seed, flatten};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
-use crate::implied;
+use crate::implied::codes::Codes;
+use crate::implied::{Entries, Implied};
 use crate::influence;
-use crate::nearness::noisy_entry;
+use crate::nearness::noisy_model;
 use crate::observations::{Names, Observations};
 use crate::people::{People, UNRELEASED};
 use crate::query::Query;
@@ -116,15 +118,15 @@ impl Spread {
 }
 
 impl Census {
-    /// The checked census of one hospital, and its entries for the history. Under cell-key rules
-    /// the data are flattened first.
+    /// The checked census of one hospital, and its figures. Under cell-key rules the data are
+    /// flattened first.
     pub(crate) fn pooled(
         query: &Query,
         data: &mut Observations,
         names: &Names,
         rules: Rules,
         told: &Told,
-    ) -> Result<(Census, Vec<(String, People)>), JobError> {
+    ) -> Result<(Census, Entries), JobError> {
         let mut extremes = Vec::new();
         if rules.is_noisy() {
             let lists = data.extremes();
@@ -134,22 +136,60 @@ impl Census {
         }
         let mut census = Census { review: told.review.clone(), extremes, ..data.census(names) };
         let mut entries = data.figures(names);
-        if implied::has_cells(&query.question, rules) {
-            // A smaller cell raises a doubt of its own.
-            let cells = implied::cells(&query.question, data, names).into_iter();
-            entries.extend(cells.filter(|(_, people)| people.count >= rules.fewest));
-        }
         let people: Vec<&People> = entries.iter().map(|(_, people)| people).collect();
         census.check(query, &people, rules)?;
         if let Some(seed) = census.seed {
-            entries = vec![noisy_entry("", people[0], seed.id())];
+            entries = vec![noisy_model(query, people[0], seed.id())];
         }
-        census.review.raise(Doubt::Earlier, told.forbids(&entries, rules).contains(&true))?;
         Ok((census, entries))
     }
 
+    /// Adds the implied cells to the `entries` of a [pooled](Census::pooled) census, and compares
+    /// all with the history. `lives` are those whose curves are published.
+    pub(crate) fn compare(
+        &mut self,
+        question: &Question,
+        (data, names, lives): (&Observations, &Names, &[Lifetime]),
+        entries: &mut Entries,
+        rules: Rules,
+        told: &Told,
+    ) -> Result<Implied, JobError> {
+        let (mut implied, mut cells) = (Implied::default(), Entries::new());
+        if !rules.is_noisy() {
+            let codes = data.marks().iter().map(Codes::new).collect();
+            implied = Implied::of_model(question, names, codes, lives, rules);
+            cells = implied.plan.model_cells(question, names, data);
+            implied.count(cells.iter().map(|(_, people)| people), rules);
+            self.screen_cells(question, &implied)?;
+        }
+
+        let printed = entries.len();
+        loop {
+            let published = implied.published(|_| true);
+            entries.truncate(printed);
+            entries.extend(published.iter().map(|cell| cells[*cell].clone()));
+            let mut verdicts = told.forbids(entries, rules);
+            let forbidden =
+                implied.forbidden(published.into_iter().zip(verdicts.split_off(printed)));
+            self.review.raise(Doubt::Earlier, verdicts.contains(&true))?;
+            if implied.passes(&forbidden, &mut self.review)? {
+                return Ok(implied);
+            }
+        }
+    }
+
+    /// Doubts a model that implies a small cell. A survival curve with one is refused instead.
+    pub(crate) fn screen_cells(
+        &mut self,
+        question: &Question,
+        implied: &Implied,
+    ) -> Result<(), JobError> {
+        let has_small = implied.small().next().is_some();
+        self.review.raise(Doubt::SmallCell, has_small && question.kind != Kind::Survival)
+    }
+
     /// Applies the rules that need neither the history nor the fit, and seeds the noise. `figures`
-    /// are those of [`Observations::figures`], then any [implied cells](implied).
+    /// are those of [`Observations::figures`].
     pub(crate) fn check(
         &mut self,
         query: &Query,

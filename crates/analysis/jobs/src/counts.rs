@@ -16,7 +16,9 @@ use rusqlite::Connection;
 use crate::cell_key::flatten::Contributions;
 use crate::cell_key::table::RankNoise;
 use crate::error::JobError;
+use crate::implied::codes::{self, Marks};
 use crate::people::{People, Share};
+use crate::precision::MeanPrecision;
 use crate::prepared::{Groups, check_distinct, groups, numbers, within};
 use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
@@ -89,6 +91,8 @@ pub(crate) struct Counts {
     pub(crate) nobody: u64,
     /// The cells of the records. The combiner does not have them.
     pub(crate) places: Places,
+    /// The marks of each measure. The combiner does not have them either.
+    pub(crate) marks: Vec<Marks>,
 }
 
 /// The counts of a cell, or the measure in this place of it.
@@ -99,6 +103,8 @@ pub(crate) type Figure = (Key, Option<usize>);
 pub(crate) struct Tally {
     pub(crate) people: People,
     pub(crate) records: u64,
+    /// With cell-key noise: that of `records`.
+    pub(crate) records_noise_sd: f64,
     pub(crate) measures: Vec<Amounts>,
 }
 
@@ -121,6 +127,12 @@ pub(crate) struct Amounts {
     /// With cell-key noise: the mean, standard deviation and sum as they are published.
     pub(crate) noisy: Option<[f64; 3]>,
     pub(crate) rank_noise: Option<RankNoise>,
+    pub(crate) precision: Option<MeanPrecision>,
+    /// With cell-key noise: that of `values`, and whether capping has materially moved the mean.
+    pub(crate) values_noise_sd: f64,
+    pub(crate) is_distorted: bool,
+    /// Whether the figures would give the count of a value that too few patients have.
+    pub(crate) has_rare_value: bool,
 }
 
 impl Amounts {
@@ -180,8 +192,8 @@ impl Counts {
             |header: &String| Amounts { people: People::of_amounts(header), ..Amounts::default() };
         let empty = Tally {
             people: People::of_records(seen.file()),
-            records: 0,
             measures: headers.iter().map(amounts).collect(),
+            ..Tally::default()
         };
         let mut tallies = vec![empty; keys.len()];
         let count = |place: usize, patient, share: Share| {
@@ -206,6 +218,9 @@ impl Counts {
             }
         }
         let cells = keys.into_iter().zip(tallies).filter(|(_, tally)| tally.records > 0).collect();
+        let marks = measures.iter().map(|(column, amounts)| {
+            codes::marks(selection.labels(column).filter_map(|label| amounts[label]))
+        });
         let names = question.by.iter().zip(by);
         Ok(Counts {
             cells,
@@ -214,6 +229,7 @@ impl Counts {
             measures: question.measure.clone(),
             headers,
             nobody: selection.nobody,
+            marks: marks.collect(),
             places,
         })
     }
@@ -225,7 +241,9 @@ impl Counts {
         tables: &'a [TableColumns],
         selection: &'a Selection,
     ) -> Result<Contributions<'a>, JobError> {
-        Ok(Contributions { selection, places: &self.places, measures: measured(question, tables)? })
+        let (file, measures) =
+            (Seen::new(tables, &question.from)?.file(), measured(question, tables)?);
+        Ok(Contributions { selection, places: &self.places, measures, file })
     }
 
     /// All figures of the table, in rising order.
@@ -301,7 +319,7 @@ impl Places {
 
     /// Calls `add` for each patient in each cell and total, with the patient's whole share there.
     /// `of_row` gives the share of a record, if it has one.
-    fn each_patient(
+    pub(crate) fn each_patient(
         &self,
         selection: &Selection,
         of_row: impl Fn(usize) -> Option<Share>,

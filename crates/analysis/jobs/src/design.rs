@@ -156,6 +156,10 @@ impl Design {
         Ok(())
     }
 
+    pub(crate) fn has_constant(&self) -> bool {
+        self.terms.first().is_some_and(|term| term.source == Source::Constant)
+    }
+
     /// Whether a received design refers only to the question's predictors and to earlier terms.
     pub(crate) fn is_valid(&self, question: &Question) -> bool {
         self.terms.iter().enumerate().all(|(at, term)| {
@@ -193,7 +197,7 @@ impl Design {
                         weight *= -center;
                     }
                 }
-                // In a Cox model, the baseline hazard absorbs the constant.
+                // A baseline hazard, or the hospitals' intercepts, absorb the constant.
                 if let Some(target) = all.iter().position(|other| *other == kept) {
                     contrasts[target][term] += weight;
                 }

@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use crate::error::JobError;
 
-/// A reason why an answer may reveal a few patients. The data owners can overrule it, which they
-/// cannot do for an answer about fewer patients than the minimum.
+/// A reason why an answer may reveal a few patients, or mislead. The data owners can overrule it,
+/// which they cannot do for an answer about fewer patients than the minimum.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, BorshSerialize, BorshDeserialize,
 )]
@@ -29,6 +29,10 @@ pub enum Doubt {
     Unperturbed,
     /// An exact answer uses derived variables, which the guards cannot see through.
     Derived,
+    /// Capping or clipping has changed the result materially.
+    Distorted,
+    /// An analysis of a study was refused, and the answer says why.
+    Partial,
 }
 
 impl Doubt {
@@ -41,6 +45,8 @@ impl Doubt {
         Doubt::Uniform,
         Doubt::Unperturbed,
         Doubt::Derived,
+        Doubt::Distorted,
+        Doubt::Partial,
     ];
 
     /// The doubt with this [name](Doubt::name).
@@ -113,6 +119,22 @@ impl Doubt {
                 Text::new(
                     "an exact answer uses derived variables, which can single out a patient",
                     "精确答复使用了派生变量，而派生变量可能针对个别患者",
+                ),
+            ),
+            Doubt::Distorted => (
+                "distorted",
+                Text::new(
+                    "capping or clipping changes the result materially; give skewed values a \
+                     `range` or a logarithm, or with `privacy` raise `records`, `range` or `clip`",
+                    "缩尾或裁剪明显改变了结果；请为偏态变量设置 `range` 或取对数，\
+                     使用 `privacy` 时请放宽 `records`、`range` 或 `clip`",
+                ),
+            ),
+            Doubt::Partial => (
+                "partial",
+                Text::new(
+                    "an analysis of the study was refused, and the reason can reveal a patient",
+                    "研究中有分析被拒绝，而拒绝的原因也可能泄露患者信息",
                 ),
             ),
             Doubt::Unperturbed => (

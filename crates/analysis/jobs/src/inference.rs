@@ -95,7 +95,7 @@ impl Inference {
         };
         let is_ratio = family != Family::Linear;
         let degrees = (!is_ratio && errors == StandardErrors::Model)
-            .then(|| records.saturating_sub(coefficients.len() as u64));
+            .then(|| records.saturating_sub((coefficients.len() + variables.intercepts) as u64));
         let term = |joint: &Coefficient| {
             let is_same =
                 |own: &&Coefficient| own.column == joint.column && own.group == joint.group;

@@ -7,6 +7,7 @@
 use medveil_deid_core::utility::Lifetime;
 use serde::Serialize;
 
+use crate::cell_key::model::curve_inflation;
 use crate::census::Census;
 use crate::inference::NORMAL_95;
 use crate::rules::Rules;
@@ -67,17 +68,11 @@ pub(crate) fn shared_times(groups: &[Estimate<'_>]) -> Vec<f64> {
 impl<'a> Estimate<'a> {
     /// `lives` must be sorted by time.
     pub(crate) fn new(lives: &'a [Lifetime], rules: Rules) -> Self {
-        Estimate { lives, steps: steps(lives), rules }
+        Estimate { lives, steps: steps(lives, rules), rules }
     }
 
-    /// The curve at the [`shared_times`], and at any others for which its events suffice.
-    pub(crate) fn publish(
-        &self,
-        group: Option<String>,
-        shared: &[f64],
-        census: &Census,
-    ) -> (Curve, CurveIntervals) {
-        let Estimate { lives, rules, .. } = *self;
+    /// The [`shared_times`], and any others for which this curve's events suffice.
+    pub(crate) fn times(&self, shared: &[f64]) -> Vec<f64> {
         let mut times = shared.to_vec();
         for time in self.grid() {
             if self.allows(time, &times) {
@@ -85,7 +80,17 @@ impl<'a> Estimate<'a> {
             }
         }
         times.sort_by(f64::total_cmp);
+        times
+    }
 
+    /// The curve at some of its [`times`](Estimate::times).
+    pub(crate) fn publish(
+        &self,
+        group: Option<String>,
+        times: Vec<f64>,
+        census: &Census,
+    ) -> (Curve, CurveIntervals) {
+        let Estimate { lives, rules, .. } = *self;
         let (mut points, mut intervals) = (Vec::new(), Vec::new());
         for time in times {
             // Two exact numbers would reveal how many patients left in between.
@@ -137,7 +142,7 @@ impl<'a> Estimate<'a> {
     }
 
     fn shares(&self, time: f64, census: &Census) -> [f64; 3] {
-        self.until(time).map_or([1.0; 3], |step| step.shares.map(|share| census.share(share)))
+        self.until(time).map_or([1.0; 3], |step| census.shares(step.shares))
     }
 
     fn events(&self, time: f64) -> u64 {
@@ -162,8 +167,10 @@ impl<'a> Estimate<'a> {
     }
 }
 
-/// The exact estimate, with Greenwood's variance on the log-log scale.
-fn steps(lives: &[Lifetime]) -> Vec<Step> {
+/// The estimate, with Greenwood's variance and that of any noise on the log-log scale.
+fn steps(lives: &[Lifetime], rules: Rules) -> Vec<Step> {
+    let all_events = lives.iter().filter(|life| life.event).count() as f64;
+    let sizes = [all_events, lives.len() as f64 - all_events];
     let (mut at_risk, mut survival, mut variance) = (lives.len() as f64, 1.0_f64, 0.0_f64);
     let (mut steps, mut events) = (Vec::new(), 0);
     for tied in lives.chunk_by(|one, other| one.time == other.time) {
@@ -172,7 +179,10 @@ fn steps(lives: &[Lifetime]) -> Vec<Step> {
             events += deaths as u64;
             survival *= 1.0 - deaths / at_risk;
             variance += deaths / at_risk / (at_risk - deaths).max(1.0);
-            let power = (-NORMAL_95 * variance.sqrt() / survival.ln()).exp();
+            let later_events = (all_events - events as f64) / (at_risk - deaths).max(1.0);
+            let inflation =
+                if rules.is_noisy() { curve_inflation(sizes, survival, later_events) } else { 1.0 };
+            let power = (-NORMAL_95 * (inflation * variance).sqrt() / survival.ln()).exp();
             let shares = [survival, survival.powf(power), survival.powf(power.recip())];
             steps.push(Step { time: tied[0].time, shares, events });
         }
@@ -202,7 +212,7 @@ mod tests {
             .collect();
         Lifetime::sort(&mut lives);
         let estimate = Estimate::new(&lives, Rules::named("cms").unwrap());
-        let (curve, _) = estimate.publish(None, &[35.0], &Census::default());
+        let (curve, _) = estimate.publish(None, estimate.times(&[35.0]), &Census::default());
         assert_eq!((curve.patients, curve.events), (400, 134));
         let mut told = 0;
         for point in &curve.points {

@@ -33,7 +33,8 @@ pub struct Learning {
     pub momentum: f64,
     /// The penalty on the parameters: half of their squares times this is added to the mean loss.
     pub l2: f64,
-    /// The longest gradient of one patient. If it is not said, it is 1 with noise and 1024 without.
+    /// The longest gradient of one patient. By default it is 1024, or with noise the longest that
+    /// a logistic model can have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clip: Option<f64>,
 }

@@ -21,7 +21,9 @@
 //! | `prepared`, `selection` | its conditions and groups; the records that count |
 //! | `counts`, `quantiles`, `tabulation`, `table` | a table of counts, means and quantiles |
 //! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
-//! | `implied` | the cells that a model implies, for the history |
+//! | `implied` | the cells that an answer implies, for the history |
+//! | `study` | several analyses in one query |
+//! | `notes`, `precision`, `answer_json` | warnings; the noise of each figure; their layout |
 //! | `model_options`, `variables`, `fit` | a model's options and variables; its estimation |
 //! | `model_answer`, `regression`, `survival`, `kaplan_meier` | the published model and curves |
 //! | `inference`, `meta_analysis` | intervals and tests; the hospitals' estimates combined |
@@ -37,6 +39,7 @@
 //! | [`joint`] | federated queries |
 
 mod answer;
+mod answer_json;
 mod cell_key;
 mod census;
 mod charts;
@@ -60,8 +63,10 @@ mod model_output;
 mod nearness;
 mod network;
 mod noise;
+mod notes;
 mod observations;
 mod people;
+mod precision;
 mod prepared;
 mod quantiles;
 mod query;
@@ -75,6 +80,7 @@ mod sketch;
 mod span;
 mod steps;
 mod strength;
+mod study;
 mod survival;
 mod table;
 mod table_one;

@@ -33,7 +33,7 @@ pub struct ModelOptions {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) propensity: Option<Propensity>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    standard_errors: Option<StandardErrors>,
+    pub(crate) standard_errors: Option<StandardErrors>,
     /// The column of clusters, if they are not the patients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<String>,

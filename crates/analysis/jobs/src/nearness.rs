@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use crate::people::People;
+use crate::query::Query;
 use crate::rules::Rules;
 use crate::sketch::Sketch;
-use crate::span::{self, Origin, Span};
+use crate::span::{self, Basis, Origin, Span};
+use crate::study::MOST_ANALYSES;
 use crate::told::Told;
 
 /// The marks of a group in the history. Every one has the first; see [`Nearness`] for the next two.
@@ -18,6 +20,11 @@ pub(crate) const HELD: u8 = 8;
 
 /// How many versions of a figure, each with its own cell-key noise, a recipient can average.
 const MAX_VERSIONS: usize = 24;
+/// The models of studies are approved as a list, and counted apart: enough for a paper and its
+/// revision.
+const MAX_STUDY_MODELS: usize = 2 * MOST_ANALYSES;
+/// The name under which they are counted. No column has it.
+const STUDY: &str = "\u{1}study";
 
 /// The earlier groups in which one thing was counted or measured.
 #[derive(Clone, Default)]
@@ -55,8 +62,14 @@ pub(crate) struct Nearness {
     pub(crate) combination: Option<u64>,
     /// The patients left over when earlier groups and other cells of its answer are subtracted.
     pub(crate) remainder: u64,
-    /// Whether that takes an earlier group.
+    /// Whether that takes an earlier group, or a cell that the table's own checks do not see.
     pub(crate) uses_history: bool,
+    /// Identifies the groups and cells that were subtracted.
+    pub(crate) subtracted: u64,
+    /// Whether it is no sum of the cells before it in its own answer.
+    pub(crate) adds_to_answer: bool,
+    /// Whether the groups and cells before it already single out a few of this hospital's patients.
+    pub(crate) follows_small: bool,
 }
 
 impl Nearness {
@@ -71,6 +84,11 @@ impl Nearness {
 /// The entry of the history for a figure with cell-key noise. `id` identifies the noise.
 pub(crate) fn noisy_entry(measured: &str, people: &People, id: u64) -> (String, People) {
     (format!("\0noisy {measured}\0{id:016x}"), People { shares: None, ..people.clone() })
+}
+
+/// The [`noisy_entry`] of a model with these patients.
+pub(crate) fn noisy_model(query: &Query, people: &People, id: u64) -> (String, People) {
+    noisy_entry(if query.is_in_study { STUDY } else { "" }, people, id)
 }
 
 impl Told {
@@ -99,22 +117,38 @@ impl Told {
         if rules.is_noisy() {
             return figures.iter().map(|entry| self.is_exhausted(entry, rules)).collect();
         }
-        self.compare(figures, rules).iter().map(|near| near.tells(rules.fewest)).collect()
+        self.compare(figures, &[], rules).iter().map(|near| near.tells(rules.fewest)).collect()
     }
 
     /// Compares each exact figure with the history, and with the figures before it.
-    pub(crate) fn compare(&self, figures: &[(String, People)], rules: Rules) -> Vec<Nearness> {
+    /// `ids` identify the figures of a joint job.
+    pub(crate) fn compare(
+        &self,
+        figures: &[(String, People)],
+        ids: &[u64],
+        rules: Rules,
+    ) -> Vec<Nearness> {
         let (mut spans, mut all) = (BTreeMap::new(), Vec::new());
+        let no_groups =
+            figures.iter().any(|(_, people)| people.cuts_own_answer).then(Groups::default);
         for (measured, people) in figures {
             let mut near = self.nearness(measured, people, rules.fewest);
             // A sum of many rounded counts gives no exact one.
             let is_exact = rules.round == 1 || !measured.is_empty();
-            if let Some(groups) = self.groups.get(measured).filter(|_| is_exact) {
-                let span = spans.entry(measured).or_insert_with(|| groups.span().clone());
+            let groups =
+                self.groups.get(measured).or(no_groups.as_ref().filter(|_| measured.is_empty()));
+            if let Some(groups) = groups.filter(|_| is_exact) {
+                let (span, own) = spans
+                    .entry(measured)
+                    .or_insert_with(|| (groups.span().clone(), Basis::default()));
                 let (remainder, origin) = span.nearest(&people.sketch, Sketch::persons);
                 near.remainder = remainder.min(people.count);
-                near.uses_history = origin.marks != 0 && remainder < people.count;
-                span.insert(&people.sketch, Origin::default());
+                near.uses_history =
+                    (origin.marks != 0 || people.cuts_own_answer) && remainder < people.count;
+                (near.subtracted, near.follows_small) = (origin.id, span.has_small(rules.fewest));
+                near.adds_to_answer = own.insert(&people.sketch);
+                let id = ids.get(all.len()).copied().unwrap_or(0);
+                span.insert(&people.sketch, Origin { marks: 0, id });
             }
             all.push(near);
         }
@@ -169,6 +203,7 @@ impl Told {
     /// alike, so that the verdict does not tell them apart.
     fn is_exhausted(&self, (name, people): &(String, People), rules: Rules) -> bool {
         let prefix = name.trim_end_matches(|digit: char| digit.is_ascii_hexdigit());
+        let most = if prefix.contains(STUDY) { MAX_STUDY_MODELS } else { MAX_VERSIONS };
         let reach = (people.count / 4).min(rules.fewest);
         let is_near = |earlier: &&Earlier| {
             earlier.patients.abs_diff(people.count) <= reach
@@ -177,7 +212,7 @@ impl Told {
         let versions = self.groups.range(prefix.to_owned()..);
         let versions = versions.take_while(|(name, _)| name.starts_with(prefix));
         self.delivered(name).next().is_none()
-            && versions.flat_map(|(_, groups)| &groups.all).filter(is_near).count() >= MAX_VERSIONS
+            && versions.flat_map(|(_, groups)| &groups.all).filter(is_near).count() >= most
     }
 
     fn delivered(&self, name: &str) -> impl Iterator<Item = &Earlier> {

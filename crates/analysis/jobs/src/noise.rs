@@ -175,7 +175,7 @@ impl Sampler {
         }
     }
 
-    fn variance(&self) -> f64 {
+    pub(crate) fn variance(&self) -> f64 {
         match self {
             Sampler::Laplace(noise) => {
                 let rate = noise.scale().den() as f64 / noise.scale().num() as f64;

@@ -28,6 +28,7 @@ use crate::variables::Variables;
 pub(crate) type Names = Vec<Vec<Option<String>>>;
 
 /// The observations at one hospital.
+#[derive(Clone)]
 pub(crate) struct Observations {
     pub(crate) selection: Selection,
     /// Which predictors are amounts.
@@ -39,6 +40,8 @@ pub(crate) struct Observations {
     pub(crate) risk_sets: OnceLock<RiskSets>,
     /// The cluster of each observation, if the query names a column for it.
     pub(crate) clusters: Option<Vec<u32>>,
+    /// The observations before capping, if that changed a value.
+    pub(crate) uncapped: Option<Box<Observations>>,
     crossings: Vec<Vec<usize>>,
     /// Whether the first of `grouped` is that of `by`.
     has_by: bool,
@@ -189,6 +192,7 @@ impl Observations {
             outcomes: rows().map(|row| amount(&outcome, row)).collect(),
             times: if times.is_empty() { Vec::new() } else { rows().map(time).collect() },
             risk_sets: OnceLock::new(),
+            uncapped: None,
             clusters: clusters.map(of_groups).map(|(_, of_record)| of_record),
             crossings: variables.crossings(amounts),
             has_by: !question.by.is_empty(),
@@ -285,15 +289,20 @@ impl Observations {
         }
         let mut figures: Vec<_> = counts.into_iter().map(|of| (String::new(), of)).collect();
         let all = figures[0].1.clone();
-        let (name, _) = &self.compared[0];
+        let name = self.outcome_name();
         let outcomes = self.outcomes.iter().map(|outcome| key.amount(*outcome, None));
-        figures.push((name.clone(), self.with_amounts(&all, name, outcomes)));
+        figures.push((name.to_owned(), self.with_amounts(&all, name, outcomes)));
         for ((name, range), (of_label, labels)) in self.compared[1..].iter().zip(&self.measured) {
             let shares: Vec<Share> = of_label.iter().map(|of| key.amount(*of, *range)).collect();
             let shares = labels.iter().map(|label| shares[*label as usize]);
             figures.push((name.clone(), self.with_amounts(&all, name, shares)));
         }
         figures
+    }
+
+    /// The name under which the outcome is compared.
+    pub(crate) fn outcome_name(&self) -> &str {
+        &self.compared[0].0
     }
 
     /// A count without patients. Survival has one record of each, however many there are.

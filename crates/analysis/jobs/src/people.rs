@@ -33,6 +33,9 @@ pub(crate) struct People {
     pub(crate) apart: [u64; APART],
     /// At the combiner, which has no sketches: the sums of the hospitals' cell keys.
     pub(crate) joint_keys: Option<[u64; 2]>,
+    /// Whether it is an implied cell that cuts across the cells of its own table. It is then
+    /// compared with these as if they were earlier answers.
+    pub(crate) cuts_own_answer: bool,
 }
 
 /// The part of some records of one patient in a figure.
@@ -45,6 +48,7 @@ pub(crate) struct Share {
 }
 
 /// The key of shares. Without it, a stored sketch shows no count and no amount.
+#[derive(Clone)]
 pub(crate) struct ShareKey(SipHasher13);
 
 impl People {
@@ -107,6 +111,12 @@ impl ShareKey {
         // Fingerprints are the tags of patients' ids, and no id begins with a zero byte.
         let tag = key.tag(&[b"\0shares"]);
         ShareKey(SipHasher13::new_with_key(tag.first_chunk().expect("32 bytes")))
+    }
+
+    /// A patient's random number with this index.
+    pub(crate) fn draw(&self, fingerprint: u64, index: usize) -> u64 {
+        // The length sets it apart from the digests of shares.
+        self.0.hash([fingerprint, index as u64, 0].map(u64::to_le_bytes).as_flattened())
     }
 
     /// The share of one amount, which lies within the range if there is one.

@@ -56,7 +56,7 @@ pub(crate) fn holds(condition: &Condition, column: &Column) -> Result<Vec<bool>,
 }
 
 /// The groups of a column.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Groups {
     /// The names in their order. The empty name stands for missing values.
     pub(crate) names: Vec<String>,

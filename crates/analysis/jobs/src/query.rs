@@ -13,6 +13,7 @@ use crate::error::JobError;
 use crate::model_options::ModelOptions;
 use crate::question::{LONGEST, Question};
 use crate::rules::Rules;
+use crate::study::Keys;
 use crate::table_one::TableOneOptions;
 
 /// A [`Question`] with optional further sections. Every question file is a query file, and has the
@@ -35,6 +36,12 @@ pub struct Query {
     /// The `[table-one]` section.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) table_one: Option<TableOneOptions>,
+    /// The further analyses, if the query is a study.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) analysis: Vec<Keys>,
+    /// Whether the query is one of the analyses of a study.
+    #[serde(skip)]
+    pub(crate) is_in_study: bool,
 }
 
 /// A query file, split into the added sections and the keys of the question.
@@ -47,6 +54,8 @@ struct Sections {
     columns: BTreeMap<String, ColumnFormat>,
     model: Option<ModelOptions>,
     table_one: Option<TableOneOptions>,
+    #[serde(default)]
+    analysis: Vec<Keys>,
     #[serde(flatten)]
     question: serde_json::Value,
 }
@@ -57,10 +66,7 @@ impl Query {
     /// # Errors
     /// The first invalid part.
     pub fn parse(text: &str) -> Result<Query, JobError> {
-        Query::parse_with(text, |_| {
-            Err(term("expected the definition itself, not a file name", "应为定义本身，而非文件名")
-                .into())
-        })
+        Query::parse_with(text, no_file)
     }
 
     /// Like [`parse`](Query::parse). `load` returns the text of the file that `analysis-set` names.
@@ -71,7 +77,25 @@ impl Query {
         text: &str,
         load: impl FnOnce(&str) -> Result<String, String>,
     ) -> Result<Query, JobError> {
-        let Sections { analysis_set, columns, model, table_one, question } = deserialize(text)?;
+        let sections: Sections = deserialize(text)?;
+        if sections.is_plain() {
+            return Question::parse(text).map(Query::from);
+        }
+        let query = Query::from_sections(sections, load)?;
+        query.check().map(|()| query)
+    }
+
+    /// The unchecked query with these keys.
+    pub(crate) fn from_keys(keys: Keys) -> Result<Query, JobError> {
+        let sections = Sections::deserialize(serde_json::Value::from_iter(keys)).map_err(syntax)?;
+        Query::from_sections(sections, no_file)
+    }
+
+    fn from_sections(
+        sections: Sections,
+        load: impl FnOnce(&str) -> Result<String, String>,
+    ) -> Result<Query, JobError> {
+        let Sections { analysis_set, columns, model, table_one, analysis, question } = sections;
         let resolve = |section| match section {
             serde_json::Value::String(file) => load(&file)
                 .and_then(|text| deserialize(&text).map_err(|error| error.to_message().into()))
@@ -82,13 +106,16 @@ impl Query {
         };
         let analysis_set = analysis_set.map(resolve).transpose();
         let analysis_set = analysis_set.map_err(|why| JobError::question("analysis-set", why))?;
-        if analysis_set.is_none() && columns.is_empty() && model.is_none() && table_one.is_none() {
-            return Question::parse(text).map(Query::from);
-        }
         let question = Question::deserialize(question).map_err(syntax)?;
-        let query = Query { question, analysis_set, columns, model, table_one };
-        query.check()?;
-        Ok(query)
+        Ok(Query {
+            question,
+            analysis_set,
+            columns,
+            model,
+            table_one,
+            analysis,
+            is_in_study: false,
+        })
     }
 
     /// The canonical, self-contained form, which is submitted to the hospitals.
@@ -110,7 +137,7 @@ impl Query {
             words.en += &format!(" {}", section.en);
             words.zh += &section.zh;
         }
-        self.describe_inputs(words)
+        self.describe_analyses(self.describe_inputs(words))
     }
 
     /// Whether the answer would have exact figures about variables that the researcher has derived.
@@ -120,6 +147,9 @@ impl Query {
     }
 
     pub(crate) fn check(&self) -> Result<(), JobError> {
+        if !self.analysis.is_empty() {
+            return self.check_study();
+        }
         self.question.check()?;
         self.table_one.iter().try_for_each(|table| table.check(&self.question))?;
         self.check_inputs()?;
@@ -139,6 +169,16 @@ impl Query {
     }
 }
 
+impl Sections {
+    fn is_plain(&self) -> bool {
+        self.analysis_set.is_none()
+            && self.columns.is_empty()
+            && self.model.is_none()
+            && self.table_one.is_none()
+            && self.analysis.is_empty()
+    }
+}
+
 impl From<Question> for Query {
     fn from(question: Question) -> Query {
         Query {
@@ -147,6 +187,8 @@ impl From<Question> for Query {
             columns: BTreeMap::new(),
             model: None,
             table_one: None,
+            analysis: Vec::new(),
+            is_in_study: false,
         }
     }
 }
@@ -160,6 +202,10 @@ pub(crate) fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, JobError
         ))));
     }
     medveil_deid_core::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
+}
+
+fn no_file(_: &str) -> Result<String, String> {
+    Err(term("expected the definition itself, not a file name", "应为定义本身，而非文件名").into())
 }
 
 fn syntax(error: impl std::fmt::Display) -> JobError {

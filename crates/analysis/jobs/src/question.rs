@@ -67,8 +67,8 @@ pub struct Question {
     /// The predictors of a regression: amounts as they are, everything else in groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub predictors: Vec<Group>,
-    /// Whether several hospitals share the baseline hazard of a Cox regression. They do unless it
-    /// says otherwise.
+    /// Whether several hospitals share the intercept of a regression, or the baseline hazard of a
+    /// Cox model. They do unless it says otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub baseline: Option<Baseline>,
     /// The model that is trained, and how.
@@ -79,7 +79,7 @@ pub struct Question {
     pub privacy: Option<Privacy>,
 }
 
-/// The baseline hazard of a Cox regression over several hospitals.
+/// The baseline hazard of a Cox model over several hospitals, or the intercept of a regression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Baseline {
@@ -330,12 +330,12 @@ impl Question {
             }
             Kind::Table | Kind::Regression | Kind::Survival | Kind::Learning => {}
         }
-        if self.baseline.is_some() && (self.kind != Kind::Survival || self.predictors.is_empty()) {
+        if self.baseline.is_some() && (self.kind == Kind::Learning || self.predictors.is_empty()) {
             return Err(JobError::question(
                 "baseline",
                 term(
-                    "it belongs to survival with `predictors`",
-                    "仅适用于带 `predictors` 的生存分析",
+                    "it belongs to survival with `predictors`, or to a regression",
+                    "仅适用于回归，或带 `predictors` 的生存分析",
                 ),
             ));
         }

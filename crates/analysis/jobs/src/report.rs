@@ -10,54 +10,42 @@ use crate::inference::Inference;
 use crate::joint::Joint;
 use crate::learning::{Convergence, Model};
 use crate::noise::Noise;
+use crate::notes::Note;
 use crate::quantiles::Quantile;
-use crate::question::{Baseline, Question};
+use crate::question::{Baseline, Kind, Question};
 use crate::regression::Regression;
 use crate::sheet::Sheet;
+use crate::study::Analysis;
 use crate::survival::Survival;
 use crate::table::{Cell, Figures, Hidden, Measured, Table};
 use crate::table_one::TableOne;
-use crate::{cell_key, charts};
+use crate::{cell_key, charts, precision};
 
 impl Answer {
     /// The answer as a page that loads nothing from elsewhere.
     pub fn to_html(&self, question: &Question, first: Language) -> String {
-        let words = question.for_page(question.in_words());
         let body = html! {
             header {
                 p .kicker { (say("Query answer", "统计查询结果")) }
                 h1 { (name(&self.title)) }
-                p { (say(&words.en, &words.zh)) }
-                @let options = self.inference.as_ref().map(|model| model.options.in_words());
-                @if let Some(options) = options.filter(|options| !options.en.is_empty()) {
-                    p { (say(&options.en, &options.zh)) }
-                }
+                (self.description(question))
             }
             @if self.rules.is_noisy() { p .note { (say(
                 "Counts and means include noise to protect patients, so groups may disagree with \
                  their total.",
                 "为保护患者隐私，计数和均值均含噪声，分组结果与合计可能不一致。",
             )) } }
-            @for sheet in self.sheets() { (sheet.to_html()) }
-            @match (&self.found, &self.inference) {
-                (Found::Table(table), _) => @match &self.table_one {
-                    Some(table) => (reasons(table.reasons().flatten())),
-                    None => { (table.to_html()) (reasons(table.hidden())) (charts::bars(table)) }
-                },
-                (Found::Regression(model), Some(inference)) => (model.to_html(inference)),
-                (Found::Survival(survival), Some(model)) => (survival.to_html(model, question)),
-                (Found::Learning(model), _) => (model.to_html()),
-                _ => {}
-            }
-            (self.attrition.sheet().to_html())
+            (self.results(question))
+            @for (number, analysis) in (2..).zip(&self.analyses) { (analysis.to_html(number)) }
             @if let Some(joint) = &self.joint { (joint.to_html(question)) }
             @if let Some(noise) = &self.noise { (noise.to_html(question)) }
             h2 { (say("Disclosure control", "披露控制")) }
             @if self.noise.is_none() { p { (self.rules()) } } @else { p { (say(
                 &format!(
-                    "A figure is hidden if its noisy count is below {}.", self.rules.fewest
+                    "A figure is hidden if its noisy count is below {}, or could be mere noise.",
+                    self.rules.fewest
                 ),
-                &format!("加噪后的人数少于 {} 的数字不予公开。", self.rules.fewest),
+                &format!("加噪后人数少于 {} 或与噪声无法区分的数字不予公开。", self.rules.fewest),
             )) } }
             p .note { (say(self.rules.citation().en, self.rules.citation().zh)) }
             (self.case())
@@ -74,16 +62,57 @@ impl Answer {
         responsive_document(&self.title, &body, first)
     }
 
-    /// The main results as text for a terminal. It is empty for an ordinary table.
+    fn description(&self, question: &Question) -> Markup {
+        let words = question.for_page(question.in_words());
+        html! {
+            p { (say(&words.en, &words.zh)) }
+            @let options = self.inference.as_ref().map(|model| model.options.in_words());
+            @if let Some(options) = options.filter(|options| !options.en.is_empty()) {
+                p { (say(&options.en, &options.zh)) }
+            }
+        }
+    }
+
+    fn results(&self, question: &Question) -> Markup {
+        html! {
+            @for sheet in self.sheets() { (sheet.to_html()) }
+            @match (&self.found, &self.inference) {
+                (Found::Table(table), _) => @match &self.table_one {
+                    Some(table) => (reasons(table.reasons().flatten())),
+                    None => { (table.to_html()) (reasons(table.hidden())) (charts::bars(table)) }
+                },
+                (Found::Regression(model), Some(inference)) => (model.to_html(inference)),
+                (Found::Survival(survival), Some(model)) => (survival.to_html(model, question)),
+                (Found::Learning(model), _) => (model.to_html()),
+                _ => {}
+            }
+            @if let Some(sheet) = self.intervals() { (sheet.to_html()) }
+            (self.attrition.sheet().to_html())
+        }
+    }
+
+    fn intervals(&self) -> Option<Sheet> {
+        let Found::Table(table) = &self.found else { return None };
+        precision::sheet(table, &self.precision)
+    }
+
+    /// The notes and main results as text for a terminal, without the cells of an ordinary table.
     pub fn to_text(&self, language: Language) -> String {
         let mut sheets = self.sheets();
         sheets.extend(self.attrition.used.map(|_| self.attrition.sheet()));
+        for (number, analysis) in (2..).zip(&self.analyses) {
+            sheets.push(analysis.heading(number));
+            if let Analysis::Answered { answer, .. } = analysis {
+                sheets.extend(answer.sheets());
+            }
+        }
         Vec::from_iter(sheets.iter().map(|sheet| sheet.to_text(language))).join("\n")
     }
 
     /// The main results.
     fn sheets(&self) -> Vec<Sheet> {
         let mut sheets = Vec::from_iter(self.convergence.map(Convergence::sheet));
+        sheets.extend(Note::sheet(&self.notes));
         sheets.extend(self.table_one.iter().map(TableOne::sheet));
         if let Some(inference) = &self.inference {
             if let Found::Survival(survival) = &self.found {
@@ -120,13 +149,13 @@ impl Answer {
                 &format!(
                     "Figures have repeatable noise, so parts do not add up to totals. In a count \
                      its standard deviation is {sd} patients, and a cell needs a noisy count of \
-                     {threshold}. Outliers are flattened. Standard errors of coefficients include \
+                     {threshold}. Outliers are flattened. Intervals, errors and tests include \
                      the noise. Models leave out levels with too few patients."
                 ),
                 &format!(
                     "各项数字含可重复的噪声，分项之和不等于合计。计数的噪声标准差为 {sd} 名患者，\
                      加噪后不足 {threshold} 人的单元格不予公开。极端值已作缩尾处理，\
-                     系数的标准误已计入噪声。模型不纳入患者过少的类别。"
+                     区间、标准误和检验均已计入噪声。模型不纳入患者过少的类别。"
                 ),
             );
         }
@@ -145,6 +174,29 @@ impl Answer {
     }
 }
 
+impl Analysis {
+    /// Its title, with the reason if it was refused.
+    fn heading(&self, number: u32) -> Sheet {
+        let title = words!("Analysis {number}: {}", "分析 {number}：{}", self.title());
+        let notes = match self {
+            Analysis::Answered { .. } => Vec::new(),
+            Analysis::Refused { refused, .. } => vec![refused.clone()],
+        };
+        Sheet { notes, ..Sheet::new(title, Vec::new()) }
+    }
+
+    fn to_html(&self, number: u32) -> Markup {
+        html! {
+            hr;
+            (self.heading(number).to_html())
+            @if let Analysis::Answered { question, answer } = self {
+                (answer.description(question))
+                (answer.results(question))
+            }
+        }
+    }
+}
+
 impl Question {
     /// This query's description without the backticks that terminals and JSON put around a model.
     #[doc(hidden)]
@@ -158,13 +210,15 @@ impl Question {
 impl Joint {
     fn to_html(&self, question: &Question) -> Markup {
         let (all, rounds) = (self.hospitals.len(), self.rounds);
+        let is_stratified =
+            question.kind == Kind::Survival && question.baseline == Some(Baseline::Hospital);
         html! { @if all > 1 || !self.left.is_empty() {
             h2 { (say("Hospitals", "参与医院")) }
             p { (members(self.hospitals.iter().map(String::as_str))) }
             p { (say(
-                &format!("{all} hospitals sent masked sums in {rounds} rounds. No record left a \
+                &format!("The hospitals sent masked sums in {rounds} rounds. No record left a \
                           hospital. A patient of two hospitals counts twice."),
-                &format!("{all} 家医院分 {rounds} 轮发送了加掩码的合计，记录未离开医院。\
+                &format!("各医院分 {rounds} 轮发送了加掩码的合计，记录未离开医院。\
                           在两家医院就诊的患者计两次。"),
             )) }
             @if !self.left.is_empty() {
@@ -173,7 +227,7 @@ impl Joint {
                     (members(self.left.iter().map(String::as_str)))
                 }
             }
-            @if question.baseline == Some(Baseline::Hospital) { p { (say(
+            @if is_stratified { p { (say(
                 "The Cox regression is stratified: each hospital has its own baseline hazard.",
                 "Cox 回归按医院分层：每家医院有各自的基线风险。",
             )) } }
@@ -184,7 +238,6 @@ impl Joint {
 impl Noise {
     fn to_html(&self, question: &Question) -> Markup {
         let (epsilon, delta, sd) = (self.epsilon, self.delta, short(self.count_sd));
-        let records = question.privacy.as_ref().and_then(|privacy| privacy.records).unwrap_or(1);
         let distribution = match self.mechanism {
             "discrete Gaussian" => "离散高斯",
             "discrete Laplace" => "离散拉普拉斯",
@@ -203,14 +256,12 @@ impl Noise {
             )) }
             p { @if question.outcome.is_none() { (say(
                 &format!("The noise in the patients of a cell has a standard deviation of {sd}. \
-                          Totals add up the noise of their cells. A patient counts in one cell, \
-                          with at most {records} records."),
-                &format!("单元格患者数的噪声标准差为 {sd}，合计包含其各单元格的噪声。\
-                          每名患者只计入一个单元格，至多计 {records} 条记录。"),
+                          That of a total can be larger."),
+                &format!("单元格患者数的噪声标准差为 {sd}，合计的噪声可能更大。"),
             )) } @else { (say(
-                "Each patient's gradient was clipped in every round. The loss and the number of \
+                "Each patient's gradient is bounded in every round. The loss and the number of \
                  patients have noise too.",
-                "每轮都对每名患者的梯度作了裁剪。损失和患者数也含噪声。",
+                "每轮中每名患者的梯度都有上限。损失和患者数也含噪声。",
             )) } }
         }
     }

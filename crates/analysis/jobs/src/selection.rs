@@ -126,6 +126,7 @@ impl<'a> Seen<'a> {
 }
 
 /// The selected records.
+#[derive(Clone)]
 pub(crate) struct Selection {
     /// The patient and the row of each record, in the order of patients, then of rows.
     pub(crate) records: Vec<(u32, u32)>,

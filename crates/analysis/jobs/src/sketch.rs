@@ -32,6 +32,16 @@ impl Sketch {
         self.0[fingerprint as usize % BUCKETS] ^= fingerprint >> 32 << 32 | u64::from(digest);
     }
 
+    /// Keeps the persons who are in exactly one of two sets.
+    pub(crate) fn toggle(&mut self, other: &Sketch) {
+        // This is the inner loop of the history. Iterators make an unoptimised build much slower.
+        let (own, other, mut bucket) = (&mut *self.0, &*other.0, 0);
+        while bucket < BUCKETS {
+            own[bucket] ^= other[bucket];
+            bucket += 1;
+        }
+    }
+
     /// The lowest number of persons by which two sets can differ. It is 0 only for equal sets.
     pub(crate) fn difference(&self, other: &Sketch) -> usize {
         self.0.iter().zip(other.0.iter()).filter(|(a, b)| a != b).count()

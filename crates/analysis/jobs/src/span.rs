@@ -20,6 +20,10 @@ pub(crate) const MOST: usize = 512;
 #[derive(Clone, Default)]
 pub(crate) struct Span([Vec<Row>; PASSES]);
 
+/// Like a [`Span`], but it finds only exact sums, for which one elimination is enough.
+#[derive(Default)]
+pub(crate) struct Basis(Vec<Row>);
+
 /// The groups that went into a sum.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Origin {
@@ -35,20 +39,23 @@ struct Row {
     sketch: Sketch,
     bucket: usize,
     bit: u64,
+    persons: u64,
     origin: Origin,
 }
 
 impl Span {
     pub(crate) fn insert(&mut self, sketch: &Sketch, origin: Origin) {
-        for (pass, rows) in self.0.iter_mut().enumerate().filter(|(_, rows)| rows.len() < 2 * MOST)
-        {
-            let (sketch, origin) = reduce(rows, sketch, origin);
-            let mut buckets = (0..BUCKETS).map(|step| (pass * BUCKETS / PASSES + step) % BUCKETS);
+        for (pass, rows) in self.0.iter_mut().enumerate() {
             // A sketch that is in the span reduces to nothing in every pass.
-            let Some(bucket) = buckets.find(|bucket| sketch.0[*bucket] != 0) else { return };
-            let bit = 1 << sketch.0[bucket].ilog2();
-            rows.push(Row { sketch, bucket, bit, origin });
+            if !extend(rows, pass, sketch, origin) {
+                return;
+            }
         }
+    }
+
+    /// Whether some sum was found to have fewer than `fewest` persons, but not none.
+    pub(crate) fn has_small(&self, fewest: u64) -> bool {
+        self.0.iter().flatten().any(|row| row.persons < fewest)
     }
 
     /// The smallest remainder that was found, as measured by `size`, and the sum that leaves it.
@@ -65,11 +72,31 @@ impl Span {
     }
 }
 
+impl Basis {
+    /// Adds a sketch, and returns whether it is no sum of those before.
+    pub(crate) fn insert(&mut self, sketch: &Sketch) -> bool {
+        extend(&mut self.0, 0, sketch, Origin::default())
+    }
+}
+
+/// Adds a sketch to the rows of a pass, and returns whether it is no sum of them.
+fn extend(rows: &mut Vec<Row>, pass: usize, sketch: &Sketch, origin: Origin) -> bool {
+    if rows.len() >= 2 * MOST {
+        return true;
+    }
+    let (sketch, origin) = reduce(rows, sketch, origin);
+    let mut buckets = (0..BUCKETS).map(|step| (pass * BUCKETS / PASSES + step) % BUCKETS);
+    let Some(bucket) = buckets.find(|bucket| sketch.0[*bucket] != 0) else { return false };
+    let (bit, persons) = (1 << sketch.0[bucket].ilog2(), sketch.persons());
+    rows.push(Row { sketch, bucket, bit, persons, origin });
+    true
+}
+
 fn reduce(rows: &[Row], sketch: &Sketch, mut origin: Origin) -> (Sketch, Origin) {
     let mut rest = sketch.clone();
     for row in rows {
         if rest.0[row.bucket] & row.bit != 0 {
-            rest.0.iter_mut().zip(row.sketch.0.iter()).for_each(|(rest, row)| *rest ^= row);
+            rest.toggle(&row.sketch);
             origin.marks |= row.origin.marks;
             origin.id ^= row.origin.id;
         }

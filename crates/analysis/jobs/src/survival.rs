@@ -72,10 +72,12 @@ pub struct LogRank {
 
 impl Survival {
     /// The curves of these lives, without hazards. `names` begins with those of their groups.
+    /// `withheld` are some of the [`points`].
     pub(crate) fn new(
         question: &Question,
         names: &[Vec<Option<String>>],
         lives: &[Lifetime],
+        withheld: &[(usize, f64)],
         census: &Census,
         rules: Rules,
     ) -> (Survival, Vec<CurveIntervals>) {
@@ -87,7 +89,11 @@ impl Survival {
         let (curves, intervals): (Vec<Curve>, _) = parts
             .keys()
             .zip(&estimates)
-            .map(|(group, estimate)| estimate.publish(groups[*group].clone(), &shared, census))
+            .map(|(group, estimate)| {
+                let mut times = estimate.times(&shared);
+                times.retain(|time| !withheld.contains(&(*group, *time)));
+                estimate.publish(groups[*group].clone(), times, census)
+            })
             .unzip();
         let survival = Survival {
             event: question.outcome_column(),
@@ -98,6 +104,18 @@ impl Survival {
         };
         (survival, intervals)
     }
+}
+
+/// The group and the time of each point of the exact curves.
+pub(crate) fn points(lives: &[Lifetime], rules: Rules) -> Vec<(usize, f64)> {
+    let mut parts = by_group(lives);
+    parts.values_mut().for_each(|part| Lifetime::sort(part));
+    let estimates = Vec::from_iter(parts.values().map(|part| Estimate::new(part, rules)));
+    let (shared, mut points) = (kaplan_meier::shared_times(&estimates), Vec::new());
+    for (group, estimate) in parts.keys().zip(&estimates) {
+        points.extend(estimate.times(&shared).into_iter().map(|time| (*group, time)));
+    }
+    points
 }
 
 /// Refuses lives if the curve of one of their groups would reveal few patients.

@@ -142,7 +142,9 @@ impl Table {
                     Some([mean, sd, _]) => sd == 0.0 && (mean == 0.0 || mean == 1.0),
                     None => !rules.is_noisy() && amounts.people.is_uniform(),
                 });
-                if is_uniform && policy.protects(key, &counts.measures[at].column) {
+                if is_uniform && policy.protects(key, &counts.measures[at].column)
+                    || amounts(key).is_some_and(|amounts| amounts.has_rare_value)
+                {
                     already.entry(key.clone()).or_insert(Hidden::Few);
                 }
             }

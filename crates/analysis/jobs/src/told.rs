@@ -22,6 +22,7 @@ use crate::nearness::{EARLIER, Earlier, FOREIGN, FRAGILE, Groups, HELD};
 use crate::people::People;
 use crate::sketch::Sketch;
 use crate::span::Origin;
+use crate::study::MOST_ANALYSES;
 
 /// The version of the files.
 const FORMAT: &str = "medveil-told/1";
@@ -123,11 +124,15 @@ impl Told {
     /// # Errors
     /// The entry cannot be read or written.
     pub fn release(folder: &Path, job: &[u8; 32]) -> Result<(), JobError> {
-        let path = folder.join(format!("{}.told", hex::encode(job)));
-        match path.exists().then(|| File::read(&path)).transpose()? {
-            Some(file) if file.held => File { held: false, ..file }.write(&path),
-            _ => Ok(()),
+        for analysis in 0..MOST_ANALYSES as u8 {
+            let path = folder.join(entry_name(job, analysis, 0) + ".told");
+            if let Some(file) = path.exists().then(|| File::read(&path)).transpose()?
+                && file.held
+            {
+                File { held: false, ..file }.write(&path)?;
+            }
         }
+        Ok(())
     }
 
     /// Reads the record for an answer over these hospitals, but for the entry with this name.
@@ -274,6 +279,16 @@ impl File {
             std::fs::rename(part, path)
         };
         write().map_err(|error| file_error(path, error))
+    }
+}
+
+/// The name of a job's entry for a part of one of its analyses. All begin with the job.
+pub(crate) fn entry_name(job: &[u8; 32], analysis: u8, part: u8) -> String {
+    let job = hex::encode(job);
+    match (analysis, part) {
+        (0, 0) => job,
+        (0, _) => format!("{job}-{part}"),
+        _ => format!("{job}-{analysis}-{part}"),
     }
 }
 

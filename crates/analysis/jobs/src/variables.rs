@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 
 use crate::counts::check_size;
 use crate::error::JobError;
-use crate::model_options::{Family, ModelOptions};
+use crate::model_options::{Family, ModelOptions, StandardErrors};
 use crate::observations::Names;
 use crate::query::Query;
-use crate::question::{Group, Question};
+use crate::question::{Baseline, Group, Kind, Question};
 
 /// The variables of a query. Each index refers to `question.predictors`.
 #[derive(Clone)]
@@ -24,6 +24,8 @@ pub(crate) struct Variables {
     pub(crate) propensity: Option<(usize, Formula)>,
     pub(crate) weights: Option<usize>,
     pub(crate) offset: Option<usize>,
+    /// The hospitals that fit an intercept of their own, in place of the constant.
+    pub(crate) intercepts: usize,
     /// Whether each has a numeric type, by the analysis set or `[columns]`.
     types: Vec<Option<bool>>,
 }
@@ -40,8 +42,11 @@ pub(crate) struct Formula {
 impl Variables {
     /// The variables of a valid query.
     pub(crate) fn new(query: &Query) -> Variables {
-        let (mut question, options) =
+        let (mut question, mut options) =
             (query.question.clone(), query.model.clone().unwrap_or_default());
+        if question.has_hospital_intercepts() {
+            options.standard_errors.get_or_insert(StandardErrors::Clustered);
+        }
         let family = options.family(&question);
         let all = &mut question.predictors;
         let mut outcome = Formula::new(all, (0..all.len()).collect(), &options.interactions);
@@ -54,7 +59,26 @@ impl Variables {
         let [weights, offset] = [options.weights.as_ref(), options.offset_column()]
             .map(|column| Some(intern(all, Group { column: column?.clone(), ..Group::default() })));
         let types = all.iter().map(|group| query.is_numeric(&group.column)).collect();
-        Variables { question, options, family, outcome, propensity, weights, offset, types }
+        Variables {
+            question,
+            options,
+            family,
+            outcome,
+            propensity,
+            weights,
+            offset,
+            intercepts: 0,
+            types,
+        }
+    }
+
+    /// The variables of a job over so many hospitals. A single one keeps the constant.
+    pub(crate) fn over(query: &Query, hospitals: usize) -> Variables {
+        let mut variables = Variables::new(query);
+        if query.question.has_hospital_intercepts() && hospitals > 1 {
+            (variables.intercepts, variables.outcome.has_constant) = (hospitals, false);
+        }
+        variables
     }
 
     /// Whether each variable is numeric, where the query decides that.
@@ -98,6 +122,13 @@ impl Variables {
             names.push(vec![None; sizes.iter().product()]);
         }
         Ok(())
+    }
+}
+
+impl Question {
+    /// Whether it is a regression that compares patients within hospitals.
+    pub(crate) fn has_hospital_intercepts(&self) -> bool {
+        self.kind == Kind::Regression && self.baseline == Some(Baseline::Hospital)
     }
 }
 

@@ -109,6 +109,10 @@ impl Question {
             en += &format!("; with the quantiles {} of {}", shares.join(", "), measure.column);
             zh += &format!("；并计算 {} 的 {} 分位数", measure.column, shares.join("、"));
         }
+        if self.has_hospital_intercepts() {
+            en += "; with an intercept for each hospital";
+            zh += "；每家医院各有截距";
+        }
         if let Some(patient) = &self.patient {
             en += &format!("; each value of {patient} counts as one patient");
             zh += &format!("；{patient} 的每个取值计为一名患者");

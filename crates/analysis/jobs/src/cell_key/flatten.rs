@@ -67,6 +67,8 @@ pub(crate) struct Contributions<'a> {
     pub(crate) selection: &'a Selection,
     pub(crate) places: &'a Places,
     pub(crate) measures: Vec<Numbered<'a>>,
+    /// The name of the table in the data.
+    pub(crate) file: &'a str,
 }
 
 impl Contributions<'_> {
@@ -151,18 +153,26 @@ impl Observations {
     /// Flattens values that are far out, given the values `found` at the [`model_ranks`]. The
     /// limits are wide, so that ordinary data keep their estimates.
     pub(crate) fn flatten(&mut self, found: &[f64]) {
+        let limits = found.as_chunks::<2>().0;
+        let columns = self.measured.iter().map(|(amounts, _)| amounts).chain([&self.outcomes]);
+        if !columns
+            .zip(limits)
+            .any(|(values, limits)| values.iter().any(|value| cap(*value, *limits).is_some()))
+        {
+            return;
+        }
+        self.uncapped = Some(Box::new(self.clone()));
         let predictors = self.measured.iter_mut().map(|(amounts, _)| amounts);
-        let columns = predictors.chain([&mut self.outcomes]);
-        for (values, &[low, negated]) in columns.zip(found.as_chunks().0) {
-            let (high, width) = (-negated, -negated - low);
-            // Too few patients have no limits, and are refused later.
-            for value in values.iter_mut().filter(|_| width >= 0.0) {
-                if *value > high + width {
-                    *value = high;
-                } else if *value < low - width {
-                    *value = low;
-                }
-            }
+        for (values, limits) in predictors.chain([&mut self.outcomes]).zip(limits) {
+            values.iter_mut().for_each(|value| *value = cap(*value, *limits).unwrap_or(*value));
         }
     }
+}
+
+/// What a value is replaced by, if it is far out.
+fn cap(value: f64, [low, negated]: [f64; 2]) -> Option<f64> {
+    let (high, width) = (-negated, -negated - low);
+    // Too few patients have no limits, and are refused later.
+    let is_far = width >= 0.0 && (value > high + width || value < low - width);
+    is_far.then(|| value.clamp(low, high))
 }

@@ -12,7 +12,7 @@
 
 pub(crate) mod flatten;
 pub(crate) mod levels;
-mod model;
+pub(crate) mod model;
 pub(crate) mod table;
 
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -33,22 +33,25 @@ impl Census {
         self.seed.map_or_else(|| rules.rounded(count), |seed| seed.count(label, count))
     }
 
-    /// A survival probability as it is published.
-    pub(crate) fn share(&self, share: f64) -> f64 {
-        if self.seed.is_some() { round_to(share, 0.02) } else { share }
+    /// A survival probability and its limits as they are published. The limits are rounded outward.
+    pub(crate) fn shares(&self, exact: [f64; 3]) -> [f64; 3] {
+        let [share, lower, upper] = exact.map(|share| 100.0 * share);
+        let rounded = [share.round(), lower.floor(), upper.ceil()].map(|percent| percent / 100.0);
+        if self.seed.is_some() { rounded } else { exact }
     }
 
     /// Widens the covariance of a nearly perfect linear fit, until the residuals are as large as
     /// one patient could make them. Otherwise that patient would set the size of the noise.
+    /// `weight` is about the sum of the weights.
     pub(crate) fn floor_covariance(
         &self,
         covariance: &mut [f64],
         inverse: &[f64],
         dispersion: f64,
+        weight: f64,
     ) {
         let Some([low, negated_high]) = self.extremes.last_chunk() else { return };
-        // The first term is the constant, and its information is about the sum of the weights.
-        let floor = ((low + negated_high) / self.records as f64).powi(2) / inverse[0];
+        let floor = ((low + negated_high) / self.records as f64).powi(2) * weight;
         let lacking = (floor - dispersion).max(0.0);
         covariance.iter_mut().zip(inverse).for_each(|(cell, inverse)| *cell += lacking * inverse);
     }
@@ -86,7 +89,9 @@ impl Census {
         let all: f64 = events.iter().sum();
         let support = events.iter().map(|own| 4.0 * own * (1.0 - own / all)).fold(all, f64::min);
         let shift = MAX_SHIFT * growth(support, self.patients as f64);
-        round_to((chi_square.sqrt() + shift * bounded(seed.normal("log-rank"))).powi(2), 0.2)
+        let noisy = (chi_square.sqrt() + shift * bounded(seed.normal("log-rank"))).powi(2);
+        // The test allows for the noise, as the standard error of a coefficient does.
+        round_to(noisy / (1.0 + shift * shift / 3.0), 0.2)
     }
 
     /// The lifetimes from which curves are computed. Some are dropped and others
@@ -107,6 +112,19 @@ impl Census {
         }
         noisy
     }
+}
+
+/// The factor by which resampling raises the variance of a point of a curve with so many events and
+/// censored times. `later_events` is the share of the point's survivors who have the event later.
+pub(crate) fn curve_inflation(
+    [events, censored]: [f64; 2],
+    survival: f64,
+    later_events: f64,
+) -> f64 {
+    // Each patient who is dropped or copied adds their part of the variance once more.
+    let changed = 2.0 * REPLACED as f64 + SD;
+    let of_censored = (1.0 - survival) * (1.0 - later_events);
+    1.0 + changed * ((1.0 - of_censored) / events + of_censored / censored.max(1.0))
 }
 
 /// The factor on the noise of a figure that rests on few patients.

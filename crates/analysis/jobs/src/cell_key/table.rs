@@ -3,6 +3,7 @@
 use super::flatten::{HIGH, LOW, Limits, Moments, RANKS, RECORDS, SIDES};
 use super::{Meaning, SD, Seed, round_to, sort_distinct};
 use crate::counts::{Amounts, Counts, Figure, Tally};
+use crate::precision::{Interval, MeanPrecision};
 use crate::query::Query;
 use crate::rules::Rules;
 
@@ -17,6 +18,8 @@ struct Passed {
     patients: u64,
     noisy_patients: u64,
     records: u64,
+    /// The mean before capping, and whether quantiles are asked for. A count has neither.
+    measure: Option<(f64, bool)>,
 }
 
 /// Turns a rank among the noisy number of patients into a noisy rank among the true ones.
@@ -52,6 +55,9 @@ impl TableNoise {
             let cell_seed = Seed::new(tally.people.keys(), &total.narrowed(&(&groups, None::<()>)));
             let noisy_patients = seed.patients(people.count, rules)?;
             let records = figure.1.map_or(tally.records, |index| tally.measures[index].values);
+            let measure = figure.1.map(|index| {
+                (tally.measures[index].mean, !question.measure[index].quantiles.is_empty())
+            });
             Some(Passed {
                 figure,
                 seed,
@@ -59,6 +65,7 @@ impl TableNoise {
                 patients: people.count,
                 noisy_patients,
                 records,
+                measure,
             })
         };
         TableNoise(counts.figures().into_iter().map(pass).collect())
@@ -117,7 +124,12 @@ impl TableNoise {
             let (key, measure) = &passed.figure;
             if measure.is_none() {
                 let measures = vec![Amounts::default(); exact.measures.len()];
-                let tally = Tally { people: amounts.people, records: amounts.values, measures };
+                let tally = Tally {
+                    people: amounts.people,
+                    records: amounts.values,
+                    records_noise_sd: amounts.values_noise_sd,
+                    measures,
+                };
                 counts.cells.insert(key.clone(), tally);
             } else if let Some((tally, measure)) = counts.cells.get_mut(key).zip(*measure) {
                 tally.measures[measure] = amounts;
@@ -163,10 +175,16 @@ impl Passed {
         let noise = |label| SD * self.seed.normal(label);
         let factor = self.patients as f64 / self.noisy_patients as f64;
         let rank_noise = Some(RankNoise { patients: self.patients, factor, shift: noise("shift") });
-        let mut amounts = Amounts { values: self.noisy_patients, rank_noise, ..Amounts::default() };
+        let mut amounts = Amounts {
+            values: self.noisy_patients,
+            values_noise_sd: SD,
+            rank_noise,
+            ..Amounts::default()
+        };
         let Some((limits, [weight, sum, squares])) = flattened else { return amounts };
         let repeats = weight - self.patients as f64 + (limits.records - 1.0) * noise("records");
         amounts.values = amounts.values.saturating_add(repeats.round() as u64);
+        amounts.values_noise_sd = coarse(SD * (limits.records - 1.0).hypot(1.0));
 
         let mean = sum / weight;
         let variance = (squares - sum * mean).max(0.0) / (weight - 1.0);
@@ -176,13 +194,48 @@ impl Passed {
         let on_variance = reach * on_mean / 2.0;
         let variance = (variance + on_variance * noise("variance")).max(on_variance);
         let precision = limits.radius * on_mean;
+        let capped_mean = limits.center + limits.radius * mean;
         let mean = limits.center + limits.radius * (mean + on_mean * noise("mean"));
         let values = self.summands(weight, limits);
-        amounts.noisy = Some([
+        let published = [
             round_to(mean, precision),
             round_to(limits.radius * variance.sqrt(), precision),
             round_to(mean * values, precision * values),
-        ]);
+        ];
+        amounts.noisy = Some(published);
+
+        // Without a radius, the values of all but a few patients are equal, and get no noise.
+        if let Some((exact_mean, has_quantiles)) = self.measure.filter(|_| limits.radius > 0.0) {
+            let mut stated = self.precision(published, values, limits, has_quantiles);
+            amounts.is_distorted = stated.mean_interval.allow_for_capping(exact_mean - capped_mean);
+            amounts.precision = Some(stated);
+        }
         amounts
     }
+
+    /// The noise as it is stated. Its exact size would give away the exact mean and count, so it is
+    /// worked out again from the published figures, and rounded up.
+    fn precision(
+        &self,
+        [mean, sd, _]: [f64; 3],
+        values: f64,
+        limits: Limits,
+        has_quantiles: bool,
+    ) -> MeanPrecision {
+        let reach = (limits.radius / self.widening() + (mean - limits.center).abs()).max(2.0 * sd);
+        let (reach, records) = (coarse(reach), coarse(limits.records));
+        let on_mean = SD * reach * records / values;
+        let on_values = SD * (records - 1.0).hypot(1.0).hypot(records);
+        MeanPrecision {
+            mean_interval: Interval::of_mean(mean, sd * sd, self.noisy_patients as f64, on_mean),
+            variance_noise_sd: reach * on_mean / 2.0,
+            sum_noise_sd: (values * on_mean).hypot(mean * on_values),
+            rank_noise_sd: has_quantiles.then_some(SD),
+        }
+    }
+}
+
+/// Rounds up to a power of the root of 2.
+fn coarse(size: f64) -> f64 {
+    ((2.0 * size.log2() - 1e-9).ceil() / 2.0).exp2()
 }

@@ -8,7 +8,9 @@
 //! 3. fit the outcome model;
 //! 4. add up the patients' scores for the standard errors, and apply disclosure control.
 
+mod capping;
 mod cox;
+mod intercept;
 mod newton;
 mod records;
 mod request;
@@ -29,6 +31,7 @@ use weights::{Totals, Treatment, Weighting};
 
 use crate::census::Census;
 use crate::design::{Design, Label, dot};
+use crate::doubt::Doubt;
 use crate::error::JobError;
 use crate::influence;
 use crate::model_options::{Family, StandardErrors};
@@ -75,7 +78,7 @@ impl Estimation {
     ) -> Result<Estimation, JobError> {
         let checked = |formula| {
             let design = Design::new(variables, formula, amounts, names, census)?;
-            census.check_width(design.terms.len()).map(|()| design)
+            census.check_width(design.terms.len() + variables.intercepts).map(|()| design)
         };
         let design = checked(&variables.outcome)?;
         let stage = if let Some((treatment, formula)) = &variables.propensity {
@@ -97,9 +100,18 @@ impl Estimation {
         rules: Rules,
     ) -> Result<Estimation, JobError> {
         let mut estimation = Estimation::new(variables, &data.amounts, names, census)?;
+        let mut uncapped = Vec::new();
         while let Some(request) = estimation.request() {
+            if data.uncapped.is_some()
+                && let Some(request) = estimation.at_maximum()
+            {
+                uncapped = request.sums_twice(variables, data, rules)?;
+            }
             estimation.advance(variables, census, rules, &request.sums(variables, data, rules)?)?;
         }
+        census
+            .review
+            .raise(Doubt::Distorted, estimation.is_distorted(variables.family, &uncapped))?;
         Ok(estimation)
     }
 
@@ -172,7 +184,10 @@ impl Estimation {
                 let (baseline, partial) = half.unzip();
                 let likelihood = partial.unwrap_or_else(|| Likelihood::zero(width)).with(sums);
                 let solved = match variables.family {
-                    Family::Linear => newton.solve(&likelihood, census.records)?,
+                    Family::Linear => newton.solve(
+                        &likelihood,
+                        census.records.saturating_sub(variables.intercepts as u64),
+                    )?,
                     _ => newton.step(&likelihood)?,
                 };
                 match solved {
@@ -200,8 +215,8 @@ impl Estimation {
     /// The first step of the outcome model.
     fn start(&self, weighting: Weighting, totals: &Totals) -> Stage {
         let mut newton = Newton::new(self.design.clone());
-        if let Some(constant) = newton.guess.beta.first_mut() {
-            *constant = totals.intercept;
+        if self.design.has_constant() {
+            newton.guess.beta[0] = totals.intercept;
         }
         Stage::Outcome(weighting, newton, None)
     }
@@ -221,7 +236,11 @@ impl Estimation {
         census.screen(influence, &solved.inverse, rules)?;
         let mut covariance = self.covariance(variables, census, rules, solved, scores)?;
         if variables.family == Family::Linear && !variables.question.is_yes_or_no() {
-            census.floor_covariance(&mut covariance, &solved.inverse, solved.dispersion);
+            // Terms are scaled, so the information on the first is about the sum of the weights.
+            let is_known = variables.intercepts > 0 && !variables.options.is_weighted();
+            let first = solved.inverse.first().filter(|_| !is_known);
+            let weight = first.map_or(census.records as f64, |inverse| inverse.recip());
+            census.floor_covariance(&mut covariance, &solved.inverse, solved.dispersion, weight);
         }
         let covariance = sandwich::transform(&contrasts.concat(), &covariance, width);
         let estimates = contrasts.iter().map(|contrast| dot(contrast, &newton.guess.beta));
@@ -252,7 +271,8 @@ impl Estimation {
         }
         // As in statsmodels, regressions correct for few clusters. As in lifelines, Cox does not.
         let correction = if errors == StandardErrors::Clustered && variables.family != Family::Cox {
-            clusters / (clusters - 1.0) * (records - 1.0) / (records - width as f64)
+            clusters / (clusters - 1.0) * (records - 1.0)
+                / (records - (width + variables.intercepts) as f64)
         } else {
             1.0
         };

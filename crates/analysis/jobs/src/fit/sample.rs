@@ -63,7 +63,12 @@ impl<'a> Sample<'a> {
                 (Cow::from(&data.outcomes), weighting.weights(variables, data)?)
             }
         };
-        Ok(Sample { family: target.family(variables), matrix, outcomes, weights, scores })
+        let mut sample =
+            Sample { family: target.family(variables), matrix, outcomes, weights, scores };
+        if variables.question.has_hospital_intercepts() && !guess.design.has_constant() {
+            sample.absorb_intercept();
+        }
+        Ok(sample)
     }
 
     /// The log-likelihood. For least squares it is minus half the residual sum of squares.

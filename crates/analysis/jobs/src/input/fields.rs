@@ -124,6 +124,13 @@ impl Query {
         self.question.patient.as_deref().unwrap_or("\0patient")
     }
 
+    /// Forgets the declarations of columns that the query does not use.
+    pub(crate) fn drop_unused_columns(&mut self) {
+        let fields = self.sources().into_iter().flat_map(|input| input.fields);
+        let used = Vec::from_iter(fields.map(|field| field.column.to_owned()));
+        self.columns.retain(|name, _| used.contains(name));
+    }
+
     /// Validates `columns` and the analysis set against the question.
     pub(crate) fn check_inputs(&self) -> Result<(), JobError> {
         if let Some(set) = &self.analysis_set {

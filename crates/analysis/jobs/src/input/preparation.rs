@@ -60,7 +60,7 @@ impl Records {
         query: &Query,
         key: &Prf,
     ) -> Result<(Vec<TableColumns>, Preparation), JobError> {
-        let Records { mut tables, metadata } = self;
+        let Records { mut tables, metadata, .. } = self;
         let sources = query.sources();
         let raw = Preparation::inspect(query, &sources, &tables, &metadata)?;
         let Some(set) = &query.analysis_set else {

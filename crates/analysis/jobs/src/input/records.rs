@@ -35,6 +35,8 @@ pub struct Records {
     /// The raw columns that the query needs.
     pub tables: Vec<TableColumns>,
     pub(super) metadata: Metadata,
+    /// Those of each further analysis of a study.
+    further: Vec<Records>,
 }
 
 /// What the dataset says about how its values are written.
@@ -67,7 +69,7 @@ impl Query {
     /// # Errors
     /// As for [`read`], and an invalid schema.
     pub fn read(&self, inputs: &[PathBuf], job: &Job<'_>) -> Result<Records, JobError> {
-        Reader::new(self, inputs, None)?.read(inputs, job)
+        self.read_analyses(None, inputs, job)
     }
 
     /// Like [`read`](Query::read), with the column of patient ids that the data's owner names.
@@ -80,13 +82,46 @@ impl Query {
         inputs: &[PathBuf],
         job: &Job<'_>,
     ) -> Result<Records, JobError> {
-        Reader::new(self, inputs, Some(patient))?.read(inputs, job)
+        self.read_analyses(Some(patient), inputs, job)
+    }
+
+    fn read_analyses(
+        &self,
+        patient: Option<&str>,
+        inputs: &[PathBuf],
+        job: &Job<'_>,
+    ) -> Result<Records, JobError> {
+        let analyses = self.analyses()?;
+        let limit = job.memory.saturating_mul(HELD) / analyses.len();
+        let mut all = analyses
+            .iter()
+            .map(|query| Reader::new(query, inputs, patient)?.read(inputs, job, limit));
+        let first = all.next().expect("a query has an analysis")?;
+        Ok(Records { further: all.collect::<Result<_, _>>()?, ..first })
+    }
+}
+
+impl Records {
+    /// The [`tables`](Records::tables), and those of each further analysis of a study.
+    pub fn all_tables(&self) -> impl Iterator<Item = &TableColumns> {
+        self.tables.iter().chain(self.further.iter().flat_map(|records| &records.tables))
+    }
+
+    /// Each analysis of the query that has read these records, with its own.
+    pub(crate) fn by_analysis(mut self, query: &Query) -> Result<Vec<(Query, Records)>, JobError> {
+        let further = std::mem::take(&mut self.further);
+        if further.len() != query.analysis.len() {
+            let problem =
+                phrase!("the records were read for another query", "这些记录是为另一查询读取的");
+            return Err(JobError::question("analysis", problem));
+        }
+        Ok(query.analyses()?.into_iter().zip(std::iter::once(self).chain(further)).collect())
     }
 }
 
 impl From<Vec<TableColumns>> for Records {
     fn from(tables: Vec<TableColumns>) -> Records {
-        Records { tables, metadata: Metadata::default() }
+        Records { tables, metadata: Metadata::default(), further: Vec::new() }
     }
 }
 
@@ -146,9 +181,13 @@ impl<'a> Reader<'a> {
         Ok(Reader { query, sources: query.sources(), metadata, owners_patient })
     }
 
-    fn read(mut self, inputs: &[PathBuf], job: &Job<'_>) -> Result<Records, JobError> {
+    fn read(
+        mut self,
+        inputs: &[PathBuf],
+        job: &Job<'_>,
+        limit: usize,
+    ) -> Result<Records, JobError> {
         self.metadata.date_order = job.hints.dates;
-        let limit = job.memory.saturating_mul(HELD);
         let wanted = |file: &str, findings: &[ColumnFinding]| self.wanted(file, findings, limit);
         let counted =
             dataset::select_counted(inputs, &wanted, job).map_err(|error| match error {
@@ -183,7 +222,7 @@ impl<'a> Reader<'a> {
                 }
             }
         }
-        let records = Records { tables, metadata: self.metadata };
+        let records = Records { tables, metadata: self.metadata, further: Vec::new() };
         records.check_fit(self.query).map(|()| records)
     }
 

@@ -79,7 +79,7 @@ pub(super) fn read(
     };
     for cell in totals::cells(&counts.sizes()) {
         let mut tally =
-            Tally { people: people(&mut sums)?, records: sums.count()?, measures: Vec::new() };
+            Tally { people: people(&mut sums)?, records: sums.count()?, ..Tally::default() };
         for _ in &question.measure {
             let (people, values) = (people(&mut sums)?, sums.count()?);
             let Spread { mean, squares } = sums.spread(values);

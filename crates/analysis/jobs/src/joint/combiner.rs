@@ -1,6 +1,9 @@
 //! The combiner: aggregates each round's replies, and requests the next statistic.
 
+mod analyses;
+mod checks;
 mod parts;
+mod results;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -11,27 +14,24 @@ use medveil_errors::term;
 use medveil_masks::{Added, Bag, Finding, Inquiry, Sum};
 use sha2::{Digest, Sha256};
 
-use super::call::{Ask, Call};
+use super::call::{Annex, Ask, Call};
 use super::guard::Verdict;
 use super::numbers::{Sums, impossible_sum};
 use super::protocol_1::{self, OldState};
 use super::ranks::Search;
 use super::screening::Screening;
+use super::survey::Survey;
 use super::tabulating::Tabulating;
 use super::training::Training;
-use super::{
-    Joint, MOST_ROUNDS, Member, Terms, cells, guard, lives, names, noisy, per_hospital, training,
-};
-use crate::answer::{Answer, Found};
+use super::{Member, Terms, cells, clipping, last_round, lives, names, per_hospital, training};
+use crate::answer::Answer;
 use crate::cell_key::{flatten, levels};
 use crate::census::{Census, small_group, small_predictor, too_few_patients};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::fit::Estimation;
-use crate::implied;
 use crate::input::Profile;
 use crate::learning::{self, Learning, Step};
-use crate::model_answer::ModelResults;
 use crate::observations::has_amounts;
 use crate::query::Query;
 use crate::question::Kind;
@@ -46,10 +46,14 @@ const FORMAT: &[u8] = b"medveil-combiner/2";
 
 /// The same layout, for a job that is answered in protocol 1.
 const FORMAT_IN_PROTOCOL_1: &[u8] = b"medveil-combiner/3";
+/// The same layout, followed by what protocol 3 adds.
+const FORMAT_IN_PROTOCOL_3: &[u8] = b"medveil-combiner/4";
 
 /// The combiner of a job.
 pub struct Combiner {
     terms: Terms,
+    /// The whole query, and its current analysis.
+    study: Query,
     query: Query,
     /// The current part of the query, and its variables. `terms` has their question.
     part: Query,
@@ -86,6 +90,9 @@ struct State {
     training: Option<Training>,
     review: Review,
     known: Known,
+    /// The earlier analyses of a study.
+    #[borsh(skip)]
+    analyses: Vec<analyses::Finished>,
 }
 
 /// Intermediate results, which hold only for the hospitals that have added to them.
@@ -105,6 +112,8 @@ struct Known {
     estimation: Option<Estimation>,
     per_hospital: Option<Vec<f64>>,
     is_recorded: bool,
+    #[borsh(skip)]
+    checks: checks::Checks,
 }
 
 impl Combiner {
@@ -147,8 +156,10 @@ impl Combiner {
         step: &dyn Step,
     ) -> Result<Combiner, JobError> {
         query.check_against(&terms.question)?;
+        for analysis in query.analyses()? {
+            per_hospital::check_count(&Variables::new(&analysis), roster.len())?;
+        }
         let variables = Variables::new(&query);
-        per_hospital::check_count(&variables, roster.len())?;
         let question = &variables.question;
         let said = variables.declared_numeric().into_iter();
         let amounts = said.clone().map(Option::unwrap_or_default).collect();
@@ -164,6 +175,7 @@ impl Combiner {
                 units: None,
                 ask: Ask::Kinds,
                 in_protocol_1: false,
+                annex: Some(Annex::default()),
             },
             inquiry: None,
             has_amounts: said.clone().all(|is_amount| is_amount.is_some()),
@@ -174,6 +186,7 @@ impl Combiner {
             training: None,
             review: Review::default(),
             known: Known::default(),
+            analyses: Vec::new(),
         };
         if question.kind == Kind::Learning {
             (state.call.names, state.has_names) = (learning::predictors(question).1, true);
@@ -218,6 +231,12 @@ impl Combiner {
     /// The job ends without an answer: it would tell about few patients, has no solution, or a
     /// hospital has sent impossible figures.
     pub fn combine(&mut self, replies: &BTreeMap<String, Vec<u8>>) -> Result<Progress, JobError> {
+        let progress = self.add(replies);
+        self.continue_study(progress)
+    }
+
+    /// Adds the replies of a round to the current analysis.
+    fn add(&mut self, replies: &BTreeMap<String, Vec<u8>>) -> Result<Progress, JobError> {
         let reply = |member: &Member| replies.get(&member.name).map_or(&[][..], Vec::as_slice);
         let replies: Vec<&[u8]> = self.state.roster.iter().map(reply).collect();
         let mut liars = Vec::new();
@@ -232,7 +251,7 @@ impl Combiner {
             match Sum::of(&call.masks(&self.terms, &self.query, roster)?, length, &replies) {
                 Added::Sum(sum) => {
                     let sum = protocol_1::widen(call, &self.terms.question, sum.numbers());
-                    self.learn(sum)?;
+                    self.learn_all(&sum)?;
                 }
                 Added::Malformed(who) => liars = who,
                 Added::Doubt(inquiry) => self.state.inquiry = Some(inquiry),
@@ -240,13 +259,7 @@ impl Combiner {
             }
         }
         if !self.advance()? && !self.next_part()? {
-            let sum = self.state.known.profile.as_ref();
-            let profile = sum.and_then(|sum| Profile::from_sum(&self.query, sum));
-            let mut answer = self.whole_answer()?.with_attrition(&self.query, profile);
-            if self.state.review.holds && self.query.needs_review(self.terms.rules) {
-                answer.doubts.push(Doubt::Derived);
-            }
-            return Ok(Progress::Done(Box::new(answer)));
+            return Ok(Progress::Done(Box::new(self.checked_answer()?)));
         }
         let name = |at: &usize| self.state.roster[*at].name.clone();
         Ok(if liars.is_empty() {
@@ -275,6 +288,10 @@ impl Combiner {
         state.call.extremes.clear();
         (state.known, state.inquiry, state.bag) = (Known::default(), None, None);
         state.training.iter_mut().for_each(|training| training.patients.clear());
+        self.variables = Variables::over(&self.part, state.roster.len());
+        if !state.analyses.is_empty() {
+            return self.begin_analysis(Vec::new());
+        }
         if state.call.part > 0 {
             return self.begin_part(Vec::new());
         }
@@ -286,9 +303,8 @@ impl Combiner {
     /// The state, for [`from_bytes`](Combiner::from_bytes). It has the joint sums before the rules
     /// of disclosure.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let state = borsh::to_vec(&self.state).expect("every number of the state is finite");
-        let format = if self.state.call.in_protocol_1 { FORMAT_IN_PROTOCOL_1 } else { FORMAT };
-        [format, &seal(&self.terms, &self.query, &state), &state].concat()
+        let state = self.state.to_bytes();
+        [self.state.format(), &seal(&self.terms, &self.study, &state), &state].concat()
     }
 
     /// The combiner with a stored state. If Medveil 0.2 stored it, an exact query goes on with
@@ -320,10 +336,10 @@ impl Combiner {
             let old = OldState::read(state, &query.question).ok_or_else(damaged)?;
             return Combiner::succeed(terms, query, old);
         }
-        let mut state: State = borsh::from_slice(state).map_err(|_| damaged())?;
+        let mut state = State::from_bytes(state).ok_or_else(damaged)?;
         state.call.in_protocol_1 =
             format == FORMAT_IN_PROTOCOL_1 && protocol_1::suits_protocol_1(&query, terms.rules);
-        if format != FORMAT && !state.call.in_protocol_1 {
+        if format != state.format() {
             return Err(damaged());
         }
         Combiner::with_state(terms, query, state)
@@ -332,10 +348,15 @@ impl Combiner {
     /// Begins the next round, if anything is still to be asked.
     fn advance(&mut self) -> Result<bool, JobError> {
         let Some(ask) = self.lacking()? else { return Ok(false) };
+        let mut asks =
+            if self.state.call.is_protocol_3() { self.with_checks(ask)? } else { vec![ask] };
         let call = &mut self.state.call;
-        (call.round, call.ask) = (call.round + 1, ask);
+        (call.round, call.ask) = (call.round + 1, asks.remove(0));
+        if let Some(annex) = &mut call.annex {
+            (annex.plan, annex.also) = (self.state.known.checks.implied.plan.clone(), asks);
+        }
         call.length(&self.variables)?;
-        match call.round <= MOST_ROUNDS {
+        match call.round <= last_round(&self.query) {
             true => Ok(true),
             false => Err(JobError::Protocol(term("it has taken too many rounds", "轮数过多"))),
         }
@@ -363,18 +384,16 @@ impl Combiner {
         if is_exact && question.kind != Kind::Table && known.census.is_none() {
             let first = state.extremes(&self.terms);
             let ranges = known.extremes.as_ref().unwrap_or(&first).open();
-            let has_cells = implied::has_cells(question, self.terms.rules);
-            let census = if has_cells { Ask::CensusWithCells } else { Ask::Census };
-            return Ok(Some(ranges.cloned().map_or(census, Ask::Ranks)));
+            return Ok(Some(ranges.cloned().map_or(Ask::Census, Ask::Ranks)));
         }
         if is_exact && known.verdicts.is_none() {
-            return Ok(Some(Ask::Guard(known.figures.clone())));
+            return Ok(Some(Ask::Guard(known.ids())));
         }
         if let Some(ask) = known.table.lacking().or(known.screening.clone().map(Ask::Screen)) {
             return Ok(Some(ask));
         }
-        if let (Kind::Survival, None, Some(census)) = (question.kind, &known.lives, &known.census) {
-            return Ok(Some(Ask::Lives(state.bag.unwrap_or(lives::bag(census)?))));
+        if let Some(ask) = self.lacking_lives()? {
+            return Ok(Some(ask));
         }
         if let Some(estimation) = &known.estimation {
             if let Some(request) = estimation.request() {
@@ -394,11 +413,31 @@ impl Combiner {
         Ok((is_exact && !known.is_recorded).then(|| self.record()))
     }
 
+    fn lacking_lives(&self) -> Result<Option<Ask>, JobError> {
+        let State { known, bag, .. } = &self.state;
+        Ok(match (self.terms.question.kind, &known.lives, &known.census) {
+            (Kind::Survival, None, Some(census)) => {
+                Some(Ask::Lives(bag.unwrap_or(lives::bag(census)?)))
+            }
+            _ => None,
+        })
+    }
+
     /// Takes in the sum of a round.
-    fn learn(&mut self, sum: Vec<i128>) -> Result<(), JobError> {
+    fn learn_all(&mut self, sum: &[i128]) -> Result<(), JobError> {
+        let (call, mut sums) = (self.state.call.clone(), Sums(sum));
+        for ask in call.asks() {
+            let (length, _) = call.size(ask, &self.variables);
+            self.learn(ask.clone(), sums.take(length).to_vec())?;
+        }
+        Ok(())
+    }
+
+    /// Takes in the sum for one request.
+    fn learn(&mut self, ask: Ask, sum: Vec<i128>) -> Result<(), JobError> {
         let (Terms { question, rules, .. }, state) = (&self.terms, &mut self.state);
         let (known, variables) = (&mut state.known, &self.variables);
-        match state.call.ask.clone() {
+        match ask {
             Ask::Kinds => {
                 // A predictor with many different numbers at one hospital has many overall.
                 for ((is_amount, declared), votes) in
@@ -440,7 +479,7 @@ impl Combiner {
                 (known.cells, known.figures) =
                     (state.has_names.then_some(sum), known.table.shown());
             }
-            Ask::Census | Ask::CensusWithCells => {
+            Ask::Census => {
                 let (census, figures) =
                     Sums(&sum).census(&self.query, &state.call, *rules, state.review.clone())?;
                 if let Some(training) = &state.training {
@@ -452,20 +491,11 @@ impl Combiner {
                 }
                 (known.census, known.figures) = (Some(census), figures);
             }
-            Ask::Guard(figures) => {
-                let verdicts = guard::read(&figures, *rules, state.roster.len(), &sum);
-                if let Some(census) = &mut known.census {
-                    let tells = verdicts.iter().any(|verdict| verdict.tells);
-                    census.review.raise(Doubt::Earlier, tells)?;
-                    known.verdicts = Some(verdicts);
-                } else {
-                    let tabulation = state.tabulation(&self.part, *rules)?;
-                    let known = &mut state.known;
-                    let passes = known.table.passes(&tabulation, &verdicts, &state.review);
-                    (known.verdicts, known.figures) =
-                        (passes.then_some(verdicts), known.table.shown());
-                }
-            }
+            Ask::Survey(_) => known.checks.survey = Survey::read(question.kind, &Sums(&sum).rest()),
+            Ask::Uncapped(_) => known.checks.uncapped = Sums(&sum).rest(),
+            Ask::Codes => self.learn_codes(&sum),
+            Ask::Implied => self.learn_implied(&sum)?,
+            Ask::Guard(ids) => self.learn_verdicts(&ids, &sum)?,
             Ask::Ranks(_) if question.kind != Kind::Table => {
                 let first = state.extremes(&self.terms);
                 let search = state.known.extremes.get_or_insert(first);
@@ -490,6 +520,9 @@ impl Combiner {
                     .zip(known.census.as_mut())
                     .ok_or_else(impossible_sum)?;
                 estimation.advance(variables, census, *rules, &sums)?;
+                let is_distorted =
+                    estimation.is_distorted(variables.family, &known.checks.uncapped);
+                census.review.raise(Doubt::Distorted, is_distorted)?;
             }
             Ask::PerHospital(_, design) => {
                 let parts = Sums(&sum).amounts(state.roster.len() * per_hospital::length(&design));
@@ -500,7 +533,8 @@ impl Combiner {
             }
             Ask::Train(..) => {
                 let training = state.training.as_mut().ok_or_else(impossible_sum)?;
-                training.step(question, *rules, &sum);
+                let question = clipping::with_default(question, state.call.is_protocol_3());
+                known.checks.clipped.extend(training.step(&question, *rules, &sum));
             }
             Ask::Record { .. } if sum[0] == 0 => known.is_recorded = true,
             Ask::Record { .. } => known.verdicts = None,
@@ -560,66 +594,47 @@ impl Combiner {
         let figure =
             |(id, verdict): (&Option<u64>, &Verdict)| id.map(|id| (id, verdict.is_fragile));
         Ask::Record {
-            figures: known.figures.iter().zip(verdicts).map(figure).collect(),
+            figures: known.ids().iter().zip(verdicts).map(figure).collect(),
             is_held: self.state.review.holds
                 && known.census.iter().any(|census| census.review.raised.contains(&Doubt::Earlier)),
         }
     }
-
-    fn answer(&self) -> Result<Answer, JobError> {
-        let (Terms { question, rules, .. }, state) = (&self.terms, &self.state);
-        let (known, hospitals, mut noise) = (&state.known, state.roster.len(), None);
-        let names = state.roster.iter().map(|member| member.name.clone()).collect();
-        let joint =
-            Some(Joint { hospitals: names, left: state.left.clone(), rounds: self.round() });
-        let found = if let Some(training) = &state.training {
-            let patients = known.census.as_ref().map(|census| census.patients);
-            let model;
-            (model, noise) = training.model(question, *rules, (hospitals, patients))?;
-            Found::Learning(model)
-        } else if let (Some(sum), Some(privacy)) = (&known.cells, &question.privacy) {
-            noise = Some(privacy.noise(noisy::samplers(question, privacy)?[0], 1.0, hospitals));
-            Found::Table(noisy::read(question, *rules, sum))
-        } else if known.cells.is_some() {
-            Found::Table(known.table.table(&state.tabulation(&self.part, *rules)?))
-        } else {
-            return Ok(Answer { joint, ..self.model()?.answer(&self.query, *rules) });
-        };
-        if let Some((noise, privacy)) = noise.as_mut().zip(question.privacy.as_ref())
-            && state.call.in_protocol_1
-        {
-            // Which hospitals added the larger noise is unknown, so this is its upper bound.
-            noise.count_sd *= privacy.excess_of_0_2()?;
-        }
-        let training = state.training.as_ref();
-        let convergence = training.map(|training| training.convergence(question, noise.as_ref()));
-        let answer = Answer { joint, noise, convergence, ..Answer::of(&self.query, *rules, found) };
-        Ok(known.census.iter().fold(answer, Answer::with_census))
-    }
-
-    fn model(&self) -> Result<ModelResults<'_>, JobError> {
-        let (State { known, call, roster, .. }, variables) = (&self.state, &self.variables);
-        let hospitals = match (&known.estimation, &known.per_hospital) {
-            (Some(fit), Some(parts)) => per_hospital::read(variables, &fit.design, roster, parts)?,
-            _ => Vec::new(),
-        };
-        Ok(ModelResults {
-            variables,
-            names: &call.names,
-            census: known.census.as_ref().ok_or_else(impossible_sum)?,
-            lives: lives::expand(known.lives.as_deref().unwrap_or_default()),
-            estimation: known.estimation.as_ref(),
-            hospitals,
-        })
-    }
 }
 
 impl State {
+    fn format(&self) -> &'static [u8] {
+        match self.call.annex {
+            Some(_) => FORMAT_IN_PROTOCOL_3,
+            None if self.call.in_protocol_1 => FORMAT_IN_PROTOCOL_1,
+            None => FORMAT,
+        }
+    }
+
+    fn to_bytes(&self) -> Vec<u8> {
+        let bytes = match &self.call.annex {
+            Some(annex) => borsh::to_vec(&(self, annex, &self.known.checks, &self.analyses)),
+            None => borsh::to_vec(self),
+        };
+        bytes.expect("every number of the state is finite")
+    }
+
+    fn from_bytes(mut bytes: &[u8]) -> Option<State> {
+        let mut state = State::deserialize(&mut bytes).ok()?;
+        if !bytes.is_empty() {
+            let (annex, checks, analyses) = borsh::from_slice(bytes).ok()?;
+            (state.call.annex, state.known.checks, state.analyses) =
+                (Some(annex), checks, analyses);
+        }
+        Some(state)
+    }
+
     fn tabulation<'a>(&self, query: &'a Query, rules: Rules) -> Result<Tabulation<'a>, JobError> {
         let (groups, sum) = ((&self.call.names, &self.joined[..]), self.known.cells.as_ref());
         let (counts, _) =
             cells::read(&query.question, groups, rules.fewest, sum.ok_or_else(impossible_sum)?)?;
-        Ok(Tabulation::new(query, counts, rules, &self.review))
+        let mut tabulation = Tabulation::new(query, counts, rules, &self.review);
+        tabulation.hide_rare_values(&self.known.checks.implied);
+        Ok(tabulation)
     }
 
     /// A new search for the limits of a model's columns. It is empty if nothing is flattened.

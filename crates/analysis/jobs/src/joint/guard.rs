@@ -20,6 +20,9 @@
 //! A figure is also hidden if too few patients remain in all, once each hospital has subtracted
 //! earlier groups and other cells of the same answer.
 //!
+//! Where a hospital's parts are tiny, it can subtract those few patients too, and finds that none
+//! remain. So from protocol 3 on, that counts only if all hospitals have subtracted the same.
+//!
 //! With cell-key noise, a figure is hidden only if all hospitals gave too many versions of it.
 
 use rand_core::Rng;
@@ -31,6 +34,8 @@ use crate::told::Told;
 
 /// The numbers of one figure.
 pub(super) const FINDINGS: usize = 11;
+/// Those that protocol 3 adds.
+const AGREEMENT: usize = 4;
 
 /// The guard's verdict on a figure.
 #[derive(Clone, Copy, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -41,8 +46,12 @@ pub(super) struct Verdict {
     pub(super) is_fragile: bool,
 }
 
-pub(super) fn length(figures: &[Option<u64>]) -> usize {
-    figures.iter().flatten().count() * FINDINGS
+pub(super) fn length(figures: &[Option<u64>], is_protocol_3: bool) -> usize {
+    figures.iter().flatten().count() * stride(is_protocol_3)
+}
+
+fn stride(is_protocol_3: bool) -> usize {
+    FINDINGS + if is_protocol_3 { AGREEMENT } else { 0 }
 }
 
 /// A hospital's findings for its parts of the figures that have an identifier.
@@ -51,6 +60,7 @@ pub(super) fn write(
     parts: &[(String, People)],
     figures: &[Option<u64>],
     rules: Rules,
+    is_protocol_3: bool,
     random: &mut impl Rng,
 ) -> Vec<i128> {
     // A yes is a large random number, which covers the distances of the others.
@@ -58,10 +68,11 @@ pub(super) fn write(
     let (mut numbers, fewest) = (Vec::new(), rules.fewest);
     if rules.is_noisy() {
         let verdicts = told.forbids(parts, rules).into_iter();
-        return verdicts.flat_map(|forbids| [yes(!forbids); FINDINGS]).collect();
+        return verdicts.flat_map(|forbids| vec![yes(!forbids); stride(is_protocol_3)]).collect();
     }
-    let compared = parts.iter().zip(told.compare(parts, rules));
-    for (((measured, people), near), id) in compared.zip(figures.iter().flatten()) {
+    let ids = Vec::from_iter(figures.iter().flatten().copied());
+    let compared = parts.iter().zip(told.compare(parts, &ids, rules));
+    for (((measured, people), near), id) in compared.zip(&ids) {
         let counts = [people.count, people.apart[UNRELEASED]];
         let is_small = counts.iter().any(|count| (1..fewest).contains(count));
         for distance in [near.distance, near.direct_distance, near.remainder] {
@@ -78,6 +89,15 @@ pub(super) fn write(
             combination,
             combination * combination,
         ]);
+        if is_protocol_3 {
+            let subtracted = i128::from(near.subtracted as u32);
+            numbers.extend([
+                subtracted,
+                subtracted * subtracted,
+                yes(near.adds_to_answer),
+                yes(near.follows_small),
+            ]);
+        }
     }
     numbers
 }
@@ -87,11 +107,12 @@ pub(super) fn read(
     figures: &[Option<u64>],
     rules: Rules,
     hospitals: usize,
+    is_protocol_3: bool,
     sum: &[i128],
 ) -> Vec<Verdict> {
     let (mut sums, fewest) = (Sums(sum), i128::from(rules.fewest));
     let mut verdict = || {
-        let found = sums.take(FINDINGS);
+        let found = sums.take(stride(is_protocol_3));
         if rules.is_noisy() {
             return Verdict { tells: found[0] == 0, is_fragile: false };
         }
@@ -99,10 +120,13 @@ pub(super) fn read(
         let [is_foreign, is_near, is_fragile, is_new, uses_history, is_independent] =
             std::array::from_fn(|index| found[3 + index] != 0);
         // Numbers are all equal exactly if their variance is 0.
-        let all_agree = found[9].wrapping_pow(2) == found[10].wrapping_mul(hospitals as i128);
-        let follows = !is_independent && all_agree && direct_distance >= fewest;
+        let all_agree =
+            |at: usize| found[at].wrapping_pow(2) == found[at + 1].wrapping_mul(hospitals as i128);
+        let follows = !is_independent && all_agree(9) && direct_distance >= fewest;
         let is_close = distance < fewest || is_foreign;
-        let isolates = uses_history && (1..fewest).contains(&remainder);
+        let may_conceal =
+            is_protocol_3 && !all_agree(FINDINGS) && !found[FINDINGS + 2..].contains(&0);
+        let isolates = uses_history && (i128::from(!may_conceal)..fewest).contains(&remainder);
         let tells = is_new && !follows && (isolates || is_close && (is_near || is_fragile));
         Verdict { tells, is_fragile }
     };

@@ -1,5 +1,9 @@
 //! A hospital's side: replies with masked sums, and rejects requests outside the query.
 
+mod figures;
+
+use std::collections::BTreeMap;
+use std::mem::replace;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -15,17 +19,16 @@ use sha2::{Digest, Sha256};
 use super::call::{Ask, Call, keys};
 use super::numbers::Numbers;
 use super::ranks::Ranges;
-use super::{MOST_ROUNDS, Member, Terms};
-use super::{cells, guard, lives, names, noisy, per_hospital, protocol_1, training};
+use super::{Member, Terms, last_round};
+use super::{cells, clipping, guard, lives, names, noisy, per_hospital, protocol_1, training};
 use crate::cell_key::flatten::Contributions;
 use crate::counts::{Counts, grouped};
+use crate::design::Design;
 use crate::error::JobError;
-use crate::implied;
 use crate::input::{Preparation, Profile, Records};
 use crate::learning::{self, Learning, Step};
-use crate::nearness::noisy_entry;
 use crate::observations::{Names, Observations, are_amounts};
-use crate::people::{People, fingerprint};
+use crate::people::fingerprint;
 use crate::quantiles::Ranked;
 use crate::query::Query;
 use crate::question::Kind;
@@ -44,7 +47,11 @@ fn foreign_call() -> JobError {
 /// A hospital in a job.
 pub struct Hospital {
     terms: Terms,
-    pub(super) query: Query,
+    pub(super) study: Query,
+    /// The current analysis of the study, with its index. The others wait.
+    query: Query,
+    analysis: u8,
+    waiting: BTreeMap<u8, Analysis>,
     /// The current [part](Query::part) of the query, and its variables. `terms` has their question.
     part: u8,
     variables: Variables,
@@ -67,7 +74,17 @@ pub struct Hospital {
     levels: Names,
     /// The extremes of the figures of `counts`, once they are needed.
     extremes: Vec<Ranked>,
+    printed: figures::Cached,
+    implied: figures::Cached,
     was_below_minimum: bool,
+}
+
+/// An analysis with its prepared records.
+struct Analysis {
+    query: Query,
+    tables: Vec<TableColumns>,
+    preparation: Preparation,
+    has_agreed_units: bool,
 }
 
 /// The state that a hospital must keep between two rounds.
@@ -113,12 +130,21 @@ impl Hospital {
         told: Option<PathBuf>,
     ) -> Result<Hospital, JobError> {
         query.check_against(&terms.question)?;
-        let (tables, preparation) = records.prepare(&query, &key)?;
+        let (study, mut waiting) = (query, BTreeMap::new());
+        for (index, (query, records)) in (0..).zip(records.by_analysis(&study)?) {
+            let (tables, preparation) = records.prepare(&query, &key)?;
+            waiting.insert(index, Analysis { query, tables, preparation, has_agreed_units: false });
+        }
+        let Analysis { query, tables, preparation, .. } =
+            waiting.remove(&0).expect("a query has an analysis");
         let step = steps::named(&Learning::of(&terms.question));
         let (name, masks) = (name.to_owned(), Key::new(seed));
         let variables = Variables::new(&query);
         Ok(Hospital {
             terms: Terms { question: variables.question.clone(), ..terms },
+            study,
+            analysis: 0,
+            waiting,
             part: 0,
             variables,
             query,
@@ -137,6 +163,8 @@ impl Hospital {
             flattened_by: Vec::new(),
             levels: Names::new(),
             extremes: Vec::new(),
+            printed: figures::Cached::default(),
+            implied: figures::Cached::default(),
             was_below_minimum: false,
         })
     }
@@ -206,11 +234,12 @@ impl Hospital {
             })?,
         };
         let call = Call::from_bytes(call).ok_or_else(foreign_call)?;
-        if call.in_protocol_1 && !protocol_1::suits_protocol_1(&self.query, self.terms.rules) {
+        if call.in_protocol_1 && !protocol_1::suits_protocol_1(&self.study, self.terms.rules) {
             return Err(foreign_call());
         }
-        self.turn_to(call.part)?;
-        if !call.belongs_to(&self.variables) || !(1..=MOST_ROUNDS).contains(&call.round) {
+        self.turn_to(call.analysis(), call.part)?;
+        if !call.belongs_to(&self.variables) || !(1..=last_round(&self.query)).contains(&call.round)
+        {
             return Err(foreign_call());
         }
         let reply = if let Ask::Testify(request) = &call.ask {
@@ -219,7 +248,10 @@ impl Hospital {
             call.length(&self.variables)?;
             let round = call.masks(&self.terms, &self.query, &roster)?;
             self.adopt_units(&call)?;
-            let numbers = self.numbers(&call, &roster, &mut known)?;
+            let mut numbers = Vec::new();
+            for ask in call.asks() {
+                numbers.extend(self.numbers(&call, ask, &roster, &mut known)?);
+            }
             let Terms { question, rules, .. } = &self.terms;
             let numbers = protocol_1::narrow(&call, question, *rules, numbers);
             self.masks.mask(&round, &numbers, &mut known.masks)?
@@ -248,8 +280,21 @@ impl Hospital {
         Ok(self.masks.dangerously_sign_unmasked(&round, &zeros))
     }
 
-    /// Switches to a part of the query.
-    fn turn_to(&mut self, part: u8) -> Result<(), JobError> {
+    /// Switches to a part of an analysis.
+    fn turn_to(&mut self, analysis: u8, part: u8) -> Result<(), JobError> {
+        if analysis != self.analysis {
+            let next = self.waiting.remove(&analysis).ok_or_else(foreign_call)?;
+            let last = Analysis {
+                query: replace(&mut self.query, next.query),
+                tables: replace(&mut self.tables, next.tables),
+                preparation: replace(&mut self.preparation, next.preparation),
+                has_agreed_units: replace(&mut self.has_agreed_units, next.has_agreed_units),
+            };
+            self.waiting.insert(replace(&mut self.analysis, analysis), last);
+            self.variables = Variables::new(&self.query);
+            self.terms.question = self.variables.question.clone();
+            (self.part, self.counts, self.observations) = (0, None, None);
+        }
         if part != self.part {
             self.variables =
                 Variables::new(&self.query.part(part.into()).ok_or_else(foreign_call)?);
@@ -261,27 +306,26 @@ impl Hospital {
 
     /// The name of the current part in the record of the recipient.
     fn entry(&self) -> String {
-        let job = hex::encode(self.terms.job);
-        if self.part == 0 { job } else { format!("{job}-{}", self.part) }
+        told::entry_name(&self.terms.job, self.analysis, self.part)
     }
 
-    /// The numbers for a call, before their masks.
+    /// The numbers for a request of a call, before their masks.
     fn numbers(
         &mut self,
         call: &Call,
+        ask: &Ask,
         roster: &[Member],
         memory: &mut Memory,
     ) -> Result<Vec<i128>, JobError> {
-        let Terms { question, rules, job, .. } = self.terms.clone();
+        let Terms { question, rules, .. } = self.terms.clone();
         let (key, mut numbers) = (self.key.clone(), Numbers::default());
-        let stream = |purpose: &[u8], number: u32| [purpose, &job, &number.to_be_bytes()].concat();
         // With `privacy` the combiner is not trusted, so it must not alter the records.
         let is_flattened = rules.is_noisy() && question.privacy.is_none();
         if is_flattened && (self.flattened_by != call.extremes || self.levels != call.names) {
             self.levels.clone_from(&call.names);
             (self.flattened_by, self.observations) = (call.extremes.clone(), None);
         }
-        match &call.ask {
+        match ask {
             Ask::Kinds => Ok(are_amounts(&self.variables, &self.tables)?
                 .into_iter()
                 .map(i128::from)
@@ -306,7 +350,18 @@ impl Hospital {
                 let sums = round.sums(&question, self.observations(&call.amounts)?, rules)?;
                 numbers.amounts(&sums).map(|()| numbers.0)
             }
-            Ask::Census | Ask::CensusWithCells => self.census(call),
+            Ask::Census => self.census(call),
+            Ask::Codes => self.marks(call),
+            Ask::Implied => {
+                self.implied(call)?.iter().for_each(|(_, people)| numbers.people(people, &key));
+                Ok(numbers.0)
+            }
+            Ask::Uncapped(request) => {
+                let variables = self.variables.clone();
+                let sums =
+                    request.sums_twice(&variables, self.observations(&call.amounts)?, rules)?;
+                numbers.amounts(&sums).map(|()| numbers.0)
+            }
             Ask::Lives(bag) => lives::fill(*bag, &self.named(call)?.lives(&call.names)),
             Ask::Fit(request) => {
                 let variables = self.variables.clone();
@@ -317,69 +372,25 @@ impl Hospital {
                 )?)?;
                 Ok(numbers.0)
             }
-            Ask::PerHospital(hospitals, _) if usize::from(*hospitals) != roster.len() => {
+            Ask::PerHospital(hospitals, _) | Ask::Survey(hospitals)
+                if usize::from(*hospitals) != roster.len() =>
+            {
                 Err(foreign_call())
             }
-            Ask::PerHospital(_, design) => {
-                self.named(call)?;
-                // The joint observations are flattened by limits that the other hospitals affect.
-                let mut data =
-                    Observations::new(&self.variables, &self.tables, &key, &call.amounts)?;
-                data.selection.released = self.released.clone();
-                data.retain_levels(&self.levels);
-                let (joint, told) = ((design, &call.names), self.told(&[])?);
-                let own = per_hospital::write(&self.query, data, joint, rules, told)?;
-                let zeros = vec![0.0; own.len()];
-                for member in roster {
-                    numbers.amounts(if member.name == self.name { &own } else { &zeros })?;
-                }
-                Ok(numbers.0)
-            }
-            Ask::Noisy => {
-                let privacy = question.privacy.as_ref().ok_or_else(foreign_call)?;
-                let selection = Selection::new(&question, &self.tables, &key)?;
-                let random = &mut self.masks.stream(&stream(b"noise", 1));
-                let numbers = noisy::write(&question, privacy, &self.tables, &selection, random)?;
-                self.account(1, &[], numbers, memory)
-            }
-            Ask::Train(part, weights) => {
-                let learning = Learning::of(&question);
-                let step = self.step.clone().ok_or_else(|| learning.unknown())?;
-                if !(1..=learning.rounds).contains(part)
-                    || weights.len() != training::start(&question, &*step)?.len()
-                {
-                    return Err(foreign_call());
-                }
-                let random = &mut self.masks.stream(&stream(b"noise", *part));
-                let data = self.observations(&learning::predictors(&question).0)?;
-                let numbers = training::write(&question, data, (&*step, weights), random)?;
-                self.account(*part, weights, numbers, memory)
-            }
+            Ask::Survey(_) => self.survey(call, roster),
+            Ask::PerHospital(_, design) => self.own_estimates(call, design, roster),
+            Ask::Noisy => self.noisy_table(call, memory),
+            Ask::Train(part, weights) => self.train(call, *part, weights, memory),
             Ask::Guard(figures) => {
                 let (parts, told) = (self.parts(call, figures)?, self.told(roster)?);
                 told.check()?;
                 self.was_below_minimum |= memory.compared.is_none() && parts.is_empty();
                 memory.compared = Some(told.answers() as u64);
-                let random = &mut self.masks.stream(&stream(b"guard", call.round));
-                Ok(guard::write(&told, &parts, figures, rules, random))
+                let random = &mut self.masks.stream(&self.purpose(b"guard", call.round));
+                Ok(guard::write(&told, &parts, figures, rules, call.is_protocol_3(), random))
             }
             Ask::Record { figures, is_held } => {
-                let ids: Vec<_> = figures.iter().map(|figure| figure.map(|(id, _)| id)).collect();
-                let (parts, _lock) = (self.parts(call, &ids)?, self.lock()?);
-                // With its own estimates, the recipient learns this hospital's part by itself.
-                let roster = if self.variables.options.per_hospital { &[] } else { roster };
-                let mut told = self.told(roster)?;
-                told.review.holds = *is_held;
-                // Another job may have told something since the guard has looked.
-                let is_stale = memory.compared != Some(told.answers() as u64);
-                let shown = parts.iter().zip(figures.iter().filter(|joint| joint.is_some()));
-                if !is_stale {
-                    self.record(
-                        &told,
-                        shown.map(|((of, people), joint)| Part { of, people, joint: *joint }),
-                    )?;
-                }
-                Ok(vec![is_stale.into()])
+                self.record_figures(call, (figures, *is_held), roster, memory)
             }
             Ask::Profile(length) if *length == Profile::length(&self.query) => {
                 Ok(self.preparation.profile(&self.query, &self.tables, &key)?.into_numbers())
@@ -388,17 +399,88 @@ impl Hospital {
         }
     }
 
-    /// The counts behind a model, and the patients of its figures.
-    fn census(&mut self, call: &Call) -> Result<Vec<i128>, JobError> {
-        let question = self.terms.question.clone();
-        let data = self.named(call)?;
-        let (census, mut figures) = (data.census(&call.names), data.figures(&call.names));
-        if matches!(call.ask, Ask::CensusWithCells) {
-            figures.extend(implied::cells(&question, data, &call.names));
+    /// This hospital's estimates in its own place, and zeros in those of the others.
+    fn own_estimates(
+        &mut self,
+        call: &Call,
+        design: &Design,
+        roster: &[Member],
+    ) -> Result<Vec<i128>, JobError> {
+        self.named(call)?;
+        // The joint observations are flattened by limits that the other hospitals affect.
+        let mut data = Observations::new(&self.variables, &self.tables, &self.key, &call.amounts)?;
+        data.selection.released = self.released.clone();
+        data.retain_levels(&self.levels);
+        let (joint, told) = ((design, &call.names), self.told(&[])?);
+        let own = per_hospital::write(&self.query, data, joint, self.terms.rules, told)?;
+        let (zeros, mut numbers) = (vec![0.0; own.len()], Numbers::default());
+        for member in roster {
+            numbers.amounts(if member.name == self.name { &own } else { &zeros })?;
         }
-        let mut numbers = Numbers::default();
-        numbers.census(&census, &figures, &self.key)?;
         Ok(numbers.0)
+    }
+
+    fn noisy_table(&self, call: &Call, memory: &mut Memory) -> Result<Vec<i128>, JobError> {
+        let question = &self.terms.question;
+        let privacy = question.privacy.as_ref().ok_or_else(foreign_call)?;
+        let selection = Selection::new(question, &self.tables, &self.key)?;
+        let random = &mut self.masks.stream(&self.purpose(b"noise", 1));
+        let layout = noisy::Layout::new(question, privacy, call.is_protocol_3());
+        self.account(call, 1, &[], layout.write(&self.tables, &selection, random)?, memory)
+    }
+
+    fn train(
+        &mut self,
+        call: &Call,
+        part: u32,
+        weights: &[f64],
+        memory: &mut Memory,
+    ) -> Result<Vec<i128>, JobError> {
+        let question = self.terms.question.clone();
+        let learning = Learning::of(&question);
+        let step = self.step.clone().ok_or_else(|| learning.unknown())?;
+        if !(1..=learning.rounds).contains(&part)
+            || weights.len() != training::start(&question, &*step)?.len()
+        {
+            return Err(foreign_call());
+        }
+        let random = &mut self.masks.stream(&self.purpose(b"noise", part));
+        let data = self.observations(&learning::predictors(&question).0)?;
+        let question = clipping::with_default(&question, call.is_protocol_3());
+        let counts_clipped = call.counts_clipped(&question);
+        let numbers = training::write(&question, data, (&*step, weights), counts_clipped, random)?;
+        self.account(call, part, weights, numbers, memory)
+    }
+
+    /// Adds the figures to the history, or replies that they must be compared again.
+    fn record_figures(
+        &mut self,
+        call: &Call,
+        (figures, is_held): (&[Option<(u64, bool)>], bool),
+        roster: &[Member],
+        memory: &Memory,
+    ) -> Result<Vec<i128>, JobError> {
+        let ids: Vec<_> = figures.iter().map(|figure| figure.map(|(id, _)| id)).collect();
+        let (parts, _lock) = (self.parts(call, &ids)?, self.lock()?);
+        // With its own estimates, the recipient learns this hospital's part by itself.
+        let roster = if self.variables.options.per_hospital { &[] } else { roster };
+        let mut told = self.told(roster)?;
+        told.review.holds = is_held;
+        // Another job may have told something since the guard has looked.
+        let is_stale = memory.compared != Some(told.answers() as u64);
+        let shown = parts.iter().zip(figures.iter().filter(|joint| joint.is_some()));
+        if !is_stale {
+            self.record(
+                &told,
+                shown.map(|((of, people), joint)| Part { of, people, joint: *joint }),
+            )?;
+        }
+        Ok(vec![is_stale.into()])
+    }
+
+    /// Names a stream of random numbers in this job.
+    fn purpose(&self, name: &[u8], number: u32) -> Vec<u8> {
+        [name, &self.terms.job, &number.to_be_bytes()].concat()
     }
 
     /// Drops the numbers that are not in the agreed units. With noise, no call changes the data.
@@ -417,6 +499,7 @@ impl Hospital {
     /// Lets the numbers of a part with noise pass once, within the budget.
     fn account(
         &self,
+        call: &Call,
         part: u32,
         weights: &[f64],
         numbers: Vec<i128>,
@@ -425,7 +508,9 @@ impl Hospital {
         let Some((epsilon, delta)) = self.terms.question.spend() else { return Ok(numbers) };
         let bytes: Vec<[u8; 16]> = numbers.iter().map(|number| number.to_le_bytes()).collect();
         let asked: Vec<[u8; 8]> = weights.iter().map(|weight| weight.to_le_bytes()).collect();
-        let noised = (part, self.key.tag(&[b"noised", asked.as_flattened(), bytes.as_flattened()]));
+        // The protocols bound a patient differently, so a change of protocol is another request.
+        let purpose: &[u8] = if call.is_protocol_3() { b"noised/3" } else { b"noised" };
+        let noised = (part, self.key.tag(&[purpose, asked.as_flattened(), bytes.as_flattened()]));
         // The same noise on other numbers would show their difference. Other weights are refused in
         // any case, since an answer would tell that they change nothing for these patients.
         if part <= memory.noised.0 && noised != memory.noised {
@@ -479,39 +564,6 @@ impl Hospital {
         let question = &self.terms.question;
         let digest = hex::encode(self.query.digest());
         told.write(&self.entry(), (&digest, &question.title), parts, question.spend())
-    }
-
-    /// This hospital's patients in each figure that has an identifier, with what it measures.
-    fn parts(
-        &mut self,
-        call: &Call,
-        ids: &[Option<u64>],
-    ) -> Result<Vec<(String, People)>, JobError> {
-        let parts: Vec<(String, People)> = if self.terms.question.kind == Kind::Table {
-            let counts = self.counts(&call.names)?;
-            let part = |figure| {
-                let (of, people) = counts.people(&figure);
-                (of.to_owned(), people.cloned().unwrap_or_default())
-            };
-            counts.figures().into_iter().map(part).collect()
-        } else {
-            let question = self.terms.question.clone();
-            let data = self.named(call)?;
-            let mut figures = data.figures(&call.names);
-            // The implied cells follow, if the census had them.
-            if ids.len() > figures.len() {
-                figures.extend(implied::cells(&question, data, &call.names));
-            }
-            figures
-        };
-        if parts.len() != ids.len() {
-            return Err(foreign_call());
-        }
-        let is_noisy = self.terms.rules.is_noisy();
-        let entry = |(part, id): ((String, People), &Option<u64>)| {
-            id.map(|id| if is_noisy { noisy_entry(&part.0, &part.1, id) } else { part })
-        };
-        Ok(parts.into_iter().zip(ids).filter_map(entry).collect())
     }
 
     /// The patients below each cut of some ranges, or `None` if the job has no such lists.

@@ -17,6 +17,8 @@
 //! | which predictors are amounts; the groups' names | all without declared groups | `names` |
 //! | the figures of every cell | a table | `cells`, or with noise `noisy` |
 //! | the counts by which a model is refused | a model | `numbers` |
+//! | how the hospitals differ | a model | `survey` |
+//! | the cells that the answer implies | exact rules | `crate::implied` |
 //! | how near the figures are to earlier ones | all without noise | `guard` |
 //! | quantiles, and the limits of flattening | a table; cell-key rules | `ranks`, `tabulating` |
 //! | leverage | learning without noise | `screening` |
@@ -26,7 +28,8 @@
 //! | steps of gradient descent | learning | `training` |
 //! | each hospital records what is told | all without noise | `guard` |
 //!
-//! `protocol_1` translates these rounds for hospitals that still run Medveil 0.2.
+//! This is protocol 3. Protocol 2, of the previews of 0.3, lacks the survey, the implied cells and
+//! studies. `protocol_1` translates these rounds for hospitals that still run Medveil 0.2.
 //!
 //! # What the combiner sees
 //! The sums over all hospitals, **before** the rules of disclosure. So it must not be the
@@ -35,6 +38,7 @@
 
 mod call;
 mod cells;
+mod clipping;
 mod combiner;
 mod guard;
 mod hospital;
@@ -46,6 +50,7 @@ pub(crate) mod per_hospital;
 mod protocol_1;
 mod ranks;
 mod screening;
+mod survey;
 mod tabulating;
 mod training;
 
@@ -64,13 +69,14 @@ use crate::answer::Answer;
 use crate::doubt::Doubt;
 use crate::error::JobError;
 use crate::noise::Privacy;
+use crate::query::Query;
 use crate::question::{Kind, Question};
 use crate::rules::Rules;
 
 /// The maximum number of hospitals of a job.
 pub const MOST_HOSPITALS: usize = medveil_masks::MOST_PARTIES;
 
-/// The most rounds of a job.
+/// The most rounds of a job with one analysis.
 pub const MOST_ROUNDS: u32 = 256;
 
 /// The size of the longest call or reply.
@@ -103,7 +109,7 @@ pub struct Member {
 /// The hospitals behind an answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Joint {
-    /// Those that stayed to the end.
+    /// Those that stayed to the end. A model lists only those with enough patients in it.
     pub hospitals: Vec<String>,
     /// Those that left. They are in no figure, but a model keeps what it learnt from them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -136,7 +142,7 @@ pub fn run_releasing(
 ) -> Result<Answer, JobError> {
     let roster: Vec<Member> = hospitals.iter().map(Hospital::member).collect();
     let query = match hospitals.first() {
-        Some(hospital) => hospital.query.clone(),
+        Some(hospital) => hospital.study.clone(),
         None => terms.question.clone().into(),
     };
     let mut combiner = match hospitals.first().and_then(|hospital| hospital.step.as_deref()) {
@@ -183,10 +189,15 @@ impl Terms {
     }
 }
 
+/// The last round that an analysis may use. The ledger allows 1200, and a review needs one.
+fn last_round(analysis: &Query) -> u32 {
+    if analysis.is_in_study { 1199 } else { MOST_ROUNDS }
+}
+
 /// Refuses noise that cannot be drawn.
 pub(crate) fn check_noise(question: &Question, privacy: &Privacy) -> Result<(), JobError> {
     match question.kind {
         Kind::Learning => training::sampler(question).map(drop),
-        _ => noisy::samplers(question, privacy).map(drop),
+        _ => noisy::Layout::new(question, privacy, false).samplers().map(drop),
     }
 }

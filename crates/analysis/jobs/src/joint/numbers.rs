@@ -5,14 +5,12 @@ use medveil_errors::term;
 use medveil_masks::fixed::{Format, REAL, WIDE};
 use sha2::{Digest, Sha256};
 
-use super::call::{Ask, Call};
+use super::call::Call;
 use crate::census::{Census, OutcomeCell, Spread};
 use crate::doubt::Review;
 use crate::error::JobError;
-use crate::implied;
 use crate::people::{APART, People};
 use crate::query::Query;
-use crate::question::Question;
 use crate::rules::Rules;
 
 /// The numbers of a set of patients, and of a mean with its squares.
@@ -81,20 +79,13 @@ impl Numbers {
     }
 }
 
-pub(super) fn census_length(call: &Call, question: &Question) -> usize {
+pub(super) fn census_length(call: &Call) -> usize {
     let (groups, amounts) = sizes(call);
     let outcomes = (1 + groups) * (2 + REAL.numbers + WIDE.numbers);
-    3 + groups + outcomes + amounts * SPREAD + figure_count(call, question) * PEOPLE
+    3 + groups + outcomes + amounts * SPREAD + (2 + groups + amounts) * PEOPLE
 }
 
-/// The figures of a model: all patients, the outcome, each group and amount, and any implied cells.
-fn figure_count(call: &Call, question: &Question) -> usize {
-    let (groups, amounts) = sizes(call);
-    let has_cells = matches!(call.ask, Ask::CensusWithCells);
-    2 + groups + amounts + if has_cells { implied::count(question, &call.names) } else { 0 }
-}
-
-/// The groups and the amounts of a model.
+/// The groups and the amounts of a model. Each is a figure, as are all patients and the outcome.
 fn sizes(call: &Call) -> (usize, usize) {
     (call.names.iter().map(Vec::len).sum(), call.amounts.iter().filter(|is| **is).count())
 }
@@ -116,6 +107,11 @@ impl<'a> Sums<'a> {
 
     pub(super) fn amount(&mut self, format: Format) -> f64 {
         format.read(self.take(format.numbers))
+    }
+
+    /// All amounts that are left.
+    pub(super) fn rest(&mut self) -> Vec<f64> {
+        self.amounts(self.0.len() / REAL.numbers)
     }
 
     pub(super) fn amounts(&mut self, count: usize) -> Vec<f64> {
@@ -172,19 +168,15 @@ impl<'a> Sums<'a> {
             extremes: call.extremes.clone(),
             ..Census::default()
         };
-        let (groups, _) = sizes(call);
+        let (groups, amounts) = sizes(call);
         for _ in 0..=groups {
             let other_than = [self.count()?, self.count()?];
             let (whole, fourth) = (self.amount(REAL), self.amount(WIDE));
             census.outcomes.push(OutcomeCell { other_than, whole, fourth });
         }
-        let figures = (0..figure_count(call, &query.question)).map(|_| self.people(rules.fewest));
+        let figures = (0..2 + groups + amounts).map(|_| self.people(rules.fewest));
         let (people, mut ids): (Vec<People>, Vec<_>) = figures.collect::<Result<_, _>>()?;
-        // An implied cell of too few patients raises a doubt of its own.
-        let checked = people.iter().filter(|people| {
-            !matches!(call.ask, Ask::CensusWithCells) || people.count >= rules.fewest
-        });
-        census.check(query, &Vec::from_iter(checked), rules)?;
+        census.check(query, &Vec::from_iter(&people), rules)?;
         if let Some(seed) = census.seed {
             ids.fill(None);
             ids[0] = Some(seed.id());

@@ -53,7 +53,8 @@ pub(super) fn write(
     told.review.holds = true;
     let mut doubts = 0_u32;
     let mut fit = || {
-        let (mut census, _) = Census::pooled(query, &mut data, names, rules, &told)?;
+        let (mut census, mut entries) = Census::pooled(query, &mut data, names, rules, &told)?;
+        census.compare(&variables.question, (&data, names, &[]), &mut entries, rules, &told)?;
         let fitted = Estimation::local(&variables, &data, names, &mut census, rules);
         doubts = census.review.raised.iter().map(|doubt| 1 << *doubt as u32).sum();
         fitted

@@ -41,10 +41,10 @@ pub fn is_state_of_protocol_1(state: &[u8]) -> bool {
     state.starts_with(STATE_FORMAT)
 }
 
-/// Whether a call is in today's protocol.
+/// Whether a call is in a later protocol than that of 0.2.
 #[doc(hidden)]
 pub fn is_current_call(call: &[u8]) -> bool {
-    borsh::from_slice::<Call>(call).is_ok()
+    Call::from_bytes(call).is_some_and(|call| !call.in_protocol_1)
 }
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -105,7 +105,7 @@ fn translate(OldCall { round, amounts, names, ask }: OldCall) -> Call {
         OldAsk::Ranks(ranges) => Ask::Ranks(ranges),
     };
     let (extremes, units) = (Vec::new(), None);
-    Call { round, part: 0, amounts, names, extremes, units, ask, in_protocol_1: true }
+    Call { round, part: 0, amounts, names, extremes, units, ask, in_protocol_1: true, annex: None }
 }
 
 /// For each number of today's reply, whether the reply in protocol 1 has it. `None` if the two

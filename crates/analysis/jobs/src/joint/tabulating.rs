@@ -11,8 +11,7 @@ use super::ranks::Search;
 use crate::cell_key::flatten::Limits;
 use crate::doubt::Review;
 use crate::error::JobError;
-use crate::table::Table;
-use crate::tabulation::{Findings, Tabulation};
+use crate::tabulation::{Findings, Tabulated, Tabulation};
 
 /// The progress of a table after its cells have been added up.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
@@ -88,13 +87,13 @@ impl Tabulating {
     }
 
     /// The table, once no round is lacking.
-    pub(super) fn table(&self, tabulation: &Tabulation<'_>) -> Table {
+    pub(super) fn table(&self, tabulation: &Tabulation<'_>) -> Tabulated {
         let found: BTreeMap<_, _> = self.quantiles.iter().zip(self.search.found()).collect();
         let mut quantile = |figure, rank| found.get(&(figure as u32, rank)).copied().unwrap_or(0.0);
-        tabulation.draft(&self.findings, &mut quantile).0
+        tabulation.finish(&self.findings, tabulation.draft(&self.findings, &mut quantile))
     }
 
-    fn draft(&mut self, tabulation: &Tabulation<'_>) {
+    pub(super) fn draft(&mut self, tabulation: &Tabulation<'_>) {
         self.findings.flattened.clear();
         let mut wanted = Vec::new();
         (_, self.shown) = tabulation.draft(&self.findings, &mut |figure, rank| {

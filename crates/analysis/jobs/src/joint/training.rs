@@ -5,6 +5,9 @@
 //! `1/16 + 1/16 + 0.935^2 < 1`, the list is at most `width` long, whatever the step returns. Its
 //! numbers are rounded towards 0, which only shortens it. [`crate::noise`] does the rest.
 //!
+//! Where clipping is counted, a clipped patient's first quarter goes to a last number instead. The
+//! length stays the same, so that count costs no privacy.
+//!
 //! The combiner only adds, multiplies and divides, so whoever has the replies gets the same weights
 //! bit for bit.
 
@@ -36,10 +39,10 @@ fn width(question: &Question) -> u64 {
     if question.privacy.is_some() { 1 << 18 } else { 1 << 52 }
 }
 
-/// The longest gradient, and the whole numbers to its unit.
+/// The longest gradient of a question [with its default](super::clipping::with_default), and the
+/// whole numbers to its unit.
 fn clip(question: &Question) -> (f64, f64) {
-    let clip = Learning::of(question).clip;
-    let clip = clip.unwrap_or(if question.privacy.is_some() { 1.0 } else { 1024.0 });
+    let clip = Learning::of(question).clip.unwrap_or(1024.0);
     (clip, GRADIENT * width(question) as f64 / clip)
 }
 
@@ -67,12 +70,13 @@ pub(super) fn write(
     question: &Question,
     data: &Observations,
     (step, weights): (&dyn Step, &[f64]),
+    counts_clipped: bool,
     random: &mut impl CryptoRng,
 ) -> Result<Vec<i128>, JobError> {
     let matrix = data.matrix(&design(question))?;
     let ((clip, unit), quarter) = (clip(question), width(question) / 4);
     let (mut numbers, mut gradient) = (vec![0; 2 + weights.len()], vec![0.0; weights.len()]);
-    let (mut inputs, mut next) = (Vec::new(), 0);
+    let (mut inputs, mut next, mut clipped) = (Vec::new(), 0, 0);
     for records in data.selection.by_patient().map(<[_]>::len) {
         gradient.fill(0.0);
         let mut loss = 0.0;
@@ -86,12 +90,19 @@ pub(super) fn write(
         // NaN becomes 0.
         numbers[1] += ((loss / records as f64 / LOSS).clamp(0.0, 1.0) * quarter as f64) as i128;
         let length = dot(&gradient, &gradient).sqrt();
+        if length > clip * records as f64 {
+            clipped += i128::from(quarter);
+        }
         if length.is_finite() {
             let factor = unit / (records as f64).max(length / clip);
             for (number, part) in numbers[2..].iter_mut().zip(&gradient) {
                 *number += i128::from((part * factor) as i64);
             }
         }
+    }
+    if counts_clipped {
+        numbers[0] -= clipped;
+        numbers.push(clipped);
     }
     if let Some(sampler) = sampler(question)? {
         numbers.iter_mut().for_each(|number| *number += sampler.sample(random));
@@ -116,10 +127,12 @@ impl Training {
         Training { weights, velocity, patients: Vec::new(), rounds: Vec::new() }
     }
 
-    pub(super) fn step(&mut self, question: &Question, rules: Rules, sum: &[i128]) {
+    /// Takes a step. Returns the patients who were clipped, if they are counted.
+    pub(super) fn step(&mut self, question: &Question, rules: Rules, sum: &[i128]) -> Option<f64> {
         let Learning { rate, momentum, l2, .. } = Learning::of(question);
         let ((_, unit), quarter) = (clip(question), (width(question) / 4) as f64);
-        self.patients.push(sum[0] as f64 / quarter);
+        let clipped = sum.get(2 + self.weights.len()).map(|sum| *sum as f64 / quarter);
+        self.patients.push(sum[0] as f64 / quarter + clipped.unwrap_or(0.0));
         let patients = self.mean_patients().max(rules.fewest.max(1) as f64);
         let mut digest = Sha256::new();
         for ((weight, velocity), sum) in
@@ -131,6 +144,7 @@ impl Training {
         }
         let loss = (sum[1] as f64 / quarter * LOSS / patients).clamp(0.0, LOSS);
         self.rounds.push((loss, digest.finalize().into()));
+        clipped
     }
 
     /// Judges by the velocity, a running mean of the gradients, which costs no further privacy.

@@ -180,7 +180,7 @@ fn summary(
     console: &Console,
 ) -> Result<(), Failure> {
     let (shown, hidden) = answer.count_figures();
-    for words in answer.doubts().iter().map(|doubt| doubt.words()) {
+    for words in answer.doubts().iter().map(|doubt| answer.explain(*doubt)) {
         console.note(console.text(
             &format!("released despite a doubt: {}", words.en),
             &format!("已放行，但存在疑点：{}", words.zh),

@@ -121,7 +121,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let schema = &latest.and_then(|(.., text)| SchemaFile::parse(&text)).unwrap_or_default();
         let granted = &part.grant.request.ask.classes;
         let scope = Scope { granted, schema, patient: &settings.patient, selection: None };
-        for table in &records.tables {
+        for table in records.all_tables() {
             let is_own = |file: &&SchemaFile| {
                 table_of_part(TABLES, &file.path).as_ref().unwrap_or(&file.path) == &table.name
             };

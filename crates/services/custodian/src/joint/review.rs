@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_jobs::Doubt;
+use medveil_jobs::{Answer, Doubt};
 use medveil_ledger::action::{Combined, JobCombine};
 use medveil_ledger::state::job::{Answered, Job, JobFault};
 use medveil_ledger::state::parameters::Parameters;
@@ -62,13 +62,13 @@ impl Part {
         &self,
         parcel: Parcel,
         answered: Answered,
-        doubts: &[Doubt],
+        answer: &Answer,
     ) -> Result<Combined, CustodianError> {
         let reason = |doubt: &Doubt| {
-            let words = doubt.words();
+            let words = answer.explain(*doubt);
             build!(HoldReason { code: doubt.name().to_owned(), en: words.en, zh: words.zh })
         };
-        let held = Held { reasons: doubts.iter().map(reason).collect(), parcel };
+        let held = Held { reasons: answer.doubts().iter().map(reason).collect(), parcel };
         let text = serde_json::to_vec(&held).expect("a held answer has texts only");
         Ok(match self.broadcast(HELD, &text, &answered.encode())? {
             Some(message) => Combined::Answer(Answered::held(message, answered.output)),

@@ -124,7 +124,7 @@ impl Part {
         write(&self.folder.answer(answered.message), &sealed)?;
         match answer.doubts() {
             [] => Ok(Combined::Answer(answered)),
-            doubts => self.hold(parcel, answered, doubts),
+            _ => self.hold(parcel, answered, &answer),
         }
     }
 }
@@ -238,7 +238,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The combiner before the first round. Every hospital derives the first call from it.
     fn new_combiner(&self, part: &Part, roster: &[Member]) -> Result<Combiner, Stop> {
         let (terms, query) = self.terms_of(part)?;
-        let combiner = Combiner::for_query(terms, query, roster);
+        let mut combiner = Combiner::for_query(terms, query, roster);
+        if self.admits_previews(part)? {
+            combiner = combiner.and_then(Combiner::in_protocol_2);
+        }
         let combiner = combiner.map_err(|error| part.leave(&error))?;
         Ok(if self.can_hold()? { combiner.holding() } else { combiner })
     }

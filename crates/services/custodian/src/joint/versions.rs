@@ -2,15 +2,22 @@
 //!
 //! Tables and queries with `privacy` are answered in that protocol. For any other query, upgraded
 //! hospitals wait as long as the contract allows, and it begins again once the rest have upgraded.
+//!
+//! The previews of 0.3 have protocol 2. Jobs use it until the ledger has rules that they lack.
 
 use medveil_jobs::joint::{Combiner, Progress, is_current_call, suits_protocol_1};
 use medveil_ledger::OrganisationId;
+use medveil_ledger::state::parameters::Parameters;
 
 use super::{Part, Stop};
 use crate::custodian::Custodian;
+use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
-use crate::ledger::Ledger;
+use crate::ledger::{Ledger, at};
 use crate::vault::Vault;
+
+/// Every node that follows these ledger rules has protocol 3.
+const PROTOCOL_3_RULES: u64 = 5;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The call of the first round, in the protocol that the job's combiner expects.
@@ -59,6 +66,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         combiner.begin_again(in_protocol_1).map_err(|error| part.leave(&error))?;
         Ok(Progress::Next)
+    }
+
+    /// Whether a preview of 0.3 could have joined this attempt. The rules at its beginning decide,
+    /// so that all hospitals agree even if a vote falls into the first round.
+    pub(super) fn admits_previews(&self, part: &Part) -> Result<bool, CustodianError> {
+        let height = part.job.joined.values().map(|joined| joined.cohort_at).min().unwrap_or(0);
+        let parameters = at::<Parameters>(&self.ledger, &(), height)?;
+        Ok(parameters.is_none_or(|found| found.value.rules < PROTOCOL_3_RULES))
     }
 
     /// A node of 0.2 stops at the vote for the ledger rules that bring reviews.

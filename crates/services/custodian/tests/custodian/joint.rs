@@ -620,3 +620,17 @@ fn consent_and_classes_apply_to_every_table_of_an_analysis_set() {
     study.until(|job| job.end.is_some());
     assert_eq!(study.job().dropped, [(member(2), JobFault::NoColumn)].into());
 }
+
+#[test]
+fn a_papers_analyses_take_one_request_and_one_review() {
+    let mut study = Study::new(3, RULES);
+    let nobody = "title = 'nobody'\nwhere = [{ column = 'age', from = 500 }]";
+    study.submit(&[BY_SEX, MODEL, nobody].join("\n[[analysis]]\n"));
+    study.until(Job::is_held);
+    study.turn();
+    (1..=3).for_each(|hospital| study.review(hospital, true));
+    let answer = study.answer();
+    assert_eq!(patients(&answer), [Some(120), Some(60), Some(60)]);
+    assert_eq!(answer["analyses"][0]["patients"], 120);
+    assert!(answer["analyses"][1]["refused"].is_object());
+}

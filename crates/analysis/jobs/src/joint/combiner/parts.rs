@@ -10,17 +10,19 @@ use crate::query::Query;
 use crate::table_one;
 use crate::variables::Variables;
 
-fn no_part() -> JobError {
+pub(super) fn no_part() -> JobError {
     JobError::Protocol(term("the query has no such part", "查询中没有该部分"))
 }
 
 impl Combiner {
     /// The combiner of the part that a state belongs to.
-    pub(super) fn with_state(terms: Terms, query: Query, state: State) -> Result<Self, JobError> {
+    pub(super) fn with_state(terms: Terms, study: Query, state: State) -> Result<Self, JobError> {
+        let query = study.analyses()?.into_iter().nth(state.call.analysis().into());
+        let query = query.ok_or_else(no_part)?;
         let part = query.part(state.call.part.into()).ok_or_else(no_part)?;
-        let variables = Variables::new(&part);
+        let variables = Variables::over(&part, state.roster.len());
         let terms = Terms { question: variables.question.clone(), ..terms };
-        Ok(Combiner { terms, query, part, variables, state })
+        Ok(Combiner { terms, study, query, part, variables, state })
     }
 
     /// Sets the finished part aside and begins the next, if there is one.
@@ -29,7 +31,9 @@ impl Combiner {
             return Ok(false);
         }
         let mut finished = std::mem::take(&mut self.state.finished);
-        finished.push(borsh::to_vec(&self.state).expect("every number of the state is finite"));
+        let analyses = std::mem::take(&mut self.state.analyses);
+        finished.push(self.state.to_bytes());
+        self.state.analyses = analyses;
         self.begin_part(finished).map(|()| true)
     }
 
@@ -42,10 +46,12 @@ impl Combiner {
         let Combiner { terms, mut state, .. } = Combiner::for_query(terms, part, self.roster())?;
         (state.call.round, state.call.part) = (self.round(), finished.len() as u8);
         state.call.units = self.state.call.units.take();
+        state.call.annex = self.state.call.annex.take();
+        state.analyses = std::mem::take(&mut self.state.analyses);
         state.known.profile = self.state.known.profile.take().filter(|_| !finished.is_empty());
         (state.left, state.finished) = (self.state.left.clone(), finished);
         state.review = self.state.review.clone();
-        *self = Combiner::with_state(terms, self.query.clone(), state)?;
+        *self = Combiner::with_state(terms, self.study.clone(), state)?;
         self.advance().map(drop)
     }
 
@@ -56,8 +62,8 @@ impl Combiner {
             return Ok(last);
         }
         let earlier = self.state.finished.iter().map(|state| {
-            let state = borsh::from_slice(state).map_err(|_| no_part())?;
-            Combiner::with_state(self.terms.clone(), self.query.clone(), state)?.answer()
+            let state = State::from_bytes(state).ok_or_else(no_part)?;
+            Combiner::with_state(self.terms.clone(), self.study.clone(), state)?.answer()
         });
         let joint = last.joint.clone();
         let mut parts = earlier.chain([Ok(last)]).collect::<Result<Vec<_>, _>>()?;

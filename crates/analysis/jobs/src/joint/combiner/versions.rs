@@ -19,23 +19,38 @@ impl Combiner {
         self.begin_again(true).map(|()| self)
     }
 
-    /// Discards the sums so far, and asks for them again from the next round on.
+    /// The combiner before the first round, as the previews of Medveil 0.3 make it. A query that
+    /// they cannot read stays in protocol 3.
+    ///
+    /// # Errors
+    /// As for [`new`](Combiner::new).
+    #[doc(hidden)]
+    pub fn in_protocol_2(mut self) -> Result<Combiner, JobError> {
+        self.state.call.round = 0;
+        self.begin_again(false).map(|()| self)
+    }
+
+    /// Discards the sums so far, and asks for them again from the next round on, in protocol 1 or
+    /// as [`in_protocol_2`](Combiner::in_protocol_2) does.
     ///
     /// # Errors
     /// The query does not [suit](suits_protocol_1) protocol 1, or has taken too many rounds.
     #[doc(hidden)]
     pub fn begin_again(&mut self, in_protocol_1: bool) -> Result<(), JobError> {
-        if in_protocol_1 && !suits_protocol_1(&self.query, self.terms.rules) {
+        if in_protocol_1 && !suits_protocol_1(&self.study, self.terms.rules) {
             return Err(JobError::Protocol(term(
                 "this query needs Medveil 0.3 or newer at every hospital",
                 "该查询要求所有医院均使用 Medveil 0.3 或更高版本",
             )));
         }
-        let terms = Terms { question: self.query.question.clone(), ..self.terms.clone() };
-        let mut fresh = Combiner::for_query(terms, self.query.clone(), self.roster())?;
+        let terms = Terms { question: self.study.question.clone(), ..self.terms.clone() };
+        let mut fresh = Combiner::for_query(terms, self.study.clone(), self.roster())?;
         let (new, old) = (&mut fresh.state, &self.state);
         (new.call.round, new.call.in_protocol_1) = (old.call.round, in_protocol_1);
         (new.left, new.review.holds) = (old.left.clone(), old.review.holds);
+        if self.study.analysis.is_empty() && !self.study.question.has_hospital_intercepts() {
+            new.call.annex = None;
+        }
         *self = fresh;
         self.advance().map(drop)
     }

@@ -13,7 +13,7 @@ const TABLE_ONE: &str = "kind = 'table'
     table-one = { categories = [{ column = 'ward' }, { column = 'age', bands = [26, 60] }] }";
 
 impl Hospitals {
-    fn sides(&self, query: &Query, terms: &Terms) -> Vec<Hospital> {
+    pub(super) fn sides(&self, query: &Query, terms: &Terms) -> Vec<Hospital> {
         let side = |at: usize| {
             let (name, records) = (format!("h{at}"), self.records_for(at, query).unwrap());
             let (seed, told) = ([at as u8; 32], self.remember.then(|| self.path("told", at)));
@@ -23,7 +23,7 @@ impl Hospitals {
     }
 
     /// Answers in rounds, or directly if there is one hospital.
-    fn analyse(&self, text: &str, preset: &str) -> Result<Answer, JobError> {
+    pub(super) fn analyse(&self, text: &str, preset: &str) -> Result<Answer, JobError> {
         let (query, rules) = (parse(text)?, Rules::named(preset).unwrap());
         if self.count == 1 {
             let records = self.records_for(0, &query)?;
@@ -34,7 +34,7 @@ impl Hospitals {
     }
 }
 
-fn parse(text: &str) -> Result<Query, JobError> {
+pub(super) fn parse(text: &str) -> Result<Query, JobError> {
     Query::parse(&format!("title = 't'\nfrom = 'patients'\n{text}"))
 }
 

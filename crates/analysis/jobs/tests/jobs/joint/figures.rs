@@ -14,7 +14,7 @@ fn joint_equals_pooled() {
             answer.to_html(&question, Language::En).contains("hidden (secondary)"),
             answer.to_csv().contains(",total")
         );
-        assert!(answer.to_html(&question, Language::En).contains("3 hospitals sent masked sums"));
+        assert!(answer.to_html(&question, Language::En).contains("The hospitals sent masked sums"));
     }
     let table = three.ask(&of_each_kind()[0]).unwrap().to_json();
     assert!(table.contains("\"few\"") && table.contains("\"total\""), "some cells are hidden");

@@ -108,3 +108,65 @@ fn a_survival_chart_has_only_points_at_times_that_all_groups_share() {
     assert_eq!(page.matches("class=\"marker\"").count(), 2 * (few.len() + 1));
     assert!(!page.contains("stroke-width=\"2\""), "no line joins the points");
 }
+
+/// 300 patients. 100 die on day 100, one on day 200 and 99 on day 300.
+fn deaths(count: usize) -> Hospitals {
+    let row = |n: usize| {
+        let days = match n {
+            0..100 => 100,
+            100 => 200,
+            101..200 => 300,
+            _ => 400,
+        };
+        let status = if n < 200 { "died" } else { "alive" };
+        (
+            n % count,
+            format!("P{n:07},{n},{status},{days},{},{}", u8::from(n < 100), 1 + u8::from(n < 100)),
+        )
+    };
+    Hospitals::new("patient_id,dose,status,days,early,grade", (0..300).map(row)).remembering()
+}
+
+#[test]
+fn a_point_or_a_mean_and_a_count_that_differ_by_one_are_not_both_shown() {
+    let counts =
+        (question("table", &["by = [{ column = 'days', bands = [250] }]"]), "/cells/1/patients");
+    for other in [
+        (question("survival", &[DIED, "time.column = 'days'"]), "/curves/0/points/1/time"),
+        (question("table", &["measure = [{ column = 'early' }]"]), "/cells/0/measures/early/mean"),
+        (question("table", &["measure = [{ column = 'grade' }]"]), "/cells/0/measures/grade/mean"),
+    ] {
+        for count in [1, 3] {
+            for order in [[&counts, &other], [&other, &counts]] {
+                let hospitals = deaths(count);
+                let shown = order.map(|(question, pointer)| {
+                    figure(&ask(&hospitals, question).unwrap(), pointer).is_some()
+                });
+                assert_eq!(shown, [true, false], "{}", other.1);
+            }
+        }
+    }
+}
+
+#[test]
+fn the_group_means_of_a_model_are_compared_with_those_of_a_table() {
+    // The range cuts one dose, and the table has no total over all patients.
+    let table = question(
+        "table",
+        &[
+            "where = [{ column = 'status', is = 'alive' }]",
+            "measure = [{ column = 'dose', range = [0, 298] }]",
+        ],
+    );
+    let model = question(
+        "regression",
+        &["outcome.column = 'dose'", "predictors = [{ column = 'status' }]"],
+    );
+    for hospitals in [deaths(1), deaths(3)] {
+        ask(&hospitals, &table).unwrap();
+        assert_eq!(
+            Doubt::from_error(&ask(&hospitals, &model).err().unwrap()),
+            Some(Doubt::Earlier)
+        );
+    }
+}

@@ -4,6 +4,8 @@ mod analyses;
 mod attacks;
 mod bad_input;
 mod cell_key;
+mod coverage;
+mod design;
 mod doubts;
 mod faults;
 mod figures;
@@ -11,6 +13,9 @@ mod guessing;
 mod implied;
 mod noise;
 mod quantiles;
+mod sequences;
+mod simplex;
+mod studies;
 mod tables;
 mod versions;
 
@@ -22,7 +27,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::joint::{self, Combiner, Hospital, Member, Progress, Terms};
-use medveil_jobs::{Answer, JobError, Query, Question, Records, Rules, Told};
+use medveil_jobs::{Answer, Doubt, JobError, Query, Question, Records, Rules, Told};
 use medveil_run::TableColumns;
 use medveil_table::{Hints, Job};
 use serde_json::Value;
@@ -43,6 +48,8 @@ struct Hospitals {
     remember: bool,
     budget: Option<f64>,
     rules: Rules,
+    /// The doubts that the owners overrule.
+    released: &'static [Doubt],
 }
 
 /// A job that is played round by round.
@@ -62,8 +69,15 @@ impl Hospitals {
         }
         let folder = tempfile::tempdir().unwrap();
         let (count, jobs) = (texts.len(), Counter::new(0));
-        let hospitals =
-            Hospitals { folder, count, jobs, remember: false, budget: None, rules: cms() };
+        let hospitals = Hospitals {
+            folder,
+            count,
+            jobs,
+            remember: false,
+            budget: None,
+            rules: cms(),
+            released: &[],
+        };
         for (at, text) in texts {
             std::fs::create_dir(hospitals.path("h", at)).unwrap();
             std::fs::write(hospitals.path("h", at).join("patients.csv"), text).unwrap();
@@ -125,12 +139,12 @@ impl Hospitals {
     fn ask_first(&self, count: usize, question: &Question) -> Result<Answer, JobError> {
         let terms = self.terms(question);
         let mut all: Vec<Hospital> = (0..count).map(|at| self.hospital(at, &terms)).collect();
-        joint::run(terms, &mut all)
+        joint::run_releasing(terms, &mut all, self.released)
     }
 
     /// The answer of one hospital, without any rounds.
     fn ask_alone(&self, at: usize, question: &Question) -> Result<Answer, JobError> {
-        let told = Told::read(&self.path("told", at), &key(at))?;
+        let told = Told::read(&self.path("told", at), &key(at))?.releasing(self.released);
         let answer =
             Answer::new(question, &self.tables(at, question)?, &key(at), self.rules, &told)?;
         if self.remember {
@@ -201,13 +215,25 @@ fn of_each_kind() -> [Question; 4] {
     ]
 }
 
-/// An answer as JSON, without its hospitals.
+/// An answer as JSON, without its hospitals and notes.
 fn json(answer: &Answer) -> Value {
     let mut value: Value = serde_json::from_str(&answer.to_json()).unwrap();
-    value.as_object_mut().unwrap().retain(|name, _| name != "joint");
+    value.as_object_mut().unwrap().retain(|name, _| name != "joint" && name != "notes");
     // The noise in these counts depends on each hospital's key.
     value["attrition"].as_object_mut().unwrap().retain(|_, part| !part.is_array());
     value
+}
+
+/// The codes of an answer's notes.
+fn notes(answer: &Answer) -> String {
+    let notes = serde_json::to_value(answer).unwrap()["notes"].take();
+    Vec::from_iter(notes.as_array().into_iter().flatten().filter_map(|note| note["code"].as_str()))
+        .join(" ")
+}
+
+/// The runs of a simulation, unless `MEDVEIL_RUNS` asks for another number.
+fn runs(usual: u64) -> u64 {
+    std::env::var("MEDVEIL_RUNS").map_or(usual, |runs| runs.parse().unwrap())
 }
 
 /// A figure of an answer, if it is shown.

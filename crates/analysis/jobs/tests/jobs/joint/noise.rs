@@ -23,7 +23,7 @@ fn learning(settings: &str, privacy: &str) -> Question {
 }
 
 #[test]
-fn a_patient_counts_in_one_cell_with_few_records_and_amounts_in_their_range() {
+fn in_protocol_2_a_patient_counts_in_one_cell_with_few_records_and_amounts_in_their_range() {
     let others = (0..90_usize).map(|n| (n % 3, format!("P{n:07},{},10", ["A", "B", "X"][n / 30])));
     let his = (0..500_usize).map(|n| (0, format!("P9999999,{},100000", ["A", "B"][n % 2])));
     let hospitals = Hospitals::new("patient_id,ward,cost", others.chain(his));
@@ -34,7 +34,7 @@ fn a_patient_counts_in_one_cell_with_few_records_and_amounts_in_their_range() {
         "privacy = { epsilon = 1000000, records = 2 }",
     ];
     let question = question("table", &parts);
-    let answer = hospitals.ask(&question).unwrap();
+    let answer = hospitals.ask_in_protocol_2(&question);
     let cells = &json(&answer)["cells"];
     let counts = |at: usize| [&cells[at]["patients"], &cells[at]["records"]].map(Value::as_u64);
     assert_eq!(
@@ -80,7 +80,8 @@ fn with_noise_a_hospital_gives_no_exact_sum_and_no_second_look() {
     let mut call = play.combiner.call();
     play.replies();
     call[0] = 2;
-    *call.last_mut().unwrap() = 0x40;
+    // The last weight ends before an empty annex of 17 bytes.
+    *call.iter_mut().nth_back(17).unwrap() = 0x40;
     assert!(refusal(&mut play, &call).contains("noise of this round has been used"));
 }
 
@@ -143,4 +144,62 @@ fn a_step_of_ones_own_is_clipped_whatever_it_returns() {
         let answer = joint::run(terms.clone(), &mut [0, 1, 2].map(loud)).unwrap();
         assert_alike(&json(&answer)["weights"], &expected.as_slice().into());
     }
+}
+
+/// 600 patients with a visit in each of four years, at a cost of 1 to 4.
+fn yearly(years: [usize; 4]) -> Hospitals {
+    let rows = years
+        .into_iter()
+        .flat_map(|year| (0..600).map(move |n| (n % 3, format!("P{n:07},Y{year},{year}"))));
+    Hospitals::new("patient_id,period,cost", rows)
+}
+
+#[test]
+fn records_count_in_their_own_cells_and_losing_many_is_held() {
+    let by = "by = [{ column = 'period', values = ['Y1', 'Y2', 'Y3', 'Y4'] }]";
+    let [all, one] = [4, 1].map(|records| {
+        question("table", &[by, &format!("privacy = {{ epsilon = 4, records = {records} }}")])
+    });
+    let answer = yearly([1, 2, 3, 4]).ask(&all).unwrap();
+    for cell in 0..5 {
+        assert!(
+            (figure(&answer, &format!("/cells/{cell}/patients")).unwrap() - 600.0).abs() < 25.0
+        );
+    }
+    assert_eq!(notes(&answer), "bounded");
+
+    let error = yearly([1, 2, 3, 4]).ask(&one).err().unwrap();
+    assert_eq!(Doubt::from_error(&error), Some(Doubt::Distorted));
+    let released = Hospitals { released: &[Doubt::Distorted], ..yearly([1, 2, 3, 4]) }.ask(&one);
+    assert_eq!(notes(&released.unwrap()), "bounded bounds-reached distorted");
+}
+
+#[test]
+fn the_records_that_count_depend_on_neither_their_order_nor_their_values() {
+    let table = question(
+        "table",
+        &["measure = [{ column = 'cost', range = [0, 5] }]", "privacy.epsilon = 9"],
+    );
+    let [rising, falling] =
+        [[1, 2, 3, 4], [4, 3, 2, 1]].map(|years| yearly(years).ask(&table).unwrap());
+    assert_eq!(rising.to_json(), falling.to_json());
+    assert!((figure(&rising, "/cells/0/measures/cost/mean").unwrap() - 2.5).abs() < 0.15);
+}
+
+#[test]
+fn the_default_clip_keeps_the_risk_and_a_short_one_is_held() {
+    let row = |n: usize| {
+        let (a, b, status) =
+            ([-1, 1][n % 2], [-1, 1][n / 2 % 2], if n < 120 { "died" } else { "left" });
+        (n % 3, format!("P{n:07},{a},{b},{status}"))
+    };
+    let (hospitals, privacy) = (
+        Hospitals::new("patient_id,a,b,status", (0..1200).map(row)),
+        "privacy = { epsilon = 8, delta = 1e-6 }",
+    );
+    let answer = hospitals.ask(&learning("", privacy)).unwrap();
+    let risk = 1.0 / (1.0 + (-figure(&answer, "/weights/0").unwrap()).exp());
+    assert!((risk - 0.1).abs() < 0.015 && notes(&answer).is_empty(), "{risk}");
+    let error = hospitals.ask(&learning("clip = 1", privacy)).err().unwrap();
+    assert_eq!(Doubt::from_error(&error), Some(Doubt::Distorted));
 }

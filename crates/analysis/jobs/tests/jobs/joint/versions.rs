@@ -1,6 +1,7 @@
-//! Jobs with hospitals that run Medveil 0.2.
+//! Jobs with hospitals that run an earlier version.
 //!
 //! `reference/protocol-1.txt` was recorded from the code of commit 1e283d49, on the queries below.
+//! `reference/protocol-2.txt` was recorded from that of commit 65757388.
 
 use medveil_jobs::joint::suits_protocol_1;
 use sha2::{Digest, Sha256};
@@ -24,6 +25,14 @@ fn queries() -> [(&'static str, Question); 3] {
 
 fn sites() -> Hospitals {
     Hospitals::reference(|_, site| site)
+}
+
+impl Hospitals {
+    pub(super) fn ask_in_protocol_2(&self, question: &Question) -> Answer {
+        let mut play = self.play(question);
+        play.combiner = play.combiner.in_protocol_2().unwrap();
+        play.finish()
+    }
 }
 
 /// The fields of the recorded lines of one kind and query.
@@ -60,7 +69,7 @@ fn a_hospital_answers_the_calls_of_0_2_with_the_bytes_of_0_2() {
 #[test]
 fn both_protocols_give_the_same_answer_across_restarts() {
     for (name, question) in queries() {
-        let expected = sites().ask(&question).unwrap();
+        let expected = sites().ask_in_protocol_2(&question);
         let mut play = sites().play(&question);
         play.combiner = play.combiner.in_protocol_1().unwrap();
         let answer = loop {
@@ -80,7 +89,7 @@ fn both_protocols_give_the_same_answer_across_restarts() {
 #[test]
 fn a_combiner_continues_from_a_state_that_0_2_stored() {
     for (name, question) in queries() {
-        let expected = sites().ask(&question).unwrap();
+        let expected = sites().ask_in_protocol_2(&question);
         let mut play = sites().play(&question);
         let state = hex::decode(recorded("state", name)[0][0]).unwrap();
         play.combiner = Combiner::from_bytes(play.terms.clone(), &state).unwrap();
@@ -122,4 +131,50 @@ fn two_groupings_do_not_isolate_a_patient_in_protocol_1() {
     assert_eq!(figure(&ask("[35, 45]"), "/cells/3/patients"), Some(121.0));
     let second = json(&ask("[55]")).to_string();
     assert!(!second.contains("\"patients\":120") && !second.contains("\"patients\":240"));
+}
+
+#[test]
+fn the_checks_of_protocol_3_cost_a_regression_no_round() {
+    for rules in [cms(), medveil_jobs::CELL_KEY] {
+        for question in &of_each_kind()[1..3] {
+            let hospitals = Hospitals { rules, ..sites() };
+            let [old, new] =
+                [hospitals.ask_in_protocol_2(question), hospitals.ask(question).unwrap()];
+            assert_eq!(old.found, new.found);
+            assert!(new.joint.unwrap().rounds <= old.joint.unwrap().rounds);
+        }
+    }
+}
+
+/// A digest of the state, the call and the replies of each round.
+fn transcript(mut play: Play, rounds: usize) -> String {
+    let mut digest = Sha256::new();
+    for _ in 0..rounds {
+        let (state, replies) = (play.combiner.to_bytes(), play.replies());
+        [&state, &play.combiner.call()]
+            .into_iter()
+            .chain(replies.values())
+            .for_each(|bytes| digest.update(bytes));
+        play.combiner = Combiner::from_bytes(play.terms.clone(), &state).unwrap();
+        if let Progress::Done(_) = play.combiner.combine(&replies).unwrap() {
+            break;
+        }
+    }
+    hex::encode(digest.finalize())
+}
+
+#[test]
+fn in_protocol_2_every_call_reply_and_state_is_that_of_the_last_preview() {
+    let mut found = Vec::new();
+    for rules in [cms(), medveil_jobs::CELL_KEY] {
+        let hospitals = Hospitals { rules, ..sites() };
+        let questions = of_each_kind().into_iter().chain(queries().map(|(_, question)| question));
+        // The later rounds of some models depend on the platform's logarithm.
+        for (question, rounds) in questions.zip([99, 99, 5, 6, 99, 99, 1]) {
+            let mut play = hospitals.play(&question);
+            play.combiner = play.combiner.in_protocol_2().unwrap();
+            found.push(transcript(play, rounds));
+        }
+    }
+    assert_eq!(found, Vec::from_iter(include_str!("../../reference/protocol-2.txt").lines()));
 }

@@ -123,7 +123,13 @@ impl Builder<'_, '_> {
 
     fn regression(&mut self) -> Value {
         let (outcome, predictors) = (self.outcome(), self.required("predictor"));
-        json!({ "kind": "regression", "outcome": outcome, "predictors": predictors })
+        json!({
+            "kind": "regression",
+            "outcome": outcome,
+            "predictors": predictors,
+            "baseline": "hospital",
+            "model": { "standard-errors": "clustered" },
+        })
     }
 
     fn survival(&mut self) -> Value {
@@ -222,7 +228,8 @@ mod tests {
             ),
             (
                 "analysis=regression&outcome=visits/days&predictor=visits/age&group=visits/code",
-                "kind='regression'\noutcome={column='days'}\npredictors=[{column='age'}]",
+                "kind='regression'\noutcome={column='days'}\npredictors=[{column='age'}]\n\
+                 baseline='hospital'\nmodel={standard-errors='clustered'}",
             ),
             (
                 "analysis=survival&outcome=visits/died&event=1&time=visits/days\
