@@ -90,7 +90,9 @@ pub(crate) fn compare(
 
 /// Whether a cell or a word has a whole number that could count too few patients.
 pub fn has_small_count(text: &str) -> bool {
-    words::split(text)
+    // Chinese has no space before a unit: `3例`.
+    text.split(|letter: char| !letter.is_ascii())
+        .flat_map(words::split)
         .filter_map(|word| word.parse::<f64>().ok())
         .any(|number| number.fract() == 0.0 && (1.0..f64::from(MIN_PATIENTS)).contains(&number))
 }

@@ -36,7 +36,7 @@ fn aggregates_pass_and_doubtful_values_are_marked() {
     assert!(counts.content.is_ok() && !counts.lists_values);
     let curve = check("a.csv", "cost,share\n1600,0.17\n1607,0.18\n");
     assert!(curve.content.is_ok() && curve.lists_values);
-    assert!(["9", "1.0", "3 (2.5%)", "n=4"].into_iter().all(has_small_count));
+    assert!(["9", "1.0", "3 (2.5%)", "n=4", "死亡3例"].into_iter().all(has_small_count));
     assert!(!["0", "10", "2.5", "1e-05", "2020-01-03", "E11.9"].into_iter().any(has_small_count));
 }
 
