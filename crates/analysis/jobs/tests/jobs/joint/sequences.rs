@@ -2,7 +2,7 @@
 //!
 //! The patients are of 30 types. Every figure in `answer.json` becomes an equation in the numbers
 //! of these types, and a linear program bounds each hidden cell. It shares no code with the checks
-//! that it tests. `MEDVEIL_RUNS=100` gives the figures in the manual.
+//! that it tests. `MEDVEIL_RUNS=20` gives the figures in the manual.
 
 use std::collections::BTreeSet;
 
