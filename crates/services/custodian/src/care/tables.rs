@@ -137,10 +137,12 @@ impl Tables {
         let mut removed = Vec::new();
         for (at, JoinedTable { table, .. }) in self.0.iter_mut().enumerate() {
             for mut row in std::mem::take(&mut table.rows) {
+                // Withholding also overwrites the code by which other rows belong to this one.
+                let original = row.clone();
                 if cells::withhold_restricted(table, &mut row) {
                     table.rows.push(row);
                 } else {
-                    removed.push((at, row));
+                    removed.push((at, original));
                 }
             }
         }
