@@ -272,6 +272,26 @@ fn columns_their_flags_and_counts_do_not_single_out_a_visit() {
 }
 
 #[test]
+fn minorities_of_forty_patients_keep_their_own_names() {
+    let mut patients = String::from("patient_id,sex,age,ethnicity,education,marital_status\n");
+    for p in 0..400 {
+        let (sex, age) = (["M", "F"][p / 10 % 2], 20 + p * 7 % 61);
+        let group = ["Asian", "Black", "White"][(p % 10).min(2)];
+        let education = ["primary", "secondary", "university"][p % 3];
+        let status = ["married", "single"][p / 7 % 2];
+        patients += &format!("P{p:05},{sex},{age},{group},{education},{status}\n");
+    }
+    let home = Home::new();
+    home.write("patients.csv", patients);
+    assert_eq!(run(&home, "deid patients.csv --plan gbt-37964-controlled --out out").code, Some(0));
+    for group in ["Asian", "Black"] {
+        assert!(
+            rows(&home, "patients").iter().filter(|row| row["ethnicity"] == group).count() > 20
+        );
+    }
+}
+
+#[test]
 fn a_release_with_needed_columns_can_be_repeated() {
     let home = hospital(80);
     assert_eq!(deid(&home, "--need ethnicity --threads 1").code, Some(0));

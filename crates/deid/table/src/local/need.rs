@@ -76,6 +76,18 @@ pub(super) fn unsatisfiable(patients: usize, k: usize) -> Words {
     }
 }
 
+/// Whether enough is left of each column that is needed without a stated precision.
+pub(super) fn are_met(
+    problem: &RecodingProblem<'_>,
+    solution: &RecodingSolution,
+    given_up: Option<usize>,
+) -> bool {
+    let attributes = problem.attributes.iter().enumerate();
+    attributes
+        .filter(|(at, own)| own.is_needed && !own.is_strict() && Some(*at) != given_up)
+        .all(|(at, _)| kept(problem, solution, at) >= ENOUGH)
+}
+
 /// A refusal for each needed column that is lost. Its figures come from recoding again.
 pub(super) fn advice(
     problem: &RecodingProblem<'_>,

@@ -9,13 +9,13 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::Kind;
 
 use super::attributes::{self, Attribute};
-use super::bands::{Banding, Grouper, Grouping, label_loss, shown_label};
+use super::bands::{Banding, Grouper, Grouping, Windows, label_loss, shown_label};
 use super::cohort::Cohort;
 use super::lists::ListTable;
 use super::observe::{Observations, Role};
 use super::returning::ReturningPatients;
 use super::sensitive::SensitiveColumn;
-use super::{RecodingSettings, births, companions, frozen};
+use super::{RecodingSettings, births, companions, frozen, need};
 
 /// The tables of a run, prepared for partitioning.
 pub(super) struct RecodingProblem<'a> {
@@ -165,6 +165,22 @@ impl<'a> RecodingProblem<'a> {
         requirement: &Requirement,
         given_up: Option<usize>,
     ) -> Option<RecodingSolution> {
+        let solution = self.solve_with(requirement, given_up, Windows::OfAllAges)?;
+        let has_unneeded_age = self.attributes.iter().any(|own| own.is_bounded() && !own.is_needed);
+        if !has_unneeded_age || need::are_met(self, &solution, given_up) {
+            return Some(solution);
+        }
+        // An age that nobody has asked for must not cost a needed column.
+        let other = self.solve_with(requirement, given_up, Windows::OfNeededAges);
+        Some(other.filter(|other| need::are_met(self, other, given_up)).unwrap_or(solution))
+    }
+
+    fn solve_with(
+        &self,
+        requirement: &Requirement,
+        given_up: Option<usize>,
+        windows: Windows,
+    ) -> Option<RecodingSolution> {
         let cohort = &self.cohort;
         let wanted = || self.attributes.iter().enumerate().filter(|(at, _)| Some(*at) != given_up);
         let (persons, strata) = self.strata(requirement)?;
@@ -216,6 +232,7 @@ impl<'a> RecodingProblem<'a> {
             units: &patients,
             persons: &persons,
             attributes: &of_patients,
+            windows,
         };
         let mut grouping = grouper.group(strata, &mut by_patient);
         let mut joining = solution.admit(self, &grouping);

@@ -18,6 +18,14 @@ pub(in crate::local) struct Grouping {
     pub(in crate::local) waiting: Vec<u32>,
 }
 
+/// The ages and births by which patients are divided first, so that each class fits a band.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::local) enum Windows {
+    OfAllAges,
+    /// Any other age is missing in a class that is too wide for a band.
+    OfNeededAges,
+}
+
 pub(in crate::local) struct Grouper<'a> {
     pub(in crate::local) problem: &'a RecodingProblem<'a>,
     pub(in crate::local) requirement: &'a Requirement,
@@ -26,6 +34,7 @@ pub(in crate::local) struct Grouper<'a> {
     pub(in crate::local) persons: &'a [u32],
     /// The attributes of `units`, by their indices in the problem.
     pub(in crate::local) attributes: &'a [usize],
+    pub(in crate::local) windows: Windows,
 }
 
 impl Grouper<'_> {
@@ -67,6 +76,7 @@ impl Grouper<'_> {
     fn bounded(&self) -> Vec<&Attribute> {
         let mut all = Vec::from_iter(self.all());
         all.retain(|own| own.of_patient && own.is_bounded() && !own.is_redundant());
+        all.retain(|own| own.is_needed || self.windows == Windows::OfAllAges);
         all.sort_by(|a, b| b.weight.total_cmp(&a.weight));
         all
     }
@@ -96,8 +106,9 @@ impl Grouper<'_> {
     fn improve(&self, classes: Vec<Vec<u32>>, least_size: usize, grouping: &mut Grouping) {
         let problem = self.problem;
         let open = if problem.lets_join { traits::open_classes(problem) } else { Vec::new() };
+        let patients = problem.cohort.keys.len();
         let traits = self.attributes.iter().zip(self.all());
-        let traits = Vec::from_iter(traits.map(|(at, own)| Trait::new(*at, own, &open)));
+        let traits = Vec::from_iter(traits.map(|(at, own)| Trait::new(*at, own, patients, &open)));
         let marks = |class| traits.iter().map(|own| own.mark(class)).collect();
         let labels = OpenLabels::new(open.iter().map(marks));
         let prices = self.prices(least_size);

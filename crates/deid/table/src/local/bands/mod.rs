@@ -34,7 +34,7 @@ pub(super) use self::banding::Banding;
 pub use self::bounds::{Band, TraitOutcome};
 pub(super) use self::conflict::Attempt;
 pub use self::conflict::{Conflict, WayOut};
-pub(super) use self::grouping::{Grouper, Grouping};
+pub(super) use self::grouping::{Grouper, Grouping, Windows};
 pub(super) use self::traits::{label_loss, shown_label};
 
 pub(super) fn is_hidden(label: &str) -> bool {

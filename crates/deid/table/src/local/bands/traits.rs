@@ -28,6 +28,8 @@ pub(super) struct Trait<'a> {
     marks: HashMap<String, Mark>,
     /// The ranges of ages that a class may show, the narrowest first.
     ranges: Vec<(u8, u8)>,
+    /// The patients of each ethnic group in a first delivery, by node.
+    group_sizes: HashMap<u32, usize>,
 }
 
 /// The labels that at least k patients have been delivered with, whether or not they have left.
@@ -55,7 +57,12 @@ pub(super) fn describe(traits: &[Trait<'_>], patient: u32) -> Patient {
 }
 
 impl<'a> Trait<'a> {
-    pub(super) fn new(at: usize, attribute: &'a Attribute, open: &[OpenClass]) -> Trait<'a> {
+    pub(super) fn new(
+        at: usize,
+        attribute: &'a Attribute,
+        patients: usize,
+        open: &[OpenClass],
+    ) -> Trait<'a> {
         let mut ranges = BTreeSet::new();
         if attribute.has_age_ranges {
             let own = Vec::from_iter(attribute.scale.texts().filter_map(band));
@@ -68,7 +75,13 @@ impl<'a> Trait<'a> {
         let texts = attribute.scale.texts().map(str::to_owned);
         let texts = texts.chain(ranges.iter().copied().map(range_text));
         let marks = texts.zip(FIRST_CATEGORY..).collect();
-        Trait { at, attribute, marks, ranges }
+        let mut group_sizes = HashMap::default();
+        if attribute.scale.majority.is_some() && open.is_empty() {
+            for patient in 0..patients as u32 {
+                *group_sizes.entry(attribute.main(patient)).or_default() += 1;
+            }
+        }
+        Trait { at, attribute, marks, ranges, group_sizes }
     }
 
     pub(super) fn mark(&self, class: &OpenClass) -> Mark {
@@ -111,11 +124,12 @@ impl<'a> Trait<'a> {
             Some(_) => weight * HIDDEN_MINORITY,
             None => *weight,
         };
-        let is_minority = scale.majority.is_some() && !self.attribute.is_strict();
+        let is_small = self.group_sizes.get(&node).is_none_or(|size| *size < GROUP_OF_ITS_OWN);
+        let may_merge = scale.majority.is_some() && is_small && !self.attribute.is_strict();
         let mut categories = Vec::new();
         for above in scale.ancestors(node) {
             let loss = scale.domain.loss([node, above].into_iter());
-            let loss = if is_minority { loss.min(MERGED_MINORITY) } else { loss };
+            let loss = if may_merge { loss.min(MERGED_MINORITY) } else { loss };
             categories.push((self.marks[scale.text(above)], weight * loss));
         }
         categories.extend(self.wider_ranges(scale.text(node)));
@@ -173,3 +187,6 @@ const MISSING_BIRTH: f64 = 0.25;
 const HIDDEN_MINORITY: f64 = 8.0;
 const HIDDEN_MAJORITY: f64 = 0.3;
 const MERGED_MINORITY: f64 = 0.05;
+
+/// So many patients allow an estimate for their group, which merging it would take away.
+const GROUP_OF_ITS_OWN: usize = 30;
