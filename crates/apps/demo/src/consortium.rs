@@ -329,7 +329,7 @@ fn members(http: u16, ports: &[u16]) -> String {
 }
 
 fn synthesise(out: &Path, patients: u64, seed: u64, console: &Console) -> Result<(), String> {
-    let hospital = Hospital::new(seed).in_english(console.say(true, false));
+    let hospital = Hospital::new(seed).with_english_values(console.say(true, false));
     let stage = Stage::new(out, &[], false).map_err(|error| error.to_string())?;
     csv::write(stage.path(), patients, &hospital, &mut |_| {})
         .map_err(|error| error.to_string())?;

@@ -52,6 +52,7 @@ impl Program for Cli {
 
 /// The commands that both programs have.
 #[derive(Subcommand, Debug)]
+#[allow(clippy::large_enum_variant, reason = "a program parses one command")]
 pub enum Command<LinkArgs: Args> {
     /// Detect identifiers in data, and draft a plan
     #[command(after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\

@@ -52,7 +52,8 @@ mod tests {
     #[test]
     fn only_names_and_places_stay_chinese() {
         let folder = tempfile::tempdir().unwrap();
-        csv::write(folder.path(), 1000, &Hospital::new(1).in_english(true), &mut |_| {}).unwrap();
+        csv::write(folder.path(), 1000, &Hospital::new(1).with_english_values(true), &mut |_| {})
+            .unwrap();
         let proper = ["name", "address", "employer", "contact_name", "doctor", "note"];
         for (file, header) in csv::TABLES {
             let text = std::fs::read_to_string(folder.path().join(file)).unwrap();

@@ -44,7 +44,7 @@ impl Hospital {
     /// Chooses English for the clinical content of its tables and FHIR resources.
     #[doc(hidden)]
     #[must_use]
-    pub fn in_english(self, is_english: bool) -> Self {
+    pub fn with_english_values(self, is_english: bool) -> Self {
         Self { is_english, ..self }
     }
 

@@ -48,7 +48,7 @@ task("variable", "a researcher learns a variable's unit and completeness", async
   await u.menu(DATASETS);
   await u.click(["Laboratory results", "检验结果"]);
   await u.see(["Common tests", "常见项目数"]);
-  assert.match(await row(u, "8480-6"), /收缩压\s+mmHg\s+\d+0/);
+  assert.match(await row(u, "8480-6"), /(Systolic blood pressure|收缩压)\s+mmHg\s+\d+0/);
 });
 
 task("risk", "a committee sees cohort size and risk before approving", async ({ actAs, say }) => {

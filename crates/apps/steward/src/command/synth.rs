@@ -22,7 +22,7 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
         .collect::<Result<Vec<_>, _>>()?;
     let stage = Stage::recognising(&args.out, &[], args.overwrite, &medveil_synth::is_output);
     let stage = stage.map_err(Failure::unusable)?;
-    let hospital = Hospital::new(args.seed).in_english(args.english);
+    let hospital = Hospital::new(args.seed).with_english_values(args.english);
     let bar = console.progress(0);
     bar.set_length(args.patients * formats.len() as u64);
     for (i, format) in formats.iter().enumerate() {

@@ -123,7 +123,9 @@ fn only_thresholds_are_kept_from_the_measured_risk() {
 
 proptest! {
     #[test]
-    fn no_text_panics(text in "(岁|时|母|age |at |十|九|９|[0-9]{1,3}|[-/.(（>~ \n]|Ab|é|ninety){0,16}") {
+    fn no_text_panics(
+        text in "(岁|时|母|age |at |十|九|９|[0-9]{1,3}|[-/.(（>~ \n]|Ab|é|ninety){0,16}"
+    ) {
         clean(cleaner(), &text);
     }
 }

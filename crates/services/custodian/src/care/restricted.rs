@@ -23,9 +23,9 @@ const CONSEQUENCES: &str = "cd4 载量 滴度 确证 疾控 上报 传染 感染
     长效青霉素 阻断 性伴 隔离 暴露 load copies titer titre confirmatory blot retroviral haart \
     benzathine partner infectious";
 
-const OTHER_SUBJECTS: &str = "术 麻 入院 出院 病理 切口 引流 出血 输血 心电图 超 胸片 胸部 腹部 头颅 \
-    常规 肝功 肾功 凝血 血压 体温 mol/l g/l g/dl 10^ mmhg underwent surgery operat tomy plasty \
-    anesthe anaesthe admitted discharged x-ray ultrasound ecg";
+const OTHER_SUBJECTS: &str = "术 麻 入院 出院 病理 切口 引流 出血 输血 心电图 超 胸片 \
+    胸部 腹部 头颅 常规 肝功 肾功 凝血 血压 体温 mol/l g/l g/dl 10^ mmhg underwent surgery \
+    operat tomy plasty anesthe anaesthe admitted discharged x-ray ultrasound ecg";
 
 /// Whether a resource, or a component of one, is about such a disease as a whole.
 pub(super) fn is_about_restricted(resource: &Value) -> bool {

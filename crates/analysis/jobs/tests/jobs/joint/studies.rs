@@ -71,7 +71,7 @@ fn a_study_outlasts_restarts_and_is_held_and_released_as_a_whole() {
     let answer = loop {
         play.combiner =
             Combiner::resume(play.terms.clone(), query.clone(), &play.combiner.to_bytes()).unwrap();
-        if play.combiner.round() % 4 == 0 {
+        if play.combiner.round().is_multiple_of(4) {
             play.hospitals = hospitals.sides(&query, &play.terms);
         }
         if let Some(answer) = play.round() {
