@@ -23,6 +23,13 @@ fn clean(cleaner: Cleaner<'_>, text: &str) -> String {
 }
 
 #[test]
+fn the_nodes_after_a_pathological_stage_are_no_date() {
+    for text in ["Stomach: carcinoma, pT2 N2 (5/21).", "Carcinoma, pN1a (1/17)."] {
+        assert_eq!(clean(cleaner(), text), text);
+    }
+}
+
+#[test]
 fn past_ages_and_those_of_relatives_become_bands() {
     for (text, expected) in [
         ("58岁。初潮14岁，四十九岁绝经。", "*岁。初潮[10-14]岁，[40-49]岁绝经。"),

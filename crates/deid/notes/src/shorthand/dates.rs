@@ -64,6 +64,18 @@ fn stands_alone(whole: Phrase<'_>) -> bool {
         && !NUMBERED.ends(whole.label())
         && !whole.after().trim_start().starts_with('椎')
         && !is_result(whole)
+        && !counts_lymph_nodes(whole)
+}
+
+/// A nodal stage is followed by its positive and examined nodes, as in `pN2a (5/21)`.
+fn counts_lymph_nodes(whole: Phrase<'_>) -> bool {
+    let Some(before) = whole.before().strip_suffix(['(', '（']) else { return false };
+    let stage = before.trim_end().trim_end_matches(['a', 'b', 'c']);
+    let is_pathological =
+        ["pT", "pN"].iter().any(|own| trailing(stage, 10, |_| true).contains(own));
+    is_pathological
+        && whole.as_str().contains('/')
+        && ["N1", "N2", "N3"].iter().any(|own| stage.ends_with(own))
 }
 
 /// How unlike a decimal, a fraction or a range the numbers are.
