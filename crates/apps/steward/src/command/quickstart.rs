@@ -27,11 +27,12 @@ pub fn run<P: Program>(args: &QuickstartArgs, console: &Console) -> Result<(), F
     console.note(format_args!("$ cd {}", folder.display()));
     let language = console.text(" --english", "");
     for step in [
-        &format!("synth --patients 500 --seed 1 --formats csv --out extract{language}"),
+        &format!("synth --patients 200 --seed 1 --formats csv --out extract{language}"),
         "key new --out hospital.key",
-        "review extract/visits.csv --schema dictionary.toml --by quickstart --confirm all",
-        "deid extract/visits.csv --schema dictionary.toml --key hospital.key",
-        "verify release/receipt.json --raw extract/visits.csv --key hospital.key",
+        "review extract --schema dictionary.toml --by quickstart \
+         --set diagnoses.note=remove --confirm all",
+        "deid extract --schema dictionary.toml --require-confirmed --key hospital.key",
+        "verify release/receipt.json --raw extract --key hospital.key",
     ] {
         let line = format!("{} {step}", P::command().get_name());
         console.note(format_args!("$ {line}"));
