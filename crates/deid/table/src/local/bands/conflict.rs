@@ -88,8 +88,8 @@ impl Attempt {
             en += &format!("{}; ", way.en);
             zh += &format!("{}；", way.zh);
         }
-        en += "analyse the exact data at the hospital with `medveil query`";
-        zh += "用 `medveil query` 在院内分析精确数据";
+        en += "analyse the exact data at the hospital with `medveil enclave`";
+        zh += "用 `medveil enclave` 在院内分析精确数据";
         Words { en, zh }
     }
 }

@@ -86,8 +86,12 @@ impl Grouper<'_> {
         let problem = self.problem;
         let mut units = Units::new(self.persons.to_vec(), problem.sensitive_by_patient());
         let age_weight = self.bounded().first().map(|age| age.weight);
+        // These splits do not ask what they cost the other attributes, so the plan must have put
+        // them above the visits, and above the default weight.
+        let of_visits = problem.attributes.iter().filter(|own| !own.of_patient);
+        let to_beat = of_visits.map(|own| own.stated_weight).fold(1.0, f64::max);
         for (number, own) in self.all().enumerate() {
-            let is_heavy = age_weight.is_some_and(|age| own.weight >= age);
+            let is_heavy = own.weight > to_beat && age_weight.is_some_and(|age| own.weight >= age);
             let is_category = own.banding.is_none() && !own.is_bounded();
             if own.of_patient && is_category && (own.is_needed || is_heavy) {
                 units.add(&own.scale.domain, own.weight, self.units.values(number).to_vec());
@@ -106,9 +110,8 @@ impl Grouper<'_> {
     fn improve(&self, classes: Vec<Vec<u32>>, least_size: usize, grouping: &mut Grouping) {
         let problem = self.problem;
         let open = if problem.lets_join { traits::open_classes(problem) } else { Vec::new() };
-        let patients = problem.cohort.keys.len();
-        let traits = self.attributes.iter().zip(self.all());
-        let traits = Vec::from_iter(traits.map(|(at, own)| Trait::new(*at, own, patients, &open)));
+        let traits =
+            Vec::from_iter(self.attributes.iter().map(|at| Trait::new(*at, problem, &open)));
         let marks = |class| traits.iter().map(|own| own.mark(class)).collect();
         let labels = OpenLabels::new(open.iter().map(marks));
         let prices = self.prices(least_size);

@@ -30,6 +30,8 @@ pub(super) struct Trait<'a> {
     ranges: Vec<(u8, u8)>,
     /// The patients of each ethnic group in a first delivery, by node.
     group_sizes: HashMap<u32, usize>,
+    /// The size from which a group is not merged for the sake of other traits.
+    large_group: usize,
 }
 
 /// The labels that at least k patients have been delivered with, whether or not they have left.
@@ -59,10 +61,10 @@ pub(super) fn describe(traits: &[Trait<'_>], patient: u32) -> Patient {
 impl<'a> Trait<'a> {
     pub(super) fn new(
         at: usize,
-        attribute: &'a Attribute,
-        patients: usize,
+        problem: &'a RecodingProblem<'_>,
         open: &[OpenClass],
     ) -> Trait<'a> {
+        let (attribute, patients) = (&problem.attributes[at], problem.cohort.keys.len());
         let mut ranges = BTreeSet::new();
         if attribute.has_age_ranges {
             let own = Vec::from_iter(attribute.scale.texts().filter_map(band));
@@ -81,7 +83,11 @@ impl<'a> Trait<'a> {
                 *group_sizes.entry(attribute.main(patient)).or_default() += 1;
             }
         }
-        Trait { at, attribute, marks, ranges, group_sizes }
+        let may_grow = problem.settings.has_one_class()
+            && problem.settings.tightening.frozen.is_some()
+            && patients < SMALL_COHORT;
+        let large_group = if may_grow { usize::MAX } else { GROUP_OF_ITS_OWN };
+        Trait { at, attribute, marks, ranges, group_sizes, large_group }
     }
 
     pub(super) fn mark(&self, class: &OpenClass) -> Mark {
@@ -124,12 +130,16 @@ impl<'a> Trait<'a> {
             Some(_) => weight * HIDDEN_MINORITY,
             None => *weight,
         };
-        let is_small = self.group_sizes.get(&node).is_none_or(|size| *size < GROUP_OF_ITS_OWN);
+        let is_small = self.group_sizes.get(&node).is_none_or(|size| *size < self.large_group);
         let may_merge = scale.majority.is_some() && is_small && !self.attribute.is_strict();
         let mut categories = Vec::new();
         for above in scale.ancestors(node) {
             let loss = scale.domain.loss([node, above].into_iter());
-            let loss = if may_merge { loss.min(MERGED_MINORITY) } else { loss };
+            let loss = match scale.majority {
+                _ if may_merge => loss.min(MERGED_MINORITY),
+                Some(_) if !self.attribute.is_needed => loss * HIDDEN_MINORITY,
+                _ => loss,
+            };
             categories.push((self.marks[scale.text(above)], weight * loss));
         }
         categories.extend(self.wider_ranges(scale.text(node)));
@@ -190,3 +200,7 @@ const MERGED_MINORITY: f64 = 0.05;
 
 /// So many patients allow an estimate for their group, which merging it would take away.
 const GROUP_OF_ITS_OWN: usize = 30;
+
+/// Fewer patients cannot fill classes for every group, sex and age. If the study may grow, classes
+/// of all minorities are worth more, because they cover any newcomer from one.
+const SMALL_COHORT: usize = 500;
