@@ -96,6 +96,23 @@ fn only_listed_variables_leave_with_the_keys_that_join_them() {
 }
 
 #[test]
+fn a_doctors_number_leaves_only_if_it_is_listed() {
+    let home = export();
+    for table in ["raw/visits.csv", "raw/labs.csv"] {
+        let doctors = (0..).map(|n| format!("D{}", 4100 + n % 7 * 13));
+        let (text, cells) = (home.text(table), ["doctor_id".to_owned()].into_iter().chain(doctors));
+        let lines = text.lines().zip(cells).map(|(line, cell)| format!("{line},{cell}\n"));
+        home.write(table, String::from_iter(lines));
+    }
+    release(&home, LIMITED, &list("", &["weight", "labs.value[GLU]"]));
+    assert_eq!(headers(&home), ["visit_id,item,value", "visit_id,patient_id,weight"]);
+
+    release(&home, LIMITED, &list("", &["weight", "labs.value[GLU]", "doctor_id"]));
+    assert_eq!(values(&home, "labs", "doctor_id").len(), 7);
+    assert_eq!(values(&home, "labs", "doctor_id"), values(&home, "visits", "doctor_id"));
+}
+
+#[test]
 fn an_item_leaves_although_its_family_of_codes_is_not_listed() {
     let home = export();
     let labs = home.text("raw/labs.csv");
@@ -287,7 +304,7 @@ fn a_later_delivery_may_add_a_variable_but_not_change_one() {
 
     assert_stops(&home, COHORT, &list("", &["age = '5 years'"]), "have `age = 10 years`");
     assert_stops(&home, COHORT, &list("calendar = 'day'", &[age]), "`calendar = interval`");
-    assert!(deid(&home, COHORT).1.contains("pass the list with --needs"));
+    assert!(deid(&home, COHORT).1.contains("give the list again"));
 }
 
 #[test]

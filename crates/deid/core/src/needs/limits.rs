@@ -118,8 +118,8 @@ pub fn unmet(need: &str, cause: &Message) -> Message {
     message!(
         "needs.unmet",
         "the study needs `{need}`, but {cause}, or analyse the data at the hospital \
-         (`medveil query`)",
-        "研究需要 `{need}`，但{cause}，或在医院内分析数据（`medveil query`）"
+         (`medveil enclave`)",
+        "研究需要 `{need}`，但{cause}，或在医院内分析数据（`medveil enclave`）"
     )
 }
 

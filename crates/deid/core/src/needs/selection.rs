@@ -9,6 +9,7 @@ use medveil_schema::{Column, Schema, Table};
 
 use super::{Fit, Needs};
 use crate::cell;
+use crate::kind::Kind;
 use crate::plan::Plan;
 
 /// What stays in the hospital, by file. The default lets everything leave.
@@ -211,6 +212,20 @@ impl<'a> ListedTable<'a> {
     fn keys(&self) -> BTreeSet<&'a String> {
         self.table.columns.iter().flat_map(|column| &column.key).collect()
     }
+
+    /// The keys that lead to a patient's record, or into a reference table that leaves. A doctor's
+    /// number is neither, however many tables have it.
+    fn record_keys(&self) -> BTreeSet<&'a String> {
+        let Some(link) = self.table.link() else {
+            return if self.columns.is_empty() { BTreeSet::new() } else { self.keys() };
+        };
+        let columns = self.table.columns.iter().filter(|column| {
+            let is_visit = matches!(column.kind, Some(Kind::VisitNumber | Kind::InpatientNumber));
+            let is_within_patient = matches!(column.notation, Some(Notation::Within(_)));
+            column.primary || is_visit || is_within_patient
+        });
+        columns.chain([link]).flat_map(|column| &column.key).collect()
+    }
 }
 
 /// A table through which a listed one finds its patients leaves too, with its keys alone.
@@ -244,11 +259,13 @@ fn add_keys(tables: &mut [ListedTable<'_>]) {
     for key in tables.iter().filter(|it| !it.columns.is_empty()).flat_map(ListedTable::keys) {
         *uses.entry(key).or_default() += 1;
     }
+    let of_records = BTreeSet::from_iter(tables.iter().flat_map(ListedTable::record_keys));
+    uses.retain(|key, count| *count > 1 && of_records.contains(key));
     for listed in tables.iter_mut().filter(|it| !it.columns.is_empty()) {
         let (table, link) = (listed.table, listed.link());
         let relatives: BTreeSet<usize> = table.relatives().collect();
         let joins = |at: &usize| {
-            table.columns[*at].key.as_ref().is_some_and(|key| uses[key] > 1)
+            table.columns[*at].key.as_ref().is_some_and(|key| uses.contains_key(key))
                 && !relatives.contains(at)
         };
         listed.columns.extend((0..table.columns.len()).filter(joins).chain(link));
