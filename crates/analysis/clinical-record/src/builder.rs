@@ -118,9 +118,9 @@ impl ResourceBuilder {
 
     /// Takes over the details and the note of an earlier version.
     pub(crate) fn inherit(&mut self, earlier: &Self) {
+        let own = self.resource["extension"].clone();
         for detail in json::items(&earlier.resource["extension"]) {
-            let mut own = json::items(&self.resource["extension"]).iter();
-            if own.all(|own| labelled(own).0 != labelled(detail).0) {
+            if json::items(&own).iter().all(|own| labelled(own).0 != labelled(detail).0) {
                 self.push("extension", detail.clone());
             }
         }

@@ -42,13 +42,24 @@ pub(crate) fn allergy(entry: &Entry) -> Option<Entry> {
     let doubts = entry.warnings.iter().filter(|warning| **warning != Warning::PastItsEnd);
     Some(Entry {
         section: Section::Allergies,
-        concept: entry.concept.clone(),
+        concept: allergen(entry),
         states: Vec::from_iter((!is_certain).then_some(State::Unrecognised)),
         recorded: entry.time(),
         reactions: vec![Reaction { is_severe: false, description }],
         warnings: doubts.cloned().collect(),
         ..Entry::default()
     })
+}
+
+/// The result of the panel "Penicillin skin test" may be called only "Result" or "Wheal".
+fn allergen(test: &Entry) -> Concept {
+    let mut concept = test.concept.clone();
+    let panels = test.details.iter().filter(|it| names_panel(it)).map(|it| it.value.en.as_str());
+    let panel = test.parent.iter().map(Concept::name).chain(panels).find(|it| mentions(it, TESTS));
+    if let Some(panel) = panel.filter(|panel| *panel != concept.name()) {
+        concept.text = format!("{} ({panel})", concept.name()).trim().to_owned();
+    }
+    concept
 }
 
 /// The outcome as the source wrote it, if the entry is a skin test.

@@ -33,6 +33,8 @@ struct JoinedRows<'a> {
     from: String,
     /// What a row must meet to be a fact.
     conditions: Vec<String>,
+    /// In a wide table, the column that the rule is for.
+    item: Option<usize>,
 }
 
 impl<'a> EntryRules<'a> {
@@ -46,8 +48,16 @@ impl<'a> EntryRules<'a> {
         table.entries.filter(|entries| *entries != EntryType::Plain)?;
         match &self.meanings[self.models.iter().position(|it| it.file == table.file)?] {
             Ok(meaning) => {
-                let rows = self.join(meaning);
-                Some(DOMAINS.into_iter().filter_map(|target| rows.rule(target)).collect())
+                let (mut rows, mut text) = (self.join(meaning), String::new());
+                let items = match meaning.repeated.filter(|_| meaning.is_divisible()) {
+                    Some(role) => meaning.with_role(role).map(Some).collect(),
+                    None => vec![None],
+                };
+                for item in items {
+                    rows.item = item;
+                    text.extend(DOMAINS.into_iter().filter_map(|target| rows.rule(target)));
+                }
+                Some(text)
             }
             Err(cause) => Some(comment(table, &cause.en, &cause.zh)),
         }
@@ -55,7 +65,7 @@ impl<'a> EntryRules<'a> {
 
     fn join(&'a self, own: &'a RowMeaning<'a>) -> JoinedRows<'a> {
         let from = format!("{} AS t0", quoted(table_name(&own.model.file)));
-        let mut rows = JoinedRows { tables: vec![own], from, conditions: Vec::new() };
+        let mut rows = JoinedRows { tables: vec![own], from, conditions: Vec::new(), item: None };
         for child in 0..MAX_JOINED {
             let Some(&meaning) = rows.tables.get(child) else { break };
             for status in meaning.statuses() {
@@ -96,8 +106,8 @@ impl JoinedRows<'_> {
         }
         let (required, optional) = domain.fields();
         for field in required.iter().chain(optional) {
-            let (cells, name) = (self.cells(*field), field.name());
-            match &Vec::from_iter(cells.into_iter().map(|(table, at)| self.cell(table, at)))[..] {
+            let name = field.name();
+            match &self.expressions(*field)[..] {
                 [] if required.contains(field) => {
                     let (en, zh) = (format!("no column gives `{name}`"), format!("缺少 `{name}`"));
                     return Some(comment(own.model, &en, &zh));
@@ -112,6 +122,19 @@ impl JoinedRows<'_> {
             text.extend([system_line(code, system).as_str(), "\n"]);
         }
         Some(text)
+    }
+
+    /// What may fill a field, the best first. In a wide table, the header names the test.
+    fn expressions(&self, field: Field) -> Vec<String> {
+        let own = self.tables[0];
+        let test = self.item.filter(|_| own.repeated == Some(ClinicalRole::Value));
+        match (test.map(|at| &self.column(0, at).name), field) {
+            (Some(header), Field::Code) => vec![literal(header)],
+            (Some(header), Field::Unit) => Vec::from_iter(own.model.unit_of(header).map(|unit| {
+                own.model.position(unit).map_or_else(|| literal(unit), |at| self.cell(0, at))
+            })),
+            _ => self.cells(field).into_iter().map(|(table, at)| self.cell(table, at)).collect(),
+        }
     }
 
     /// The tables and columns that may fill a field, the best first.
@@ -142,6 +165,9 @@ impl JoinedRows<'_> {
 
         let mut cells = Vec::new();
         for &role in roles {
+            if let Some(item) = self.item.filter(|_| self.tables[0].repeated == Some(role)) {
+                return vec![(0, item)];
+            }
             for (table, meaning) in self.tables.iter().enumerate() {
                 // The model needs a date, so here that of a visit stands in too.
                 let is_own = table == 0 || role == ClinicalRole::Date;
@@ -172,10 +198,13 @@ impl JoinedRows<'_> {
 }
 
 fn is_among(cell: &str, codes: &[&str]) -> String {
-    let literals =
-        Vec::from_iter(codes.iter().map(|code| format!("'{}'", code.replace('\'', "''"))));
+    let literals = Vec::from_iter(codes.iter().map(|code| literal(code)));
     let test = format!("{cell} IN ({})", literals.join(", "));
     if codes.contains(&"") { format!("({cell} IS NULL OR {test})") } else { test }
+}
+
+fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
 }
 
 fn setting(name: &str, value: impl Into<toml::Value>) -> String {

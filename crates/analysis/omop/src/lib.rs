@@ -23,6 +23,7 @@
 //! | `balance` | what has become of each row of the source |
 //! | `mapper`, `results`, `dates` | turns the selected rows into the model's |
 //! | `coverage`, `binding` | what was mapped; what a registration binds and an auditor checks |
+//! | `confirmation` | what the mapped tables inherit from a confirmed source dictionary |
 //! | `draft`, `proposals` | first versions of a mapping and of code maps, for a person to check |
 //! | `identities` | what a hospital's patient index needs of a source |
 //! | `pool` | joins the releases of several hospitals |
@@ -31,6 +32,7 @@ mod balance;
 mod binding;
 mod code_map;
 mod completion;
+mod confirmation;
 mod coverage;
 mod csv;
 mod dates;
@@ -51,15 +53,18 @@ mod units;
 mod vocabulary;
 
 #[doc(hidden)]
+pub use self::units::ucum;
+#[doc(hidden)]
 pub use self::{
     balance::Balance,
     binding::Binding,
+    confirmation::{Confirmation, describes_mapped_tables, is_mapped_table},
     coverage::{Coverage, Shares},
     draft::draft,
     identities::IdentityNumbers,
     mapper::{Mapped, map},
     mapping::{BUILT_IN, Mapping},
     model::{CODE_SYSTEM, PERSON_ID},
-    pool::{PoolOptions, Site, Summary, person_id, pool},
+    pool::{PoolOptions, Site, Summary, is_pooled, person_id, pool},
     proposals::{Proposals, propose, test_name},
 };

@@ -99,7 +99,8 @@ const IN_ATHENA: [(&str, &str); 9] = [
 ];
 
 /// The UCUM code of a unit; `None` if it is unknown or has two readings.
-pub(crate) fn ucum(unit: &str) -> Option<String> {
+#[doc(hidden)]
+pub fn ucum(unit: &str) -> Option<String> {
     let unit = cell::text(unit).replace('μ', "u").replace('²', "2").replace(' ', "");
     let unit = without_parentheses(&unit).trim_start_matches(['x', 'X', '×', '*']);
     if let Some((code, _)) = SPELLINGS.iter().find(|(_, all)| all.split(' ').any(|it| it == unit)) {

@@ -381,6 +381,7 @@ impl Executor {
                 &message.with_bytes(&out[start..]),
                 &scratch.flat.visits,
                 labeller,
+                self.fills_required,
             );
             self.amend(message, &out[start..], &new);
             out.splice(start.., new);

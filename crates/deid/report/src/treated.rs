@@ -40,6 +40,10 @@ pub fn treated_in<'a>(
         let table = table_name(file);
         for item in &file.items {
             let Some(group) = Treatment::new(file, item) else { continue };
+            // A required field is not gone: it holds a constant, which a reader must not trust.
+            let constant = item.parameters["with"].as_str().filter(|_| item.action == "redact");
+            let is_filled = table.is_none() && constant.is_some_and(|text| !text.is_empty());
+            let group = if is_filled { Treatment::Masked } else { group };
             let names = match table {
                 Some(_) => vec![(Name::new(&item.place, &item.place), true)],
                 None if places.insert((&item.place, group)) => rule_names(&item.place),

@@ -71,6 +71,16 @@ impl Dosage {
         }
     }
 
+    pub(super) fn begins_before(&self, time: &str) -> bool {
+        let times = ClinicalTime::parse(self.start()).zip(ClinicalTime::parse(time));
+        times.is_some_and(|(start, time)| start.precedes(time))
+    }
+
+    fn start(&self) -> &str {
+        let first = self.steps.first().map(|step| &step.start);
+        first.filter(|start| !start.is_empty()).unwrap_or(&self.ordered)
+    }
+
     /// Writes it into its drug, and returns the state that the timing leaves of the order's.
     pub(super) fn write(&self, drug: &mut ResourceBuilder, state: Option<State>) -> Option<State> {
         let untimed = [Timing::default()];
@@ -87,8 +97,8 @@ impl Dosage {
             drug.push("dosage", json!({ "sequence": sequence, "text": joined(&parts, ", ") }));
         }
 
-        let start = if steps[0].start.is_empty() { &self.ordered } else { &steps[0].start };
-        let fallback = if steps.len() == 1 { start.as_str() } else { "" };
+        let start = self.start();
+        let fallback = if steps.len() == 1 { start } else { "" };
         let ends: Option<Vec<String>> = steps.iter().map(|step| step.last_day(fallback)).collect();
         let planned = ends.into_iter().flatten().max();
         let stopped = Some(self.stopped.clone()).filter(|time| !time.is_empty());

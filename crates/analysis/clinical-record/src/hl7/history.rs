@@ -134,6 +134,16 @@ pub(super) fn drug(segment: &mut Segment<'_>, control: &str) -> Draft {
     draft
 }
 
+/// An RXC. The drug of an infusion is often only the additive of its order.
+pub(super) fn ingredient(segment: &mut Segment<'_>, drug: &mut Draft) {
+    // Whether it is the base or an additive.
+    segment.repetitions(1);
+    let mut parts = segment.components(2);
+    parts.extend([segment.text(3), segment.names(4)]);
+    parts.retain(|part| !part.is_empty());
+    drug.builder.add_detail("ingredient", &parts.join(" "), DetailType::Code);
+}
+
 /// DG1 and PR1 both have a code, a description and a time in fields 3 to 5.
 fn coded_event(section: Section, segment: &mut Segment<'_>) -> Draft {
     let mut concept = segment.concept(3);

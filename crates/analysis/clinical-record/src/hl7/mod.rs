@@ -75,6 +75,10 @@ struct Draft {
     parent_order: OrderNumbers,
     /// For an ordered drug.
     dosage: Option<Dosage>,
+    /// The version to which the order returns if this change is refused.
+    unchanged: Option<usize>,
+    /// For a version that ran until a change: the time of that, and the state that it leaves.
+    change: Option<(String, Option<State>)>,
     /// For a susceptibility: the draft that reports its organism.
     isolate: Option<usize>,
     /// Whether it replaces earlier versions of its item.
@@ -89,6 +93,8 @@ struct MessageReader {
     /// MSH-7 and MSH-9 of that message.
     sent: String,
     message_type: String,
+    /// Whether it is a message of results that has no OBR.
+    lacks_report: bool,
     findings: Vec<Finding>,
     drafts: Vec<Draft>,
     order: Option<Order>,
@@ -113,6 +119,8 @@ pub fn convert(messages: &[&[u8]]) -> Conversion {
         let zone = sent.find(['+', '-']).map_or("", |sign| &sent[sign..]);
         (reader.number, reader.message_type) = (number, header(&segments, 9));
         reader.sent.clone_from(&sent);
+        reader.lacks_report = matches!(reader.message_type.as_str(), "ORU" | "OUL")
+            && segments.iter().all(|segment| segment.name != "OBR");
         for segment in results::join_wrapped_lines(segments) {
             reader.read(Segment::new(segment, zone), &mut conversion);
         }
@@ -120,6 +128,7 @@ pub fn convert(messages: &[&[u8]]) -> Conversion {
     }
     let mut drafts = reader.drafts;
     apply_revisions(&mut drafts);
+    orders::end_changed_versions(&mut drafts);
     isolates::withdraw_with_cultures(&mut drafts);
 
     // Every message about a stay repeats the allergies and diagnoses.
@@ -181,7 +190,11 @@ impl MessageReader {
                 return control.reason.extend(["\n", &segment.text(3)]);
             }
             "NTE" => self.read_note(&mut segment),
-            "RXR" | "RXC" | "TQ1" | "IAR" if let Some(subject) = self.subject => subject,
+            "RXC" if let Some(subject) = self.subject => {
+                history::ingredient(&mut segment, &mut self.drafts[subject]);
+                subject
+            }
+            "RXR" | "TQ1" | "IAR" if let Some(subject) = self.subject => subject,
             _ => {
                 if ADMINISTRATIVE.split(' ').all(|other| other != name) {
                     conversion.skipped.push((self.number, name));
@@ -229,6 +242,8 @@ impl Draft {
             numbers: OrderNumbers::default(),
             parent_order: OrderNumbers::default(),
             dosage: None,
+            unchanged: None,
+            change: None,
             isolate: None,
             is_revision: false,
             message: 0,

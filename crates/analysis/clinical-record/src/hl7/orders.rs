@@ -14,6 +14,7 @@ use crate::{ClinicalTime, Doubt, Section, Standing, State};
 enum Effect {
     Begin,
     Change,
+    RefuseChange,
     /// It acknowledges or reports.
     Keep,
     Set(State),
@@ -24,9 +25,10 @@ enum Effect {
 }
 
 /// ORC-1, table 0119. A request, its confirmation and the filler's own notice do the same.
-const CONTROLS: [(&str, Effect); 12] = [
+const CONTROLS: [(&str, Effect); 13] = [
     ("NW OK RO CH SN", Effect::Begin),
     ("XO XR XX", Effect::Change),
+    ("UX", Effect::RefuseChange),
     ("SC SR SS RE NA CN PA LI UN RR RF AF OF FU", Effect::Keep),
     ("DC DR OD RP RQ RU", Effect::Set(State::Stopped)),
     ("CA CR OC", Effect::Set(State::Cancelled)),
@@ -128,6 +130,10 @@ impl Control {
         }
     }
 
+    fn confirms_change(&self) -> bool {
+        self.codes.starts_with("XR")
+    }
+
     /// Whether it leaves an existing order as it is.
     fn only_reports(&self) -> bool {
         matches!(self.effect, Effect::Begin | Effect::Keep) && self.state().is_none()
@@ -220,6 +226,12 @@ impl MessageReader {
         if (1..earlier.len()).contains(&drugs) && !control.only_reports() {
             (control.effect, control.status) = (Effect::Unknown, Effect::Keep);
         }
+        if control.effect == Effect::RefuseChange {
+            if self.undo_change(&earlier, &targets, &control) {
+                return;
+            }
+            control.effect = Effect::Unknown;
+        }
         for &at in &targets {
             self.drafts[at].numbers.complete(&control.numbers);
             self.drafts[at].parent_order = control.parent.clone();
@@ -243,10 +255,11 @@ impl MessageReader {
                 continue;
             };
             if own.is_empty() && control.effect == Effect::Change {
-                if control.steps.is_empty() {
-                    draft.unknown = Some(control.codes.clone());
-                } else {
+                let is_answer = draft.unchanged.take().is_some() && control.confirms_change();
+                if !control.steps.is_empty() {
                     dosage.steps.clone_from(&control.steps);
+                } else if !is_answer {
+                    draft.unknown = Some(control.codes.clone());
                 }
             }
             if draft.numbers.matches(&control.numbers) {
@@ -319,6 +332,14 @@ impl MessageReader {
             }
             drug.numbers.complete(&old.numbers);
             let state = old.state.replace(State::Superseded);
+            if is_change && !(control.confirms_change() && old.unchanged.is_some()) {
+                let has_run = state == Some(State::Active)
+                    && old.unknown.is_none()
+                    && old_dosage.begins_before(control.time());
+                let afterwards = (!control.is_deferred()).then_some(State::Ended);
+                old.change = has_run.then(|| (control.time().clone(), afterwards));
+                drug.unchanged = Some(number);
+            }
             if number < control.first {
                 (drug.state, drug.previous, drug.unknown) =
                     (state, old.previous, old.unknown.take());
@@ -327,6 +348,34 @@ impl MessageReader {
         if dosage.ordered.is_empty() && control.effect == Effect::Begin {
             dosage.ordered.clone_from(control.time());
         }
+    }
+
+    /// Returns the drugs of an order to their versions before a change, if all have one. `echoes`
+    /// are the drugs that the refusal repeats.
+    fn undo_change(&mut self, changed: &[usize], echoes: &[usize], control: &Control) -> bool {
+        let versions = Vec::from_iter(changed.iter().filter_map(|at| self.drafts[*at].unchanged));
+        if versions.is_empty() || versions.len() < changed.len() {
+            return false;
+        }
+        for (&new, old) in changed.iter().zip(versions) {
+            let Ok([new, old]) = self.drafts.get_disjoint_mut([new, old]) else { continue };
+            (old.state, old.previous, old.unknown) = (new.state, new.previous, new.unknown.take());
+            old.change = None;
+            old.numbers.complete(&new.numbers);
+            if let (Some(old), Some(new)) = (&mut old.dosage, &new.dosage) {
+                old.stopped.clone_from(&new.stopped);
+            }
+        }
+
+        // Without numbers, no later control finds them.
+        for &at in changed.iter().chain(echoes) {
+            let refused = &mut self.drafts[at];
+            (refused.numbers, refused.parent_order) = Default::default();
+            refused.state = Some(State::Cancelled);
+            refused.builder.add_detail("refused request", &control.codes, DetailType::Text);
+            refused.builder.add_detail("reason", control.reason.trim(), DetailType::Narrative);
+        }
+        true
     }
 
     /// Shows that something was stopped or changed, although nobody can tell what.
@@ -346,6 +395,15 @@ impl MessageReader {
         draft.state = control.state().filter(|state| *state != State::Cancelled);
         draft.builder.add_detail("ORC", &control.codes, DetailType::Text);
         self.add(draft);
+    }
+}
+
+/// A dose that was ordered until a change is part of the history, and no error.
+pub(super) fn end_changed_versions(drafts: &mut [Draft]) {
+    for draft in drafts {
+        if let (Some(dosage), Some((time, state))) = (&mut draft.dosage, draft.change.take()) {
+            (dosage.stopped, draft.state) = (time, state);
+        }
     }
 }
 

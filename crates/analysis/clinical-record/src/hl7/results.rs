@@ -12,7 +12,7 @@ use super::orders::{Control, OrderNumbers};
 use super::segment::{Segment, component, concept, name};
 use super::{Draft, MessageReader};
 use crate::builder::{self, DetailType, ResourceBuilder, TERMINOLOGY};
-use crate::{Section, State};
+use crate::{Doubt, Section, State};
 
 /// What the group of an order begins with, if the order has a number.
 pub(super) const NUMBERED: &str = "#";
@@ -181,6 +181,9 @@ impl MessageReader {
         let section = if is_report { Section::Reports } else { Section::Results };
         let mut draft = Draft::new(section, concept(&test));
         draft.item.push_str(&part);
+        if self.lacks_report {
+            draft.builder.add_doubt(Doubt::MissingParent);
+        }
         if let ([value], "CE" | "CWE" | "ST") = (&values[..], ty.as_str()) {
             self.findings.push(Finding {
                 draft: self.drafts.len(),

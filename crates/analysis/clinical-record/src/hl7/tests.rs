@@ -48,7 +48,7 @@ fn an_order_follows_the_controls_that_have_only_its_number() {
 fn a_change_replaces_the_dose_and_a_repeated_order_revives_nothing() {
     let drugs = entries(Section::Medications, &[ORDER, "ORC|XO|7\rRXO|L^Lithium|200||mg"]);
     let doses = drugs.iter().map(|drug| (drug.doses[0].instruction.en.as_str(), drug.standing()));
-    assert_eq!(Vec::from_iter(doses), [("200 mg, QD", Current), ("400 mg, QD", Void)]);
+    assert_eq!(Vec::from_iter(doses), [("200 mg, QD", Current), ("400 mg, QD", Past)]);
     let drugs = entries(Section::Medications, &[ORDER, "ORC|DC|7", ORDER]);
     assert!(drugs.iter().all(|drug| drug.standing() >= Past));
 }
@@ -96,4 +96,42 @@ fn a_number_that_a_drug_and_a_test_share_cancels_neither() {
     let bodies = [ORDER, "OBR|1|7||^Panel\rOBX|1|NM|Li||1.9||||||F", "ORC|CA|7"];
     assert_eq!(entries(Section::Medications, &bodies)[0].standing(), Uncertain);
     assert_eq!(entries(Section::Results, &bodies)[0].standing(), Current);
+}
+
+#[test]
+fn a_change_counts_unless_it_is_refused() {
+    for (answers, old, new) in [
+        (&["ORC|XR|7"][..], Past, Current),
+        (&["ORC|UX|7"], Current, Void),
+        (&["ORC|UX|7\rRXO|L^Lithium|900||mg"], Current, Void),
+        (&["ORC|UX|7", "ORC|DC|7"], Past, Void),
+    ] {
+        let bodies = [&[ORDER, "ORC|XO|7\rRXO|L^Lithium|900||mg"], answers].concat();
+        for drug in entries(Section::Medications, &bodies) {
+            let is_old = drug.doses[0].instruction.en.starts_with("400");
+            assert_eq!(drug.standing(), if is_old { old } else { new }, "{answers:?}");
+        }
+    }
+    assert_eq!(entries(Section::Medications, &[ORDER, "ORC|UX|7"])[0].standing(), Uncertain);
+}
+
+#[test]
+fn an_infusion_keeps_all_its_ingredients_when_it_is_encoded() {
+    let order = "ORC|NW|7\rRXO|^Drip\rRXC|B|^Saline|1|L\rRXC|A|^KCl|20|mmol";
+    let drugs = entries(Section::Medications, &[order, "ORC|OK|7\rRXE||^Drip"]);
+    assert!(drugs.iter().all(|it| has_detail(it, "Saline 1 L") && has_detail(it, "KCl 20 mmol")));
+}
+
+#[test]
+fn an_allergy_names_the_allergen_of_its_panel() {
+    let test = "OBR|1||T|^Latex skin test\rOBX|1|ST|^Reading||positive||||||F";
+    assert_eq!(entries(Section::Allergies, &[test])[0].concept.name(), "Reading (Latex skin test)");
+}
+
+#[test]
+fn a_result_needs_its_report_unless_its_message_has_none_by_design() {
+    for (kind, standing) in [("ORU^R01", Uncertain), ("ADT^A01", Current)] {
+        let message = format!("MSH|^~\\&|LAB||||20260501||{kind}\rOBX|1|NM|^Weight||70||||||F\r");
+        assert_eq!(chart_from(from_messages(&[message]))[0].entry.standing(), standing);
+    }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
+use medveil_identifiers::cell;
 use medveil_schema::clinical::ClinicalRole::{
-    Date, Dose, End, Flag, Frequency, ItemCode, ItemName, Organism, Panel, Qualifier, Reaction,
-    Reported, Route, SkinTest, Specimen, Status, Unit, Value,
+    Date, Dose, End, Flag, Frequency, ItemCode, ItemName, Organism, Panel, Qualifier, Range,
+    RangeHigh, RangeLow, Reaction, Reported, Route, SkinTest, Specimen, Status, Unit, Value,
 };
 use medveil_schema::clinical::{ClinicalCodes, ClinicalRole, CodeMeaning, EntryType};
-use medveil_schema::{Column, Table, table_name};
+use medveil_schema::{Column, Table, match_headers, table_name};
 use medveil_words::{Words, words};
 
 use crate::{Standing, State};
@@ -20,10 +21,18 @@ const SINGLE: [ClinicalRole; 7] = [ItemName, Value, Dose, Unit, Date, End, Organ
 const QUALIFYING: [ClinicalRole; 8] =
     [Status, Specimen, Qualifier, Flag, Route, Frequency, Reaction, SkinTest];
 
+/// A column with such a role is about one item, and does not say about which of several.
+const OF_ONE_ITEM: [ClinicalRole; 14] = [
+    ItemName, ItemCode, Value, Dose, Unit, Flag, Range, RangeLow, RangeHigh, Organism, Route,
+    Frequency, Reaction, SkinTest,
+];
+
 /// A table that is fully described, as are all tables that it belongs to.
 pub struct RowMeaning<'a> {
     pub model: &'a Table,
     pub parents: Vec<ParentLink>,
+    /// In a wide table, the role of the columns that each give an entry.
+    pub repeated: Option<ClinicalRole>,
     /// By the position of their column.
     codes: BTreeMap<usize, &'a ClinicalCodes>,
 }
@@ -89,10 +98,22 @@ pub fn row_type<'a>(model: &Table, cell: impl Fn(&str) -> Option<&'a str>) -> Op
     if model.entries != Some(EntryType::Mixed) {
         return model.entries;
     }
-    model.codes.iter().find_map(|(header, codes)| match codes.get(cell(header)?) {
-        Some(CodeMeaning::Entry(entry)) => Some(*entry),
+    model.codes.iter().find_map(|(header, codes)| match code_meaning(codes, cell(header)?) {
+        Some(CodeMeaning::Entry(entry)) => Some(entry),
         _ => None,
     })
+}
+
+/// What a cell means. A spreadsheet may have saved the code `4` as `4.0` or `4E+00`.
+pub(super) fn code_meaning(codes: &ClinicalCodes, text: &str) -> Option<CodeMeaning> {
+    if let Some(meaning) = codes.get(text) {
+        return Some(*meaning);
+    }
+    let code = match text.parse::<f64>() {
+        Ok(number) if text.to_lowercase().contains("e+") => number.to_string(),
+        _ => cell::identity(text).into_owned(),
+    };
+    codes.get(&code).copied().filter(|_| !code.is_empty())
 }
 
 /// The roles of a parent's columns that stand in for a role that its child leaves empty.
@@ -112,7 +133,8 @@ pub(super) fn find_column(models: &[&Table], id: &str) -> Option<(usize, usize)>
     let mut found = models.iter().enumerate().filter_map(|(at, model)| {
         let mut names = [model.file.as_str(), table_name(&model.file)].into_iter();
         let header = names.find_map(|name| id.strip_prefix(name)?.strip_prefix('.'))?;
-        Some((at, model.position(header)?))
+        let headers = Vec::from_iter(model.columns.iter().map(|column| column.name.as_str()));
+        Some((at, match_headers(&[header], &headers)[0]?))
     });
     found.next().filter(|_| found.next().is_none())
 }
@@ -140,7 +162,8 @@ impl<'a> RowMeaning<'a> {
         let codes = model.codes.iter().filter_map(|(name, it)| Some((model.position(name)?, it)));
         let mut parents = declared_parents(model, models);
         parents.extend(parent_by_key(model, models, &parents)?);
-        let meaning = Self { model, parents, codes: codes.collect() };
+        let mut meaning = Self { model, parents, repeated: None, codes: codes.collect() };
+        meaning.repeated = meaning.repeated_role(models);
         meaning.check_columns(is_shown)?;
         meaning.check_roles()?;
         Ok(meaning)
@@ -187,11 +210,35 @@ impl<'a> RowMeaning<'a> {
     /// What a status says; `None` if only that the row is valid. Listed codes replace the terms
     /// that everybody uses.
     pub(super) fn state(&self, column: usize, cell: &str) -> Option<State> {
-        match self.codes(column).map(|codes| codes.get(cell)) {
+        match self.codes(column).map(|codes| code_meaning(codes, cell)) {
             Some(Some(CodeMeaning::Status(status))) => State::from_code(status.name()),
             Some(_) => Some(State::Unrecognised),
             None => State::parse(cell).or(Some(State::Unrecognised)),
         }
+    }
+
+    /// Whether a row can have several entries. Otherwise its names are alternatives, such as a
+    /// drug from the catalogue and a typed one.
+    pub fn is_divisible(&self) -> bool {
+        self.repeated.is_some_and(|role| self.has_only(role))
+    }
+
+    fn repeated_role(&self, models: &[&Table]) -> Option<ClinicalRole> {
+        use EntryType::{Allergy, Diagnosis, Medication, Procedure, Report, Visit};
+
+        // If a code list names the test, the columns may be one result as a number and as text.
+        let mut parents = self.parents.iter().map(|link| models[link.table].entries);
+        let is_unnamed = parents.all(|parent| matches!(parent, Some(Report | Visit)));
+        let role = match self.model.entries? {
+            EntryType::Result if is_unnamed && self.has_only(Value) => Value,
+            Allergy | Diagnosis | Medication | Procedure => ItemName,
+            _ => return None,
+        };
+        (self.with_role(role).count() > 1).then_some(role)
+    }
+
+    fn has_only(&self, role: ClinicalRole) -> bool {
+        OF_ONE_ITEM.iter().all(|other| *other == role || self.lacks(&[*other]))
     }
 
     fn first_code(&self, column: usize) -> Option<CodeMeaning> {
@@ -205,8 +252,8 @@ impl<'a> RowMeaning<'a> {
                 || SINGLE.iter().chain(&QUALIFYING).any(|role| column.states(*role));
             if is_needed && !is_shown(at) {
                 return Err(words!(
-                    "`{name}` is withheld: it is personal, has no data class, or is no column",
-                    "`{name}` 不予显示：它属于个人信息、没有数据类别，或不是单独的一列"
+                    "`{name}` is withheld: it is personal, removed, unclassified, or no column",
+                    "`{name}` 不予显示：它属于个人信息、已设为删除、没有数据类别，或不是单独的一列"
                 ));
             }
             let mut sorts = self.codes(at).into_iter().flatten().map(|(_, it)| discriminant(it));
@@ -221,7 +268,7 @@ impl<'a> RowMeaning<'a> {
     }
 
     fn check_roles(&self) -> Result<(), Words> {
-        for role in SINGLE {
+        for role in SINGLE.into_iter().filter(|role| Some(*role) != self.repeated) {
             let names = Vec::from_iter(self.with_role(role).map(|at| &self.model.columns[at].name));
             if let ([one, other, ..], role) = (&names[..], role.name()) {
                 return Err(words!(
@@ -232,7 +279,8 @@ impl<'a> RowMeaning<'a> {
         }
 
         let entries = self.model.entries.unwrap_or(EntryType::Plain);
-        let needs_name = entries <= EntryType::Procedure || entries == EntryType::Mixed;
+        let needs_name = self.repeated.is_none()
+            && (entries <= EntryType::Procedure || entries == EntryType::Mixed);
         if self.type_columns().count() != usize::from(entries == EntryType::Mixed) {
             Err(words(
                 "a mixed table, and no other, needs one column whose codes say what a row is",

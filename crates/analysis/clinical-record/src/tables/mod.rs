@@ -6,7 +6,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `meaning` | what a dictionary says about a table's rows, and whether that is enough |
-//! | `lineage`, `row` | a row with the rows that it belongs to; its resource |
+//! | `lineage`, `row` | a row with the rows that it belongs to; its resources |
 //! | `answers`, `preview` | what a steward says about codes and parents, and then sees |
 
 mod answers;
@@ -71,8 +71,9 @@ pub fn convert(tables: &[PatientTable<'_>]) -> Vec<TableConversion> {
                 conversions[at].covered.insert(number);
                 continue;
             }
-            let Some((resource, is_whole)) = row::resource(&lineage) else { continue };
-            conversions[at].resources.push(resource);
+            let resources = row::resources(&lineage);
+            let is_whole = !resources.is_empty() && resources.iter().all(|(_, is_whole)| *is_whole);
+            conversions[at].resources.extend(resources.into_iter().rev().map(|it| it.0));
 
             let parents = lineage.rows.iter().filter(|it| it.entry == Some(EntryType::Context));
             for row in parents.chain(lineage.rows.first()).filter(|_| is_whole) {

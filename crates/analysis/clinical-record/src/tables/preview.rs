@@ -45,6 +45,9 @@ impl PatientPreview {
 
         let (mut resources, mut plain) = (Vec::new(), Vec::new());
         for ((table, meaning), conversion) in tables.iter().zip(meanings).zip(convert(&tables)) {
+            if table.model.columns.iter().all(|column| column.kind.is_some_and(is_personal)) {
+                continue;
+            }
             let rest = table.rows.len() - conversion.covered.len();
             let cause = meaning.err().or_else(|| {
                 (rest > 0 && !table.model.reference).then(|| {
@@ -91,6 +94,7 @@ fn patient_table<'a>(model: &'a Table, rows: &[Vec<String>]) -> PatientTable<'a>
 fn is_shown(model: &Table, column: &Column) -> bool {
     let mut classes = [&model.data_class, &column.data_class].into_iter();
     classes.any(|stated| stated.as_ref().is_none_or(|classes| !classes.is_empty()))
+        && !column.remove
         && column.place.is_none()
         && !column.kind.is_some_and(is_personal)
 }

@@ -1,14 +1,15 @@
-//! The resource of one row. A cell that no role has taken is shown under its own header.
+//! The resources of one row. A cell that no role has taken is shown under its own header.
 
 use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::value::DateFormat;
-use medveil_schema::clinical::{ClinicalRole as Role, CodeMeaning, EntryType};
-use medveil_schema::{Column, ValueType};
+use medveil_schema::clinical::{ClinicalRole as Role, CodeMeaning, CodedOutcome, EntryType};
+use medveil_schema::{Column, Table, ValueType, table_name};
 use serde_json::{Value, json};
 
 use super::lineage::{Lineage, Relative};
+use super::meaning::code_meaning;
 use super::{inherited_roles, read_time};
 use crate::builder::{DetailType, ResourceBuilder, concept, quantity};
 use crate::{ClinicalTime, Doubt, Section, Standing, State, skin_tests};
@@ -19,13 +20,26 @@ type CellId = (usize, usize);
 struct RowReader<'a> {
     rows: &'a [Relative<'a>],
     section: Section,
+    /// In a wide table, the column whose entry is read.
+    item: Option<usize>,
     taken: BTreeSet<CellId>,
 }
 
-/// A row's resource, and whether that says all that the row does. `None` if it is no entry.
-pub(super) fn resource(lineage: &Lineage<'_>) -> Option<(Value, bool)> {
-    let section = section(lineage.rows[0].entry?)?;
-    let mut reader = RowReader { rows: &lineage.rows, section, taken: BTreeSet::new() };
+/// A row's resources, each with whether it leaves nothing to another section.
+pub(super) fn resources(lineage: &Lineage<'_>) -> Vec<(Value, bool)> {
+    let Relative { meaning, cells, entry, .. } = lineage.rows[0];
+    let Some(section) = entry.and_then(section) else { return Vec::new() };
+    let Some(role) = meaning.repeated else { return vec![resource(lineage, section, None)] };
+
+    let items = Vec::from_iter(meaning.with_role(role).filter(|at| !cells.masked[*at].is_empty()));
+    if items.len() > 1 && !meaning.is_divisible() {
+        return Vec::new();
+    }
+    items.into_iter().map(|item| resource(lineage, section, Some(item))).collect()
+}
+
+fn resource(lineage: &Lineage<'_>, section: Section, item: Option<usize>) -> (Value, bool) {
+    let mut reader = RowReader { rows: &lineage.rows, section, item, taken: BTreeSet::new() };
     let mut resource = ResourceBuilder::new(section, reader.read_concept());
     for doubt in &lineage.doubts {
         resource.add_doubt(*doubt);
@@ -42,17 +56,31 @@ pub(super) fn resource(lineage: &Lineage<'_>) -> Option<(Value, bool)> {
         _ => {}
     }
     reader.read_context(&mut resource);
+    reader.read_visit(&mut resource);
+    reader.read_item(&mut resource);
     let is_whole = reader.read_rest(&mut resource);
-    Some((resource.build(), is_whole && !lineage.doubts.contains(&Doubt::UnconfirmedStatus)))
+    (resource.build(), is_whole && !lineage.doubts.contains(&Doubt::UnconfirmedStatus))
 }
 
 impl<'a> RowReader<'a> {
     fn read_concept(&mut self) -> Value {
+        if let Some(test) = self.wide_test() {
+            return concept(&test.name, "", "");
+        }
         let (mut name, code) = (self.take(Role::ItemName), self.take(Role::ItemCode));
 
         // A culture without a tested drug is a result itself.
-        if name.is_empty() && self.find(Role::Panel).iter().all(|(row, _)| *row == 0) {
+        let own = self.rows[0].meaning;
+        let tests_no_drug = own.with_role(Role::ItemName).next().is_none()
+            || self.find(Role::Value).is_empty() && self.find(Role::Flag).is_empty();
+        let culture =
+            own.with_role(Role::Organism).next().filter(|_| tests_no_drug && code.is_empty());
+        let has_own_panel = self.find(Role::Panel).iter().all(|(row, _)| *row == 0);
+        if name.is_empty() && (culture.is_some() || has_own_panel) {
             name = self.take(Role::Panel);
+        }
+        if let Some(organism) = culture.filter(|_| name.is_empty()) {
+            name.clone_from(&self.column((0, organism)).name);
         }
         concept(&name, "", &code)
     }
@@ -110,19 +138,20 @@ impl<'a> RowReader<'a> {
     }
 
     fn read_result(&mut self, resource: &mut ResourceBuilder) {
-        let (value, unit, flag) =
-            (self.take(Role::Value), self.take(Role::Unit), self.take(Role::Flag));
+        let (value, unit, flags) = (self.take(Role::Value), self.take_unit(), self.take_flags());
         if !value.is_empty() {
             resource.set_value(&value, &unit);
         } else if !self.find(Role::Organism).is_empty() {
             // A named drug has its judgement as the result, and a culture has its organism.
             let is_culture = self.find(Role::ItemName).is_empty();
-            resource
-                .set_value(&if is_culture { self.take(Role::Organism) } else { flag.clone() }, "");
+            let value = if is_culture { self.take(Role::Organism) } else { flags.join(" ") };
+            resource.set_value(&value, "");
         } else {
             resource.set_value(&self.take(Role::SkinTest), "");
         }
-        resource.push("interpretation", concept("", "", &flag));
+        for flag in flags {
+            resource.push("interpretation", concept("", "", flag));
+        }
 
         let [low, high] =
             [Role::RangeLow, Role::RangeHigh].map(|it| quantity(&self.take(it), &unit));
@@ -159,6 +188,33 @@ impl<'a> RowReader<'a> {
         }
     }
 
+    /// Without a date of its own, only its visit places an entry in time.
+    fn read_visit(&self, resource: &mut ResourceBuilder) {
+        let visit = self.rows[1..].iter().find(|row| row.entry == Some(EntryType::Visit));
+        let Some(visit) = visit.filter(|_| self.find(Role::Date).is_empty()) else { return };
+        let roles = [Role::ItemName, Role::Date, Role::End].into_iter();
+        let columns = roles.flat_map(|role| visit.meaning.with_role(role));
+        let mut parts = Vec::from_iter(columns.map(|at| visit.cells.masked[at].as_str()));
+        parts.retain(|part| !part.is_empty());
+        resource.add_detail("visit", &parts.join(", "), DetailType::Text);
+    }
+
+    /// Leaves the other items of a wide row to their own entries.
+    fn read_item(&mut self, resource: &mut ResourceBuilder) {
+        let meaning = self.rows[0].meaning;
+        let Some((role, item)) = meaning.repeated.zip(self.item) else { return };
+        for at in meaning.with_role(role) {
+            let unit = meaning.model.unit_of(&self.column((0, at)).name);
+            self.taken.extend(unit.and_then(|unit| Some((0, meaning.model.position(unit)?))));
+            self.taken.insert((0, at));
+        }
+
+        // The header tells a main diagnosis from a secondary one.
+        if role == Role::ItemName && meaning.is_divisible() {
+            resource.add_detail("type", &self.column((0, item)).name, DetailType::Text);
+        }
+    }
+
     /// Returns whether none of the remaining cells belongs in another section.
     fn read_rest(&self, resource: &mut ResourceBuilder) -> bool {
         let mut is_whole = true;
@@ -175,7 +231,7 @@ impl<'a> RowReader<'a> {
                 }
                 let is_prose = column.kind == Some(Kind::FreeText);
                 let form = if is_prose { DetailType::Narrative } else { DetailType::Text };
-                resource.add_detail(&column.name, text, form);
+                resource.add_detail(&label(row.meaning.model, column), text, form);
                 is_whole &= is_remark || usual_section(column).is_none_or(|it| it == self.section);
             }
         }
@@ -191,17 +247,44 @@ impl<'a> RowReader<'a> {
             })
     }
 
+    /// The column whose header names the test.
+    fn wide_test(&self) -> Option<&'a Column> {
+        self.item.filter(|_| self.section == Section::Results).map(|at| self.column((0, at)))
+    }
+
+    fn take_unit(&mut self) -> String {
+        let Relative { meaning, cells, .. } = self.rows[0];
+        match self.wide_test().and_then(|test| meaning.model.unit_of(&test.name)) {
+            Some(unit) => meaning.model.position(unit).map_or(unit, |at| &cells.masked[at]).clone(),
+            None => self.take(Role::Unit),
+        }
+    }
+
+    /// A result that one flag calls high is not normal because another finds nothing critical.
+    fn take_flags(&mut self) -> Vec<&'a str> {
+        let mut flags = self.take_each(Role::Flag);
+        flags.dedup();
+        if flags.len() > 1 {
+            flags.retain(|flag| *flag != CodedOutcome::Normal.name());
+        }
+        flags
+    }
+
     fn take(&mut self, role: Role) -> String {
+        self.take_each(role).join(" ")
+    }
+
+    fn take_each(&mut self, role: Role) -> Vec<&'a str> {
         let cells = self.find(role);
         self.taken.extend(&cells);
         let texts = cells.into_iter().map(|(row, at)| {
             let Relative { meaning, cells, .. } = self.rows[row];
-            match meaning.codes(at).and_then(|codes| codes.get(&cells.source[at])) {
+            match meaning.codes(at).and_then(|codes| code_meaning(codes, &cells.source[at])) {
                 Some(CodeMeaning::Outcome(outcome)) => outcome.name(),
                 _ => cells.masked[at].as_str(),
             }
         });
-        Vec::from_iter(texts).join(" ")
+        texts.collect()
     }
 
     /// A time in ISO 8601. Any other text gets its header, so that nothing reads it as a time.
@@ -231,6 +314,9 @@ impl<'a> RowReader<'a> {
 
     /// The filled cells with a role, in the nearest row that has any.
     fn find(&self, role: Role) -> Vec<CellId> {
+        if let Some(item) = self.item.filter(|_| self.rows[0].meaning.repeated == Some(role)) {
+            return vec![(0, item)];
+        }
         for (number, row) in self.rows.iter().enumerate() {
             let roles = if number == 0 { vec![role] } else { inherited_roles(role, row.entry) };
             let columns = roles.into_iter().flat_map(|role| row.meaning.with_role(role));
@@ -245,6 +331,15 @@ impl<'a> RowReader<'a> {
 
     fn column(&self, (row, at): CellId) -> &'a Column {
         &self.rows[row].meaning.model.columns[at]
+    }
+}
+
+/// The `status` of a code must not pass for that of the patient's entry.
+fn label(table: &Table, column: &Column) -> String {
+    if table.reference {
+        format!("{}.{}", table_name(&table.file), column.name)
+    } else {
+        column.name.clone()
     }
 }
 

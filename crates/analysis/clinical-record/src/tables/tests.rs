@@ -6,7 +6,7 @@ use medveil_schema::{Column, KnownAs, Schema, Table};
 use super::{PatientPreview, set_codes, set_parent};
 use crate::State;
 
-/// A confirmed table whose headers are their own roles.
+/// A confirmed table whose headers are their own roles, apart from a closing digit.
 fn table(name: &str, entries: &str, headers: &str) -> Table {
     let mut table = Table::default();
     (table.file, table.entries) = (format!("{name}.csv"), EntryType::from_name(entries));
@@ -14,7 +14,8 @@ fn table(name: &str, entries: &str, headers: &str) -> Table {
     for header in headers.split(' ') {
         let mut column = Column::default();
         (column.name, column.confirmed_by) = (header.into(), Some("Lin".into()));
-        column.clinical_role = Some(ClinicalRole::from_name(header).into_iter().collect());
+        let role = ClinicalRole::from_name(header.trim_end_matches(char::is_numeric));
+        column.clinical_role = Some(role.into_iter().collect());
         column.known_as = Some(KnownAs::Chart);
         table.columns.push(column);
     }
@@ -135,5 +136,50 @@ fn codes_and_parents_survive_the_file_and_wrong_ones_are_refused() {
     assert!(set_parent(&dictionary, "results.no", Some("orders.no")).is_err());
     for status in RowStatus::ALL {
         assert_eq!(State::from_code(status.name()).is_none(), *status == RowStatus::Valid);
+    }
+}
+
+#[test]
+fn a_wide_row_has_an_entry_for_each_filled_column() {
+    let mut vitals = table("vitals", "result", "date value1 value2");
+    vitals.columns[1].unit = Some("kg".into());
+    let dictionary = Schema::new(vec![table("dx", "diagnosis", "item-name1 item-name2"), vitals]);
+    let page = page(&dictionary, &["gout,asthma", "2025-01-01,70,88 2025-01-02,72,"]);
+    assert_has(&page, &["Diagnoses: gout; type item-name1\n", "Diagnoses: asthma"]);
+    assert_has(&page, &["value1 72 kg; latest\n", "value1 70 kg\n", "value2 88; latest\n"]);
+    assert!(!page.contains("plain"), "{page}");
+}
+
+#[test]
+fn a_dose_or_a_flag_is_never_shared_among_the_items_of_a_row() {
+    let dictionary = Schema::new(vec![
+        table("drugs", "medication", "item-name1 item-name2 dose"),
+        table("labs", "result", "value1 value2 flag"),
+    ]);
+    let page = page(&dictionary, &["A,,1 ,B,2 C,D,3", "5,6,H"]);
+    assert_has(
+        &page,
+        &["Medication: A; 1", "Medication: B; 2", "section: 1", "both have the role"],
+    );
+    assert_eq!(page.lines().count(), 4, "{page}");
+}
+
+#[test]
+fn a_code_survives_a_spreadsheet_and_a_raised_flag_outweighs_a_normal_one() {
+    let dictionary = Schema::new(vec![table("labs", "result", "item-name value flag1 flag2")]);
+    let dictionary = set_codes(&dictionary, "labs.flag1", &[("0", "normal")]).unwrap();
+    let page = page(&dictionary, &["A,9,0.0,H B,9,0E+00,normal C,9,０, D,9,00,"]);
+    assert_has(&page, &["A 9 H;", "B 9 normal;", "C 9 normal;", "D 9 00;"]);
+}
+
+#[test]
+fn an_isolate_is_named_by_its_report_and_an_undated_row_names_its_visit() {
+    for (parent, line) in
+        [("report", "2025-01-01 Bile E.coli; latest"), ("visit", "visit Bile, 2025-01-01")]
+    {
+        let tables =
+            vec![table("a", parent, "no date item-name"), table("b", "result", "no organism")];
+        let dictionary = set_parent(&Schema::new(tables), "b.no", Some("a.no")).unwrap();
+        assert_has(&page(&dictionary, &["x,2025-01-01,Bile", "x,E.coli"]), &[line]);
     }
 }

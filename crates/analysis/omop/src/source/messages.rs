@@ -19,7 +19,6 @@ use super::fhir::{Ids, Loader};
 use super::visits::{self, Segments, Visits};
 use crate::balance::Fate;
 use crate::mapping::Mapping;
-use crate::model::Domain;
 
 /// The name in the balance of the messages from which no resource can be made.
 const REJECTED: &str = "HL7 message";
@@ -117,13 +116,12 @@ fn convert(patient: &str, messages: &[&[u8]], loader: &mut Loader<'_>) -> Result
             // It is about an order that no message has.
             continue;
         }
-        // Of the segments about drugs, only RXA says whether one was given.
-        if kind == "MedicationStatement" && !segments.contains("RXA") {
-            *loader.unclear.entry(Domain::Drug).or_default() += 1;
-            loader.count("MedicationAdministration", Fate::UnclearState);
-            continue;
-        }
-        let kind = if kind == "MedicationStatement" { "MedicationAdministration" } else { &kind };
+        let is_order = segments.contains("RXO") || segments.contains("RXE");
+        let kind = match kind.as_str() {
+            "MedicationStatement" if is_order => "MedicationRequest",
+            "MedicationStatement" => "MedicationAdministration",
+            other => other,
+        };
         // A diagnosis without a date is made anew in each visit that lists it.
         let is_undated = kind == "Condition" && resource["recordedDate"].is_null();
         let repeats = repeats.into_iter().filter(|at| is_undated && !visits.id(*at).is_empty());

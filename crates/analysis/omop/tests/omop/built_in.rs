@@ -235,3 +235,26 @@ fn a_later_hl7_message_corrects_a_result() {
     );
     assert_eq!(hospital.rows("condition_occurrence"), ["M1,2024-01-02,,0,I10,ICD10,"]);
 }
+
+#[test]
+fn an_hl7_order_is_an_exposure_from_its_start_to_its_stop() {
+    let bodies = [
+        "NW|1\rRXO|B01AA03^^WC|5||mg",
+        "NW|2\rRXO|C09AA02^^WC|5||mg",
+        "XO|1\rRXO|B01AA03^^WC|3||mg",
+        "CA|2",
+        "DC|1",
+        "DC|9",
+    ];
+    let messages = (1..).zip(bodies).map(|(day, body)| {
+        format!(
+            "MSH|^~\\&|HIS||||2024010{day}0800||ORM^O01|{day}|P|2.5\r\
+             PID|1||M1||Doe^Jo||19600203|F\rORC|{body}\r"
+        )
+    });
+    let hospital = Hospital::empty().file("data/a.hl7", &Vec::from_iter(messages).concat());
+    hospital.map_by(&Mapping::reference("hl7")).unwrap();
+    let columns = "drug_exposure_start_date drug_exposure_end_date";
+    let expected = ["2024-01-01,2024-01-03", "2024-01-03,2024-01-05"];
+    assert_eq!(hospital.columns("out/drug_exposure.csv", columns), expected);
+}

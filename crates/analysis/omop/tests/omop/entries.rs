@@ -51,3 +51,26 @@ fn only_facts_are_mapped_and_an_allergen_is_no_drug() {
     let rows = hospital.columns("out/measurement.csv", "measurement_date value_as_number");
     assert_eq!(rows, ["2024-03-05,3.1"]);
 }
+
+#[test]
+fn each_column_of_a_wide_table_gets_a_rule() {
+    let wide = "file = 'a.csv'
+        patient = 'id'
+        entries = 'result'
+        confirmed-by = 'Lin'
+        columns = [
+            { name = 'id', OK }, { name = 'sj', type = 'date', clinical-role = ['date'], OK },
+            { name = 'weight', type = 'number', unit = 'kg', clinical-role = ['value'], OK },
+            { name = 'pulse', type = 'number', clinical-role = ['value'], OK },
+        ]";
+    let (people, _) = DICTIONARY.split_once("file = 'a.csv'").unwrap();
+    let text = [people, wide].concat().replace("OK", "known-as = 'chart', confirmed-by = 'Lin'");
+    let hospital = Hospital::new()
+        .file("dictionary.toml", &text)
+        .file("data/a.csv", "id,sj,weight,pulse\nA1,2024-03-05,70,88\nA1,2024-03-06,71,\n");
+    let dictionary = Schema::from_toml(&text).unwrap();
+    let draft = medveil_omop::draft(&dictionary, Some(&hospital.path("dictionary.toml")));
+    hospital.map_by(&draft).unwrap();
+    let rows = hospital.columns("out/measurement.csv", "value_as_number unit_source_value");
+    assert_eq!(rows, ["70,kg", "71,kg", "88,"]);
+}

@@ -114,7 +114,7 @@ impl Walk<'_, '_> {
     }
 
     fn fill_if_required(&mut self, name: &Name, number: usize) {
-        // The labels of visits would take the constant for a code.
+        // The labels of visits would take the constant for a code, so they write it themselves.
         let is_labelled = self.executor.labeller.is_some()
             && Segment::main_field(name).is_some_and(|(main, _)| main == number);
         if let Some(constant) = required::placeholder(name, number).filter(|_| !is_labelled) {

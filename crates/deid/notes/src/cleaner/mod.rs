@@ -15,7 +15,7 @@ use medveil_identifiers::{Span, find_spans};
 use crate::chinese::{cuts_word, in_name_fields};
 use crate::context::{Context, with_year};
 use crate::cues::Outline;
-use crate::facts::ages::Ages;
+use crate::facts::ages::{Ages, is_bare_onset};
 use crate::finding::{Finding, merged, touches};
 use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
@@ -294,6 +294,10 @@ impl<'a> Cleaner<'a> {
         if self.keeps_facts {
             if self.finds_informal_forms {
                 shorthand::add(text, &mut found);
+            }
+            if self.demographics.contains(Kind::Age) {
+                let onsets = outline.numbers.iter().filter(|number| is_bare_onset(**number));
+                found.extend(onsets.map(|age| age.finding(Kind::Age)));
             }
             found.retain(|finding| !self.kept.contains(finding.kind));
             found = merged(found);

@@ -8,7 +8,7 @@ use crate::cues::{Phrase, cues, is_digit, is_numeral, leading, splits_word};
 use crate::{Finding, Kind};
 
 cues!(AGE_UNIT, NUMBER_WORD, RELATIVE, SEX, COMPARISON_LEAD, COMPARISON_TAIL, PAST_LEAD, PAST_TAIL);
-cues!(MILESTONE, PRESENT, ELAPSED, PEER, PATIENT, MORE_RELATIVES, NOT_RELATIVE, DEATH);
+cues!(MILESTONE, PRESENT, ELAPSED, PEER, PATIENT, MORE_RELATIVES, NOT_RELATIVE, DEATH, ONSET);
 
 /// The first age of each band. Those of children are narrower, as at menarche.
 const BANDS: [u8; 13] = [0, 2, 5, 10, 15, 20, 30, 40, 50, 60, 70, 80, OLDEST];
@@ -55,6 +55,21 @@ impl<'a> Ages<'a> {
             None => format!("[{first}+]{unit}"),
         })
     }
+}
+
+/// An age without a unit: `cancer at 42`, but not `at 42 cm`, `at 14:30` or `at 20 and 30 cm`.
+pub(crate) fn is_bare_onset(number: Phrase<'_>) -> bool {
+    let Some(event) = number.before().strip_suffix(" at ") else { return false };
+    let after = number.after();
+    let mut ends = [".", ",", ";", ")", " and ", " but ", " with ", " ("].into_iter();
+    let rest = ends.find_map(|end| after.strip_prefix(end));
+    let is_closed = after.lines().next().is_none_or(|line| line.trim().is_empty())
+        || rest.is_some_and(|rest| !rest.starts_with(is_digit));
+
+    // A smaller number may be an hour.
+    let youngest = if event.ends_with("enarche") { 8 } else { 13 };
+    let is_age = number.as_str().parse::<u8>().is_ok_and(|years| (youngest..110).contains(&years));
+    is_age && is_closed && ONSET.ends(event)
 }
 
 /// The limit of a score or a guideline: 年龄≥65岁, `age 65-74`. An odd one may be a true age.

@@ -5,9 +5,9 @@ use medveil_identifiers::name::is_han;
 use super::quantities::last_word;
 use crate::chinese::begins_with_title;
 use crate::cues::{Phrase, cues, leading, trailing};
-use crate::terms::{self, ANY_NAME, DRUG, FUNCTION, HEAD, PLACE, RELATIVE, ROLE, TITLE};
+use crate::terms::{self, ANY_NAME, DRUG, FUNCTION, HEAD, PLACE, RELATIVE, ROLE, SERVICE, TITLE};
 
-cues!(CLINICAL_TERM, EPONYM, EPONYM_TAIL);
+cues!(CLINICAL_TERM, EPONYM, EPONYM_TAIL, SPECIALTY);
 
 /// Whether a supposed name is medicine, and no title or label says otherwise.
 pub(super) fn is_medicine(name: Phrase<'_>) -> bool {
@@ -26,7 +26,13 @@ pub(super) fn is_medicine(name: Phrase<'_>) -> bool {
         && words()
             .all(|word| is_term(word) || terms::english(word) & (FUNCTION | ANY_NAME) == FUNCTION)
         && name.as_str().matches(char::is_numeric).count() <= 3;
-    has_only_terms || is_in_term(name) || is_eponym(name)
+    has_only_terms || is_in_term(name) || is_eponym(name) || is_department(name)
+}
+
+/// `Respiratory Medicine`, which every hospital has, but not `Northwestern Medicine`.
+fn is_department(name: Phrase<'_>) -> bool {
+    let rest = SPECIALTY.strip_prefix(name.as_str());
+    rest.is_some_and(|rest| rest.split_whitespace().all(|word| terms::english(word) & SERVICE != 0))
 }
 
 /// Whether a listed term covers the phrase: 莫西林 in 阿莫西林, or 男性 in 男性化.

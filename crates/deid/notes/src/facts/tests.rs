@@ -37,6 +37,7 @@ fn past_ages_and_those_of_relatives_become_bands() {
         ("父亲93岁去世。", "父亲[90+]岁去世。"),
         ("Asthma since age seven.", "Asthma since age [5-9]."),
         ("Her aunt had a stroke at age 41.", "Her aunt had a stroke at age [40-49]."),
+        ("Colon cancer at 47, stroke at 93.", "Colon cancer at [40-49], stroke at [90+]."),
         ("His 8-year-old sister is well.", "His [5-9]-year-old sister is well."),
     ] {
         assert_eq!(clean(cleaner(), text), expected);
@@ -77,6 +78,8 @@ fn doses_scores_thresholds_and_drugs_stay() {
         "改阿莫西林口服。",
         "尿素\n3.6\nmmol/L",
         "腋窝淋巴结（3/17）。",
+        "Carcinoma at 20 and 35 cm. Onset at 14:30, diagnosed at 28 weeks.",
+        "Seen in Respiratory medicine. Referred to Geriatric Medicine.",
         "Apgars 8/9/10. Switched to Vanc.",
         "Homan's sign is negative, says Dr. {Homan}.",
     ];

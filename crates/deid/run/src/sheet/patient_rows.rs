@@ -7,6 +7,7 @@ use medveil_schema::{Cells, Column, Schema, Table};
 
 use crate::error::DatasetError;
 use crate::request::Request;
+use crate::source_dictionary::with_headers;
 use crate::terms::FileTerms;
 use crate::{pipeline, prepare, schema};
 
@@ -106,7 +107,8 @@ impl SamplePatients {
     /// Each table with a patient's rows, and with only what the dictionary says of its columns.
     pub fn tables(&self, dictionary: &Schema, patient: usize) -> Vec<(Table, Vec<Vec<String>>)> {
         let tables = self.tables.iter().map(|table| {
-            let mut model = dictionary.table(&table.file).cloned().unwrap_or_default();
+            let entry = dictionary.table(&table.file);
+            let mut model = entry.map(|it| with_headers(it, &table.headers)).unwrap_or_default();
             let columns = table.headers.iter().map(|header| match model.position(header) {
                 Some(at) => model.columns[at].clone(),
                 None => crate::source_dictionary::blank(header),

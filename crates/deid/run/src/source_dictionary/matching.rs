@@ -87,7 +87,21 @@ pub(super) fn respell(entry: &Table, exported: &ExportedTable<'_>) -> Table {
             (*header).clone_into(name);
         }
     }
+    for (old, header) in new {
+        if let Some(codes) = table.codes.remove(old) {
+            table.codes.insert(header.to_owned(), codes);
+        }
+        if let Some(parent) = table.belongs_to.remove(old) {
+            table.belongs_to.insert(header.to_owned(), parent);
+        }
+    }
     table
+}
+
+/// An entry whose headers are spelt like these.
+pub(crate) fn with_headers(entry: &Table, headers: &[String]) -> Table {
+    let headers = headers.iter().map(String::as_str).collect();
+    respell(entry, &ExportedTable { files: [&entry.file; 2], headers })
 }
 
 /// A dictionary with `newer` entries. It keeps the tables and columns that these lack: a later

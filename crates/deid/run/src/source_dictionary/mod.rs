@@ -26,7 +26,7 @@ use medveil_schema::{Column, Form, Schema, SchemaError, Table};
 use self::entries::is_closed;
 pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, recover, unanswered};
 use self::matching::{ExportedTable, file_headers, match_tables, respell};
-pub(crate) use self::matching::{headers, series, updated};
+pub(crate) use self::matching::{headers, series, updated, with_headers};
 pub(crate) use self::standards::confirm_standards;
 pub(crate) use self::withholding::{list, require_confirmation, withhold_as_recorded};
 use crate::check::TableSamples;

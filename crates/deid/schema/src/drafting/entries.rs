@@ -16,8 +16,14 @@ const HEADERS: [(ClinicalRole, &str); 10] = [
     (Status, "status resultstatus reportstatus orderstatus 状态 报告状态 结果状态 医嘱状态"),
     (Specimen, "specimen specimentype sampletype 标本 标本类型 样本类型"),
     (Flag, "abnormalflag abnormalindicator interpretation 异常标志 结果标志"),
-    (RangeLow, "referencelow rangelow 参考下限 参考值下限"),
-    (RangeHigh, "referencehigh rangehigh 参考上限 参考值上限"),
+    (
+        RangeLow,
+        "referencelow reflow refrangelower rangelow normallow lowerlimit 参考下限 参考值下限",
+    ),
+    (
+        RangeHigh,
+        "referencehigh refhigh refrangeupper rangehigh normalhigh upperlimit 参考上限 参考值上限",
+    ),
     (Organism, "organism 细菌名称 检出菌"),
     (Route, "route 给药途径 用药途径"),
     (Frequency, "frequency 频次 用药频次"),

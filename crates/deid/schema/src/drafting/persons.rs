@@ -21,6 +21,12 @@ pub(super) fn lists_other_people(table: &str) -> bool {
     has_word(table, "contact kin guardian guarantor spouse 联系人 家属 监护人 配偶")
 }
 
+/// Headers such as OpenEMR's `fname`. Only proposals know them, since the drafts are frozen.
+pub(super) fn is_short_name_part(column: &Column) -> bool {
+    let header = column.name.to_lowercase().replace(['_', ' ', '-'], "");
+    column.kind == Some(Kind::PersonName) && is_one_of(&header, "fname lname namefirst namelast")
+}
+
 pub(super) fn for_index(column: &Column) -> ClinicalRoles {
     let header = column.name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
     if is_about_others(&header) {

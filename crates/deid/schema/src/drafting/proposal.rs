@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::Kind;
 
-use super::persons::lists_other_people;
+use super::persons::{is_short_name_part, lists_other_people};
 use super::{Consumer, SINGLE, cautions, clinical_roles, column_classes, topics, unit_headers};
 use crate::clinical::ClinicalRole::{self, *};
 use crate::clinical::{ClinicalRoles, VariableClasses, is_personal};
@@ -114,6 +114,7 @@ fn propose_roles(table: &Table) -> Vec<ClinicalRoles> {
         if roles.contains(&ItemName) {
             roles.remove(&Term);
         }
+        roles.extend(is_short_name_part(column).then_some(NamePart));
         if lists_others && column.key.is_none() && matters(OtherPerson, column) {
             *roles = [OtherPerson].into();
         }

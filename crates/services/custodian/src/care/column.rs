@@ -21,6 +21,8 @@ pub(crate) struct Column {
     pub(crate) classes: Option<BTreeSet<DataClass>>,
     /// Whether it is about the patient's health, and no key or personal detail.
     pub(crate) is_clinical: bool,
+    /// Whether a person has confirmed that it never leaves.
+    pub(super) is_removed: bool,
     /// The key by which it joins other tables, unless it names the patient.
     pub(super) key: Option<String>,
     /// Whether the values of its key may have lost their leading zeros.
@@ -44,6 +46,7 @@ impl Column {
             value_type: model.map_or(ValueType::Mixed, |model| model.value_type),
             classes: classify(file, &name, patient),
             is_clinical: !kind.is_some_and(is_personal) && !is_patient && !is_hidden_part,
+            is_removed: model.is_some_and(|model| model.remove && model.is_confirmed_by_person()),
             key: model.and_then(|model| model.key.clone()).filter(|_| !is_patient),
             is_padded: model.is_some_and(|model| model.pad.is_some()),
             is_item: kind != Some(Kind::EventDate) && items.any(|item| same_header(item, &name)),

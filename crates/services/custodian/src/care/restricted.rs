@@ -27,6 +27,13 @@ const OTHER_SUBJECTS: &str = "术 麻 入院 出院 病理 切口 引流 出血 
     胸部 腹部 头颅 常规 肝功 肾功 凝血 血压 体温 mol/l g/l g/dl 10^ mmhg underwent surgery \
     operat tomy plasty anesthe anaesthe admitted discharged x-ray ultrasound ecg";
 
+/// The infections that are screened for together with the restricted ones.
+const OTHER_SCREENS: &str =
+    "乙肝 丙肝 结核 hepatitis hbsag hbv hcv tubercul quantiferon t-spot ppd";
+/// With these, such an outcome tells the hidden one too.
+const SHARED_OUTCOME: &str = "也 亦 均 但 also too both all well but for";
+const OUTCOMES: &str = "阳性 阴性 (+) (-) （+） （-） positive negative reactive";
+
 /// Whether a resource, or a component of one, is about such a disease as a whole.
 pub(super) fn is_about_restricted(resource: &Value) -> bool {
     let labels = items(&resource["securityLabel"]).iter().flat_map(|label| items(&label["coding"]));
@@ -112,6 +119,9 @@ fn mask_tests(sentence: &str) -> Option<String> {
 /// Whether a clause turns to an operation, another examination or another measurement.
 fn stands_alone(clause: &str) -> bool {
     has_any(clause, OTHER_SUBJECTS)
+        || has_any(clause, OTHER_SCREENS)
+            && has_any(clause, OUTCOMES)
+            && !has_any(clause, SHARED_OUTCOME)
 }
 
 fn has_any(clause: &str, words: &str) -> bool {
@@ -207,6 +217,8 @@ mod tests {
             ("查梅毒抗体，阳性，行清创术，予苄星青霉素。", "[withheld]行清创术，[withheld]"),
             ("HIV test negative, underwent colectomy.", "[withheld] underwent colectomy."),
             ("Negative for HIV, hepatitis B, and tuberculosis.", "[withheld]"),
+            ("梅毒抗体阴性，乙肝表面抗原阳性。", "[withheld]乙肝表面抗原阳性。"),
+            ("HIV test positive, HCV also positive.", "[withheld]"),
             ("Hepatitis B, HIV negative.", "[withheld]"),
             ("确诊艾滋病，为此入院。", "[withheld]"),
         ] {

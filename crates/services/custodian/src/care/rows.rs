@@ -1,6 +1,7 @@
 //! Makes resources of the rows whose meaning the steward has confirmed.
 
 use medveil_clinical_record::tables::{self, PatientRow, PatientTable, TableConversion};
+use medveil_schema::clinical::ClinicalRole::{Qualifier, Unit};
 
 use super::cells;
 use super::masking::Masker;
@@ -9,7 +10,7 @@ use crate::completion::older_results;
 
 /// Converts the tables of one dataset. A resource has no more than the plain table would show.
 pub(super) fn convert(dataset: &[&Table], masker: &Masker<'_>) -> Vec<TableConversion> {
-    let older = Vec::from_iter(dataset.iter().map(|table| older_results(&table.model)));
+    let older = Vec::from_iter(dataset.iter().map(|table| older_model(table)));
     let both = dataset.iter().zip(&older);
     let readable = both.map(|(table, older)| patient_table(table, older.as_ref(), masker));
     let mut conversions = tables::convert(&Vec::from_iter(readable));
@@ -19,6 +20,30 @@ pub(super) fn convert(dataset: &[&Table], masker: &Masker<'_>) -> Vec<TableConve
         *resource = masker.mask(resource);
     }
     conversions
+}
+
+/// What an older dictionary says of a table's results, with the unit if the cells show it.
+fn older_model(table: &Table) -> Option<medveil_schema::Table> {
+    let mut model = older_results(&table.model)?;
+    let mut others = model.columns.iter_mut().filter(|column| column.states(Qualifier));
+    if let Some(unit) = others.find(|column| has_units(table, &column.name)) {
+        unit.clinical_role = Some([Unit].into());
+    }
+    Some(model)
+}
+
+/// A letter alone may be a status or a flag, so one cell must be a unit such as `mmol/L`.
+fn has_units(table: &Table, header: &str) -> bool {
+    let Some(at) = table.position(header) else { return false };
+    let mut cells = table.rows.iter().filter_map(|row| row[at].as_deref());
+    cells.clone().any(|cell| cell.contains('/'))
+        && cells.all(|cell| medveil_omop::ucum(cell).is_some())
+}
+
+/// Whether a column of unknown meaning, or a table behind a key, could void a result.
+fn may_have_statuses(table: &Table, model: &medveil_schema::Table) -> bool {
+    model.columns.iter().any(|column| column.states(Qualifier))
+        || table.columns.iter().any(|column| column.key.is_some())
 }
 
 fn patient_table<'a>(
@@ -41,6 +66,6 @@ fn patient_table<'a>(
         model,
         shown: (0..in_view.len()).filter(|at| in_view[*at].is_some()).collect(),
         rows: rows.collect(),
-        lacks_statuses: older.is_some(),
+        lacks_statuses: older.is_some_and(|model| may_have_statuses(table, model)),
     }
 }

@@ -89,6 +89,14 @@ impl Table {
         columns.map(|column| format!("{}.{}", self.name, column.name))
     }
 
+    /// Whether it may have clinical content, and none is shown. A register of patients has none.
+    pub(super) fn is_withheld(&self) -> bool {
+        let is_register = self.columns.iter().all(|column| !column.is_clinical)
+            && self.columns.iter().any(|it| matches!(it.kind, Some(Kind::BirthDate | Kind::Sex)))
+            && self.topics.iter().all(|topic| *topic == DataClass::Demographics);
+        self.shown.is_empty() && !is_register
+    }
+
     /// The column by which the rows are sorted.
     pub(super) fn sorted_by(&self) -> Option<&Column> {
         self.shown.first().map(|at| &self.columns[*at]).filter(|column| column.is_date())
@@ -143,6 +151,7 @@ impl Table {
 
 pub(super) fn may_leave(file: &SchemaFile, column: &Column, classes: &DataClasses) -> bool {
     column.is_clinical
+        && !column.is_removed
         && !column.entry.is_new
         && permits(classes, column.classes.as_ref())
         && permits(classes, Some(&column.entry.cautions))

@@ -217,7 +217,7 @@ impl Tables {
     /// Every patient gets the same list, since having rows in a withheld table tells something.
     fn name_withheld(&self, shown: &mut ShownTables) {
         let tables = self.0.iter().map(|joined| &joined.table);
-        let withheld = Vec::from_iter(tables.filter(|table| table.shown.is_empty()));
+        let withheld = Vec::from_iter(tables.filter(|table| table.is_withheld()));
         let count = withheld.len();
         shown.withheld = count as u64;
         if count == 0 {

@@ -645,3 +645,42 @@ fn confirmed_rows_become_entries_and_a_code_hides_nothing_from_the_masks() {
         assert!(!text(&view).contains(hidden), "{hidden}");
     }
 }
+
+/// The view of a result and a register, under a dictionary without clinical roles. The result has
+/// one further column, with this cell and these settings.
+fn older_view(cell: &str, settings: &str) -> CareView {
+    let dictionary = "version = 2
+        [[table]]
+        file = 'labs.csv'
+        patient = 'patient_id'
+        confirmed-by = 'Li'
+        columns = [
+            { name = 'patient_id', kind = 'patient-id', OK },
+            { name = 'a', kind = 'measure', roles = ['test-name', 'item'], OK },
+            { name = 'b', kind = 'laboratory-value', roles = ['results'], of = 'a', OK },
+            { name = 'c', kind = 'measure', MORE OK },
+        ]";
+    let dictionary = dictionary.replace("OK", "known-as = 'chart', confirmed-by = 'Li'");
+    let first = patient(1);
+    view_of(&[
+        ("labs.csv", format!("patient_id,a,b,c\n{first},Urea,31,{cell}\n")),
+        ("patients.csv", format!("patient_id,性别,出生日期\n{first},男,1958-11-19\n")),
+        (DICTIONARY, dictionary.replace("MORE", settings)),
+    ])
+}
+
+#[test]
+fn an_older_result_is_a_fact_only_if_no_column_could_void_it() {
+    for (cell, is_fact) in [("mmol/L", true), ("U", false)] {
+        let view = older_view(cell, "");
+        assert_eq!(view.entries.iter().any(|entry| entry.latest), is_fact, "{}", json!(view));
+        assert_eq!((view.caveat().is_none(), view.withheld_tables), (is_fact, 0));
+    }
+}
+
+#[test]
+fn a_removed_column_is_named_and_does_not_leave() {
+    let view = older_view("mmol/L", "remove = true,");
+    assert_eq!(table(&view, "labs"), ["a|b", "Urea|31"]);
+    assert_eq!(view.tables[0].withheld, ["c"]);
+}
