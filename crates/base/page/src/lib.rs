@@ -19,29 +19,55 @@ use sha2::{Digest, Sha256};
 #[doc(hidden)]
 pub const STYLE: &str = include_str!("style.css");
 const NARROW: &str = include_str!("narrow.css");
+const LANDMARK: &str = include_str!("landmark.css");
 /// The script of every page.
 #[doc(hidden)]
 pub const SCRIPT: &str = include_str!("language.js");
 
 /// A page with this body, which opens in the language `first`. It loads nothing from elsewhere.
 pub fn document(title: &str, body: &Markup, first: Language) -> String {
-    styled(title, body, first, STYLE)
+    styled(title, body, first, STYLE, &frozen_switch(first))
 }
 
 /// A [`document`] whose tables wrap on a phone. The style of `document` itself is frozen, because
 /// stored incident reports must re-render byte for byte.
 #[doc(hidden)]
 pub fn responsive_document(title: &str, body: &Markup, first: Language) -> String {
-    document_with_style(title, body, first, "")
+    styled(title, body, first, &[STYLE, NARROW].concat(), &frozen_switch(first))
 }
 
-/// A [`responsive_document`] with further style rules.
+/// A [`responsive_document`] with further style rules. Its language switch is inside a landmark,
+/// where screen readers find it.
 #[doc(hidden)]
 pub fn document_with_style(title: &str, body: &Markup, first: Language, css: &str) -> String {
-    styled(title, body, first, &[STYLE, NARROW, css].concat())
+    let switch = html! { nav .languages aria-label="语言 / Language" {
+        @for (button, label) in languages(first) { (button) (label) }
+    } };
+    styled(title, body, first, &[STYLE, NARROW, LANDMARK, css].concat(), &switch)
 }
 
-fn styled(title: &str, body: &Markup, first: Language, css: &str) -> String {
+fn frozen_switch(first: Language) -> Markup {
+    let all = languages(first);
+    html! {
+        @for (button, _) in &all { (button) }
+        nav .languages { @for (_, label) in &all { (label) } }
+    }
+}
+
+/// The radio button and the label of each language.
+fn languages(first: Language) -> [(Markup, Markup); 2] {
+    let all =
+        [(Language::Zh, "lang-zh", "zh-Hans", "中文"), (Language::En, "lang-en", "en", "English")];
+    all.map(|(language, id, tag, name)| {
+        let button = html! {
+            input class="toggle" id=(id) type="radio" name="language" value=(tag) aria-label=(name)
+                checked[language == first];
+        };
+        (button, html! { label for=(id) lang=(tag) { (name) } })
+    })
+}
+
+fn styled(title: &str, body: &Markup, first: Language, css: &str, switch: &Markup) -> String {
     let allowed = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; style-src {}; script-src {}; base-uri 'none'; form-action 'none'",
@@ -61,14 +87,7 @@ fn styled(title: &str, body: &Markup, first: Language, css: &str) -> String {
                 style { (PreEscaped(css)) }
             }
             body {
-                input .toggle #lang-zh type="radio" name="language" value="zh-Hans"
-                    aria-label="中文" checked[chinese];
-                input .toggle #lang-en type="radio" name="language" value="en" aria-label="English"
-                    checked[!chinese];
-                nav .languages {
-                    label for="lang-zh" lang="zh-Hans" { "中文" }
-                    label for="lang-en" lang="en" { "English" }
-                }
+                (switch)
                 main { (body) }
                 script { (PreEscaped(SCRIPT)) }
             }

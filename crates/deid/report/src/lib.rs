@@ -60,7 +60,7 @@ pub use conclusion::{
 pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
-pub use lost::unmet_needs;
+pub use lost::{lost_needs, unmet_needs};
 #[doc(hidden)]
 pub use manifest::{Manifest, ManifestColumn, ManifestEntry, Statement};
 pub use recoding::LocalRecoding;

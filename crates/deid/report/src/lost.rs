@@ -120,6 +120,21 @@ impl FileReport {
         self.renew_warnings();
     }
 
+    /// Notes that only the rows with these codes in `column` leave.
+    #[doc(hidden)]
+    pub fn mark_listed_items(&mut self, column: &str, codes: Vec<String>) {
+        if let Some(item) = self.items.iter_mut().find(|item| item.place == column) {
+            let mut parameters = item.parameters.as_object().cloned().unwrap_or_default();
+            parameters.insert(LISTED_ITEMS.to_owned(), codes.into());
+            item.parameters = parameters.into();
+        }
+    }
+
+    pub(crate) fn listed_items(&self) -> Vec<String> {
+        let codes = self.items.iter().filter_map(|item| item.parameters[LISTED_ITEMS].as_array());
+        codes.flatten().filter_map(|code| code.as_str().map(str::to_owned)).collect()
+    }
+
     fn renew_warnings(&mut self) {
         self.warnings.retain(|it| ![Warning::COLUMNS_LOST, Warning::RECODED].contains(&it.code));
         let on_utility = warning::on_utility(self);
@@ -168,9 +183,9 @@ impl Item {
     }
 }
 
-/// A refusal for each needed column that is lost in every written table, for whatever reason.
+/// The needed columns that are lost in every written table, for whatever reason.
 #[doc(hidden)]
-pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
+pub fn lost_needs<'a>(privacy: &'a Privacy, files: &[FileReport]) -> Vec<&'a str> {
     let is_lost = |name: &&str| {
         let mut places = files.iter().flat_map(|file| {
             let items = file.items.iter().filter(|item| {
@@ -180,6 +195,12 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
         });
         places.next() == Some(true) && places.all(|is_lost| is_lost)
     };
+    privacy.need().filter(is_lost).collect()
+}
+
+/// A refusal for each of the [`lost_needs`].
+#[doc(hidden)]
+pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
     let refusal = |name: &str| Words {
         en: format!(
             "`{name}` is needed, but loses most of its information; check its kind with `medveil \
@@ -190,7 +211,7 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
              或将其移出必需列"
         ),
     };
-    privacy.need().filter(is_lost).map(refusal).collect()
+    lost_needs(privacy, files).into_iter().map(refusal).collect()
 }
 
 /// The counts cover sparse columns that the utility sample misses.
@@ -212,6 +233,7 @@ fn is_degraded(column: &ColumnUtility) -> bool {
         || column.entropy_kept.is_some_and(|kept| kept < HALF) && !keeps_spread
 }
 
+const LISTED_ITEMS: &str = "only-rows-of";
 const HALF: f64 = 0.5;
 
 /// The parameter of an item with the precision that the study needs.

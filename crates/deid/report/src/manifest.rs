@@ -42,6 +42,9 @@ pub struct ManifestEntry {
     pub records: Option<u64>,
     /// The columns that leave with values. Other formats than tables leave as whole records.
     pub columns: Vec<ManifestColumn>,
+    /// The items to whose rows the study's list limits a long table.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub items: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -78,10 +81,13 @@ impl Manifest {
         for file in report.files.iter().filter(|file| file.has_output()) {
             let unconfirmed = measurement.and_then(|all| all.unconfirmed.columns.get(&file.path));
             let columns = table_name(file).map(|_| leaving_columns(file, unconfirmed));
-            let at = *positions.entry((&file.format, columns.clone())).or_insert(contents.len());
+            let items = file.listed_items();
+            let sort = (&file.format, columns.clone(), items.clone());
+            let at = *positions.entry(sort).or_insert(contents.len());
             match contents.get_mut(at) {
                 Some(entry) => entry.files.push(file.path.clone()),
-                None => contents.push(ManifestEntry::new(&file.path, columns)),
+                None => contents
+                    .push(ManifestEntry { items, ..ManifestEntry::new(&file.path, columns) }),
             }
             *contents[at].records.get_or_insert(0) += file.records_out;
         }
@@ -94,7 +100,7 @@ impl ManifestEntry {
     /// A file of unstated size, with its columns if it is a table.
     pub fn new(file: &str, columns: Option<Vec<ManifestColumn>>) -> ManifestEntry {
         let (is_table, columns) = (columns.is_some(), columns.unwrap_or_default());
-        ManifestEntry { files: vec![file.to_owned()], is_table, records: None, columns }
+        ManifestEntry { files: vec![file.to_owned()], is_table, columns, ..Self::default() }
     }
 
     /// The columns by treatment, the unchanged ones first.

@@ -70,7 +70,11 @@ fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str
     let measured =
         content.conclusion.as_ref().map(|found| conclusion::section(found, report.exact));
     let measured = measured.unwrap_or_default();
+    let columns = html! { @if statement::is_long(&content.manifest) {
+        div .manifest { (statement::all_columns(&content.manifest, voice::Voice::Both)) }
+    } };
     let mut sections = vec![
+        ("columns", "Every column that leaves", "发布的全部列", columns),
         ("figures", "Key figures", "主要指标", section::overview(content)),
         ("measured", "Patients found, and analyses kept", "实测风险与跨表分析", measured),
         ("variables", VARIABLES_TITLE.en, VARIABLES_TITLE.zh, needs::variables(content)),

@@ -9,7 +9,9 @@ use crate::needs::{Fulfilment, NeedRow, precision_words};
 use crate::{Conclusion, Document, NextStep, changed_analyses};
 
 /// More rows would push the signatures off the second sheet.
-const NEEDED_ROWS: usize = 14;
+const NEEDED_ROWS: usize = 10;
+/// The rows share the room for so many names.
+const NAMES: usize = 48;
 /// Variables that the study has not named fill the table up to so many rows.
 const USUAL_ROWS: usize = 5;
 
@@ -27,11 +29,12 @@ pub(super) fn section(conclusion: &Conclusion, lost: &[&str], voice: Voice) -> M
         0 => Text::new("What the study loses", "研究损失了什么"),
         _ => Text::new("Whether the study gets what it needs", "研究所需是否满足"),
     };
+    let room = NAMES / shown.len().max(2);
     let other_ways = [NextStep::UseNoisyTables, NextStep::UseResearchCohort];
     html! { div .needs {
         (voice.heading(title))
         @if !shown.is_empty() {
-            table { tbody { @for one in shown { (row(one, needed > 0, voice)) } } }
+            table { tbody { @for one in shown { (row(one, room, needed > 0, voice)) } } }
         }
         @if more > 0 {
             p .note { (voice.say(
@@ -60,13 +63,14 @@ pub(super) fn variables(document: &Document) -> Markup {
     } }
 }
 
-fn row(row: &NeedRow<'_>, has_needs: bool, voice: Voice) -> Markup {
+fn row(row: &NeedRow<'_>, room: usize, has_needs: bool, voice: Voice) -> Markup {
     html! { tr {
         th scope="row" { div .name {
-            @for (at, own) in row.names.iter().enumerate() {
+            @for (at, own) in row.names.iter().take(room).enumerate() {
                 @if at > 0 { ", " }
                 @if own.en == own.zh { (name(&own.en)) } @else { (voice.words(own)) }
             }
+            @if row.names.len() > room { " … (+" (row.names.len() - room) ")" }
             @if let Some(precision) = row.precision {
                 " " small {
                     (voice.say("needed: ", "所需精度：")) (voice.words(&precision_words(precision)))

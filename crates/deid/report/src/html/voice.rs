@@ -33,7 +33,7 @@ impl Voice {
     pub(super) fn heading(self, title: Text) -> Markup {
         match self {
             Voice::Both => html! { h2 { (self.text(title)) } },
-            Voice::One(_) => html! { p { strong { (self.text(title)) } } },
+            Voice::One(_) => html! { p .part-title { strong { (self.text(title)) } } },
         }
     }
 }

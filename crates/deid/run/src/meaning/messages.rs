@@ -69,9 +69,9 @@ impl TellingColumns<'_> {
         let emptied = emptied.map(|Words { en, zh }| {
             words!(
                 "{en}: emptied, because the ages and sexes of a whole group would single its \
-                 members out; `--need COLUMN` keeps it, with coarser demographics",
+                 members out; on the study's list of variables it stays, with coarser demographics",
                 "{zh}：已清空，因为全组成员的年龄和性别组合足以识别其成员；\
-                 可用 `--need 列` 保留该列，但人口学信息会更粗"
+                 将其列入变量清单即可保留，但人口学信息会更粗"
             )
         });
         let scores =

@@ -29,9 +29,9 @@ fn difference(remembered: &str, plan: &Plan) -> Option<Message> {
     if before.is_list() && plan.stated_needs().is_none() {
         return Some(message!(
             "needs.changed",
-            "earlier deliveries followed a list of variables, and this one would release all; pass \
-             the list with --needs",
-            "此前的交付均按变量清单发布，本次却会发布全部变量；请用 --needs 指定清单"
+            "earlier deliveries followed a list of variables, and this one would release all; give \
+             the list again (on the command line, with --needs)",
+            "此前的交付均按变量清单发布，本次却会发布全部变量；请再次提供清单（命令行中用 --needs）"
         ));
     }
     if before.calendar() != now.calendar() {
@@ -80,8 +80,8 @@ fn changed(cause: &Message) -> Message {
     message!(
         "needs.changed",
         "{cause}; keep the earlier need, begin a new study once the recipient has deleted this \
-         one, or analyse the data at the hospital (`medveil query`)",
+         one, or analyse the data at the hospital (`medveil enclave`)",
         "{cause}；可沿用原来的要求，待接收方删除本研究的数据后另建研究，\
-         或在医院内分析数据（`medveil query`）"
+         或在医院内分析数据（`medveil enclave`）"
     )
 }

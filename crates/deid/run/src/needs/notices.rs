@@ -35,10 +35,14 @@ pub(crate) fn warnings(
     all.into_iter().filter_map(|(code, words)| Some(Warning { code, words: words? })).collect()
 }
 
-/// What the list leaves out of a table lacks no rule.
+/// What the list leaves out of a table lacks no rule. The report also learns the listed items.
 pub(crate) fn excuse_unlisted(listed: &Selection, report: &mut FileReport) {
     if listed.unlisted_columns().contains_key(&report.path) {
         report.warnings.retain(|warning| warning.code != "unmatched-dropped");
+    }
+    for (column, codes) in listed.items(&report.path).into_iter().flatten() {
+        let families = codes.prefixes.iter().map(|prefix| format!("{prefix}*"));
+        report.mark_listed_items(column, codes.exact.iter().cloned().chain(families).collect());
     }
 }
 
@@ -94,9 +98,9 @@ fn shifted(needs: &Needs, files: &[FileReport]) -> Option<Words> {
     let Words { en, zh } = quoted(names)?;
     Some(words!(
         "the need for {en} is not met for seasons, months or days, because dates are shifted; if \
-         the study needs more than intervals, set `calendar` in --needs",
+         the study needs more than intervals, set `calendar` in its list of variables",
         "{zh} 为研究必需，但日期已平移，季节、月份和具体日期均不真实；\
-         若研究不只需要时间间隔，请在 --needs 中设置 `calendar`"
+         若研究不只需要时间间隔，请在变量清单中设置 `calendar`"
     ))
 }
 
