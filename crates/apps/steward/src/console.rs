@@ -1,6 +1,7 @@
 //! The output of the program: messages go to stderr, results to stdout, and progress only to
 //! terminals.
 
+use std::cell::Cell;
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -46,6 +47,8 @@ pub struct Console {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verbosity {
     Silent,
+    /// Messages are only counted.
+    Measured,
     Results,
     All,
 }
@@ -58,6 +61,12 @@ impl Console {
 
     pub(crate) fn limited_to(self, verbosity: Verbosity) -> Self {
         Console { verbosity, ..self }
+    }
+
+    /// The lines that the messages of `print` would take on a terminal.
+    pub(crate) fn height(self, print: impl FnOnce(&Console)) -> usize {
+        print(&self.limited_to(Verbosity::Measured));
+        MEASURED_LINES.take()
     }
 
     /// The language.
@@ -90,6 +99,10 @@ impl Console {
 
     /// Prints a message to stderr.
     pub fn note(&self, message: impl std::fmt::Display) {
+        if self.verbosity == Verbosity::Measured {
+            let lines = fit(message.to_string(), true).lines().count().max(1);
+            MEASURED_LINES.set(MEASURED_LINES.get() + lines);
+        }
         if self.verbosity != Verbosity::All {
             return;
         }
@@ -277,6 +290,10 @@ pub fn wrap(text: &str, indent: usize) -> String {
         }
     }
     out
+}
+
+thread_local! {
+    static MEASURED_LINES: Cell<usize> = const { Cell::new(0) };
 }
 
 static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);

@@ -23,7 +23,7 @@ use serde_json::json;
 
 use super::explanation::Explanation;
 use super::plan_file::{load_needs, load_plan, load_schema, plan_folder, version_of_study};
-use super::{extract_summary, image_review, next_command};
+use super::{column_lists, extract_summary, image_review, next_command};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
 use crate::console::{Console, interruptible, wrap};
@@ -167,18 +167,51 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "resources": Resources::since(start),
         }));
     }
-    choices(args, plan, console);
-    summary(&released, plan, console);
-    extract_summary::columns(&document, args.verbose, console);
-    extract_summary::losses(&document, console);
-    if args.verbose {
-        details(&document, plan, study, console);
-    }
-    warnings(&released, plan, console);
-    extract_summary::conclusion(&document, &released.report, console);
-    places(args, (&steward, sheet.as_deref()), console);
-    next_step(&document, args, console);
+    let files = (steward.as_path(), sheet.as_deref());
+    Success { released: &released, document: &document, plan, study, args, files }.print(console);
     Ok(())
+}
+
+/// What the terminal says about a finished run.
+struct Success<'a, L: Args> {
+    released: &'a Released,
+    document: &'a Document,
+    plan: &'a Plan,
+    study: &'a Study,
+    args: &'a DeidArgs<L>,
+    /// The steward's report, and the sheet of images.
+    files: (&'a Path, Option<&'a Path>),
+}
+
+impl<L: Args> Success<'_, L> {
+    /// The lists of columns get the lines that the rest leaves of a screen. No warning is cut.
+    fn print(&self, console: &Console) {
+        const SCREEN_LINES: usize = 23;
+        let used = console.height(|it| self.opening(it)) + console.height(|it| self.ending(it));
+        let room = if self.args.verbose { usize::MAX } else { SCREEN_LINES.saturating_sub(used) };
+        self.opening(console);
+        column_lists::print(self.document, room, console);
+        self.ending(console);
+    }
+
+    fn opening(&self, console: &Console) {
+        choices(self.args, self.plan, console);
+        extract_summary::records(self.released, self.args.verbose, console);
+        extract_summary::joins(&self.released.report, self.args.verbose, console);
+        summary(self.released, self.plan, console);
+    }
+
+    fn ending(&self, console: &Console) {
+        let Self { released, document, plan, study, args, files } = *self;
+        extract_summary::losses(document, args.verbose, console);
+        if args.verbose {
+            details(document, plan, study, console);
+        }
+        warnings(released, plan, document.draft, console);
+        extract_summary::conclusion(document, &released.report, console);
+        places(args, files, console);
+        next_step(document, args, console);
+    }
 }
 
 /// Names the plan and the folder, both of which have defaults.
@@ -371,11 +404,9 @@ fn refused(
 
 /// Prints what the run did to the files. The report has the details.
 fn summary(released: &Released, plan: &Plan, console: &Console) {
-    extract_summary::records(released, console);
     for (_, note) in released.report.warnings(Warning::STUDY_FOLLOWED) {
         console.wrapped(note.words.in_language(console.language()));
     }
-    extract_summary::joins(&released.report, console);
     if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
         console.wrapped(console.say(
             format!(
@@ -406,7 +437,7 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
 }
 
 /// Prints what the steward must look at.
-fn warnings(released: &Released, plan: &Plan, console: &Console) {
+fn warnings(released: &Released, plan: &Plan, is_draft: bool, console: &Console) {
     let mut lines = urgent(&released.report, console);
     lines.extend(extract_summary::attention(&released.report, console));
     lines.extend(extract_summary::remarks(released, console));
@@ -429,7 +460,7 @@ fn warnings(released: &Released, plan: &Plan, console: &Console) {
         );
         lines.push(advice.to_owned());
     }
-    lines.extend(extract_summary::unsettled(&released.report, console));
+    lines.extend(extract_summary::unsettled(&released.report, is_draft, console));
     if !lines.is_empty() {
         console.note(console.text("\nCheck before you sign:", "\n签署前请核对："));
     }

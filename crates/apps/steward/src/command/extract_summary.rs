@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::assess::{Grade, Knowledge};
 use medveil_report::{
     Conclusion, Document, FileReport, IDENTIFIERS_REMOVED, Item, LocalRecoding, NextStep, Report,
-    Treatment, Verdict, Warning, knowledge, of_hundred, percent_found,
+    Verdict, Warning, knowledge, of_hundred, percent_found,
 };
 use medveil_run::Released;
 
+use super::column_lists::fitted;
 use crate::console::{Console, width, wrap};
 
 /// With more files, one total replaces the line of each.
@@ -28,32 +29,6 @@ pub(super) fn review(report: &Report) -> BTreeMap<&str, Vec<&Warning>> {
     files.map(|file| (file.path.as_str(), file.warnings.iter().filter(counts).collect())).collect()
 }
 
-/// Prints the columns by their treatment. Unless it is verbose, long lists are cut.
-pub(super) fn columns(document: &Document, is_verbose: bool, console: &Console) {
-    for (title, names) in document.treated_columns() {
-        let is_unchanged = title == Treatment::Unchanged.title();
-        let (title, colon) = (title.in_language(console.language()), console.text(": ", "："));
-        let names = Vec::from_iter(names.iter().map(|name| name.in_language(console.language())));
-        let shown = match (is_verbose, is_unchanged) {
-            (true, _) => names.len(),
-            // A column that should not leave would be among these.
-            (false, true) => 40,
-            (false, false) => fitting(&names),
-        };
-        console.wrapped(format_args!("{title}{colon}{}", console.list(&names, shown)));
-    }
-}
-
-/// The number of names that fit into two lines after a title.
-fn fitting(names: &[impl AsRef<str>]) -> usize {
-    const ROOM: usize = 130;
-    let ends = names.iter().scan(0, |end, name| {
-        *end += console::measure_text_width(name.as_ref()) + 2;
-        Some(*end)
-    });
-    ends.take_while(|end| *end <= ROOM).count().max(1)
-}
-
 /// Prints the changes to the data that need no action.
 pub(super) fn notes(report: &Report, console: &Console) {
     let is_note = |warning: &Warning| !warning.needs_action() && *warning != Warning::known_shift();
@@ -63,13 +38,14 @@ pub(super) fn notes(report: &Report, console: &Console) {
 }
 
 /// Prints the records that were read and written.
-pub(super) fn records(released: &Released, console: &Console) {
+pub(super) fn records(released: &Released, is_verbose: bool, console: &Console) {
     let line = |name: &str, read: u64, written: u64| {
         let written = console.count(written, ["record", "records", "条记录"]);
         console.warn(format_args!("{name}  {read} -> {written}"));
     };
     let files = &released.figures.files;
-    if files.len() > FEW_FILES {
+    let is_complete = files.iter().all(|file| file.input.records == file.output.records);
+    if files.len() > FEW_FILES || files.len() > 2 && is_complete && !is_verbose {
         let name = console.count(files.len(), ["file", "files", "个文件"]);
         let read = files.iter().map(|file| file.input.records).sum();
         return line(&name, read, files.iter().map(|file| file.output.records).sum());
@@ -78,10 +54,10 @@ pub(super) fn records(released: &Released, console: &Console) {
 }
 
 /// Prints how many joins hold.
-pub(super) fn joins(report: &Report, console: &Console) {
+pub(super) fn joins(report: &Report, is_verbose: bool, console: &Console) {
     let [whole, partial, lost] = [Warning::JOIN_CHECKED, "join-orphans", "join-lost"]
         .map(|code| report.warnings(code).count());
-    if whole + partial + lost > 0 {
+    if partial + lost > 0 || is_verbose && whole > 0 {
         let title =
             console.text("joins in which all compared rows match", "比对的行全部匹配的关联");
         console.wrapped(format_args!("{title}: {whole}/{}", whole + partial + lost));
@@ -148,11 +124,13 @@ fn dropped(file: &FileReport, console: &Console) -> Option<String> {
 }
 
 /// What the run could not settle: an unmeasured requirement, and the open questions.
-pub(super) fn unsettled(report: &Report, console: &Console) -> Vec<String> {
+pub(super) fn unsettled(report: &Report, is_draft: bool, console: &Console) -> Vec<String> {
     let (mut lines, language) = (Vec::new(), console.language());
-    if report.verdict == Verdict::NotMeasured {
-        let mut assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
-        let reason = if assessments.any(|assessment| assessment.after.is_some()) {
+    let mut assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
+    let has_classes = assessments.any(|assessment| assessment.after.is_some());
+    // A draft's conclusion says what its unconfirmed columns may add.
+    if report.verdict == Verdict::NotMeasured && !(is_draft && has_classes) {
+        let reason = if has_classes {
             console.text("only the recognised columns meet the plan", "仅已识别的列满足方案的要求")
         } else {
             console.text(
@@ -191,12 +169,11 @@ pub(super) fn more(count: usize, console: &Console) -> Option<String> {
 }
 
 /// Prints the lost columns, and the effect on the study's own analyses.
-pub(super) fn losses(document: &Document, console: &Console) {
+pub(super) fn losses(document: &Document, is_verbose: bool, console: &Console) {
     let lost = Vec::from_iter(lost_columns(&document.lost_columns));
     if !lost.is_empty() {
         let title = console.text("Lost most of their information", "丢失大部分信息的列");
-        let names = console.list(&lost, fitting(&lost));
-        console.wrapped(format_args!("{title} ({}): {names}", lost.len()));
+        console.note(fitted(title, &lost, if is_verbose { usize::MAX } else { 1 }, console));
     }
     for (file, result) in &document.workload {
         for line in result.lines() {

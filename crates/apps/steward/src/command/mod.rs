@@ -18,6 +18,7 @@ use crate::failure::Failure;
 pub mod anonymize;
 pub mod assess;
 pub mod clean_text;
+mod column_lists;
 pub mod deid;
 pub mod deliveries;
 #[cfg(feature = "desk")]

@@ -5,8 +5,9 @@ use std::{env, fs, io};
 
 use clap::Args;
 use medveil_errors::Coded as _;
+use medveil_report::Statement;
 
-use super::sample_visit::show_visit;
+use super::sample_visit::show_columns;
 use crate::console::{Console, Verbosity};
 use crate::failure::Failure;
 use crate::program::Program;
@@ -20,35 +21,76 @@ pub struct QuickstartArgs {
     out: Option<PathBuf>,
 }
 
+/// A study of diabetes, which needs something of each table.
+const NEEDS: &str = r#"# Only these variables leave, with the keys that join them.
+calendar = "interval"
+
+[variables]
+"visits.age" = "default"
+sex = "default"
+admit_date = "default"
+discharge_date = "default"
+onset_date = "default"
+recorded_date = "default"
+diagnosis = "default"
+diagnosis_code = "default"
+glucose = "default"
+hba1c = "default"
+"labs.value[Creatinine]" = "default"
+"labs.unit" = "default"
+"labs.collected_date" = "default"
+"medications.*" = "default"
+"#;
+
+/// The columns of the visit that is shown.
+const SHOWN: [&str; 6] = ["patient_id", "name", "sex", "age", "admit_date", "diagnosis"];
+
 /// Shows and runs each step in a new folder, which becomes the working directory.
 pub fn run<P: Program>(args: &QuickstartArgs, console: &Console) -> Result<(), Failure> {
     let folder = args.out.clone().unwrap_or_else(unused_folder);
     enter_new(&folder).map_err(|error| Failure::invalid(error.located(folder.display())))?;
     console.note(format_args!("$ cd {}", folder.display()));
+    let needs = NEEDS.replace("Creatinine", console.text("Creatinine", "肌酐"));
+    fs::write("needs.toml", needs).map_err(Failure::invalid)?;
     let language = console.text(" --english", "");
     for step in [
         &format!("synth --patients 200 --seed 1 --formats csv --out extract{language}"),
         "key new --out hospital.key",
         "review extract --schema dictionary.toml --by quickstart \
          --set diagnoses.note=remove --confirm all",
-        "deid extract --schema dictionary.toml --require-confirmed --key hospital.key",
+        "deid extract --schema dictionary.toml --needs needs.toml --key hospital.key",
         "verify release/receipt.json --raw extract --key hospital.key",
     ] {
         let line = format!("{} {step}", P::command().get_name());
         console.note(format_args!("$ {line}"));
         let voice = match step.split(' ').next() {
-            Some("deid") => *console,
             Some("verify") => console.limited_to(Verbosity::Results),
             _ => console.limited_to(Verbosity::Silent),
         };
         P::try_parse_from(line.split(' ')).map_err(Failure::unusable)?.run(&voice)?;
     }
-    show_visit(Path::new("extract"), Path::new("release"), console)?;
+    show_columns(
+        Path::new("extract"),
+        Path::new("release"),
+        |name| SHOWN.contains(&name),
+        console,
+    )?;
+    print_verdict(console)?;
     console.print(format_args!(
-        "\n{}{}",
+        "{}{}",
         console.text("Open the report in a browser: ", "请用浏览器打开报告："),
         folder.join("release.steward.html").display()
     ))
+}
+
+fn print_verdict(console: &Console) -> Result<(), Failure> {
+    let report = fs::read("release/report.json").map_err(Failure::invalid)?;
+    let Statement { conclusion, .. } =
+        serde_json::from_slice(&report).map_err(Failure::unusable)?;
+    let sentences = [conclusion.headline()].into_iter().chain(conclusion.risks());
+    let sentences = Vec::from_iter(sentences.map(|it| it.into_language(console.language())));
+    console.print("")?;
+    console.paragraph(sentences.join(console.text(" ", "")), 0)
 }
 
 fn unused_folder() -> PathBuf {

@@ -11,6 +11,15 @@ use crate::failure::Failure;
 
 /// Prints every column of one visit before and after.
 pub fn show_visit(source: &Path, release: &Path, console: &Console) -> Result<(), Failure> {
+    show_columns(source, release, |_| true, console)
+}
+
+pub(super) fn show_columns(
+    source: &Path,
+    release: &Path,
+    is_shown: fn(&str) -> bool,
+    console: &Console,
+) -> Result<(), Failure> {
     let (before, after) = (Csv::read(source, "visits")?, Csv::read(release, "visits")?);
     // The release is shuffled, but the plan keeps results, so unique ones find the same visit.
     let (results, released_results) = (before.results()?, after.results()?);
@@ -32,7 +41,7 @@ pub fn show_visit(source: &Path, release: &Path, console: &Console) -> Result<()
         console.text("in the hospital", "原始数据"),
         console.text("in the release", "发布数据"),
     ]);
-    for name in before.header() {
+    for name in before.header().filter(|name| is_shown(name)) {
         // A release lacks the columns that its request did not ask for.
         let released = after.column(name).map_or("", |cells| cells[released_row]);
         let value = before.column(name)?[row];

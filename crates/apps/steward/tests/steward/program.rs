@@ -10,9 +10,15 @@ fn the_quickstart_verifies_a_release_and_names_its_report() {
     assert!(said.stdout.contains("The release is exactly"), "{}", said.all());
     assert!(said.stdout.contains("in the release") && said.stdout.contains("male"));
     assert_eq!(said.all().matches("only under a contract").count(), 1);
+    assert!(said.all().lines().count() <= 23, "{}", said.all());
+    for table in ["diagnoses", "labs", "medications", "patients", "visits"] {
+        let text = home.text(&format!("medveil-quickstart-2/release/{table}.csv"));
+        assert!(text.lines().count() > 50, "{table}");
+    }
     let report = said.stdout.split_whitespace().last().unwrap();
     assert_eq!(report, "medveil-quickstart-2/release.steward.html");
     assert!(home.text(report).contains("research-cohort"));
+    assert!(!home.text(report).contains("Mostly lost"));
 }
 
 #[test]
