@@ -87,7 +87,9 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         };
         (name, shown, remark)
     };
-    let read = format!("{}{}", look.say("of ", "原始记录数："), parts::number(now.records_in));
+    let read = parts::number(now.records_in);
+    let read = medveil_words::words!("the chosen tables have {read}", "所选各表共 {read} 条")
+        .into_language(look.language);
     let limit = now.limit.map_or_else(|| look.say("none", "无").to_owned(), percent);
     let found = now.knowledge.map(|it| assumption(look, it)).unwrap_or_default();
     parts::figures([
@@ -104,6 +106,20 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
         figure(look.say("Records released", "输出记录数"), &read, &|it| {
             Some(parts::number(it.records_out))
         }),
+    ])
+}
+
+/// The totals of an estimate, in the places of the final ones.
+pub(crate) fn estimate(look: &Look, totals: Totals) -> Markup {
+    let [risk, group] = [totals.stated_risk(), totals.smallest_class.map(parts::number)]
+        .map(|figure| figure.map_or_else(|| "–".to_owned(), |figure| format!("≈ {figure}")));
+    let found = totals.knowledge.map(|it| assumption(look, it)).unwrap_or_default();
+    let basis = look.say("from one value of each trait", "每项特征各取一个值估算");
+    let waiting = look.say("exact figures follow", "精确结果稍后显示");
+    parts::figures([
+        (look.say("Estimated risk", "风险估计值"), risk, html! { (found) }),
+        (look.say("Smallest group", "最小等价类"), group, html! { (basis) }),
+        (look.say("Records", "记录数"), "…".to_owned(), html! { (waiting) }),
     ])
 }
 

@@ -10,8 +10,9 @@ use medveil_words::Text;
 pub(crate) static SITE: Site = Site::new(
     header,
     Text {
-        en: "Closing the program deletes its copies of data. Answers and reports are kept.",
-        zh: "退出程序后，数据副本将被删除，设置和报告会保留。",
+        en: "Closing the program deletes its copies of data, unless you chose to keep them. \
+             Answers and reports stay.",
+        zh: "退出程序后，未选择保留的数据副本将被删除，设置和报告会保留。",
     },
 );
 

@@ -21,6 +21,7 @@ use tokio::{fs::File, io::AsyncWriteExt as _};
 
 use super::{
     Desk, Visitor,
+    backend::library,
     draft::Draft,
     failure::FailurePage,
     files::{files_under, size},
@@ -43,6 +44,16 @@ pub(super) fn routes() -> Router<Desk> {
 
 /// The maximum number of bytes that are copied. A file that is named by its path has no limit.
 const MAX_BYTES: u64 = 4_000_000_000;
+
+const KEEP: &str = "keep-files";
+
+/// The files of one form.
+struct Upload {
+    folder: Folder,
+    paths: Vec<String>,
+    bytes: u64,
+    is_kept: bool,
+}
 
 async fn files(visitor: Visitor) -> Response {
     let works = visitor.desk.works(|works| works.values().rev().cloned().collect::<Vec<_>>());
@@ -125,6 +136,13 @@ fn drop_zone(look: &Look, url: &str) -> Markup {
                 "CSV, Excel, Parquet, FHIR, HL7 v2, DICOM and notes, up to 4 GB in total",
                 "支持 CSV、Excel、Parquet、FHIR、HL7 v2、DICOM 和病历文本，合计不超过 4 GB"
             )) }
+            label .check {
+                input type="checkbox" name=(KEEP);
+                (look.say(
+                    "Keep a copy until the release, to continue after a restart",
+                    "保留副本直至发布，以便重启后继续"
+                ))
+            }
             p .rows {
                 label .button {
                     (look.say("Choose files", "选择文件"))
@@ -197,22 +215,29 @@ async fn receive(visitor: Visitor, mut form: Multipart) -> Result<Redirect, Fail
     while let Ok(Some(mut field)) = form.next_field().await {
         while let Ok(Some(_)) = field.chunk().await {}
     }
-    let (folder, paths, bytes) = taken.map_err(|failed| visitor.failure(failed, None))?;
+    let Upload { folder, paths, bytes, is_kept } =
+        taken.map_err(|failed| visitor.failure(failed, None))?;
     let roots: BTreeSet<&str> = paths.iter().filter_map(|path| path.split('/').next()).collect();
     let names: Vec<String> = roots.into_iter().map(str::to_owned).collect();
-    // Several folders may have files of the same name, so their parent is the input.
-    let inputs = if names.len() > 1 && paths.iter().any(|path| path.contains('/')) {
-        vec![folder.inputs()]
-    } else {
-        names.iter().map(PathBuf::from).collect()
-    };
-    visitor.begin(names, bytes, inputs, folder)
+    let (work, next) = visitor.begin(names.clone(), bytes, folder.uploaded(&names), folder)?;
+    if is_kept {
+        let kept = library::spawn(move |_| keep(&work)).await;
+        kept.map_err(|failed| visitor.failure(failed, None))?;
+    }
+    Ok(next)
 }
 
-async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed> {
-    let folder = Folder::new()?;
+/// The work is saved first, so that the start page lists every copy and can remove it.
+fn keep(work: &Work) -> Result<(), Failed> {
+    work.studies.save_work(work, &work.state())?;
+    Ok(work.studies.kept_upload(&work.draft().1).store(&work.folder.inputs())?)
+}
+
+async fn take(form: &mut Multipart) -> Result<Upload, Failed> {
+    let (folder, mut is_kept) = (Folder::new()?, false);
     let (mut names, mut taken, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
     while let Some(mut field) = form.next_field().await.map_err(Failed::new)? {
+        is_kept |= field.name() == Some(KEEP);
         let Some(name) = field.file_name().filter(|name| !name.is_empty()) else { continue };
         let name = free_name(&relative_path(name), &taken);
         taken.insert(name.to_lowercase());
@@ -226,7 +251,7 @@ async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed
     if names.is_empty() {
         return Err(Failed::empty());
     }
-    Ok((folder, names, bytes))
+    Ok(Upload { folder, paths: names, bytes, is_kept })
 }
 
 async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<(), Failed> {
@@ -291,7 +316,7 @@ async fn open(
     };
     let (path, bytes, folder) = opened.await.map_err(|failed| visitor.failure(failed, None))?;
     let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-    visitor.begin(vec![name], bytes, vec![path], folder)
+    visitor.begin(vec![name], bytes, vec![path], folder).map(|(_, next)| next)
 }
 
 impl Visitor {
@@ -302,7 +327,7 @@ impl Visitor {
         bytes: u64,
         inputs: Vec<PathBuf>,
         folder: Folder,
-    ) -> Result<Redirect, FailurePage> {
+    ) -> Result<(Arc<Work>, Redirect), FailurePage> {
         let (mut draft, mut page) = (Draft::new(self.desk.0.studies.default_key()), "");
         if let Some(id) = self.parameters.get("study") {
             let study = self.study(id)?;
@@ -322,8 +347,8 @@ impl Visitor {
         };
         let (studies, state) = (self.desk.0.studies.clone(), Mutex::new(state));
         let work = Arc::new(Work { id, names, bytes, inputs, folder, studies, state });
-        self.desk.works(|works| works.insert(id, work));
-        Ok(Redirect::to(&format!("/data/{id}{page}")))
+        self.desk.works(|works| works.insert(id, Arc::clone(&work)));
+        Ok((work, Redirect::to(&format!("/data/{id}{page}"))))
     }
 }
 

@@ -17,7 +17,7 @@ use medveil_words::Language;
 use serde_json::Value;
 
 use crate::{
-    backend::{Backend, Input},
+    backend::{Backend, Input, library},
     dictionary::read_sheet,
     draft::Draft,
     figures::Totals,
@@ -30,6 +30,7 @@ use crate::{
     scan::Scan,
     study::Studies,
     tools::Failed,
+    trial::Estimate,
 };
 
 /// Files on their way to a release. Dropping it removes its private folder.
@@ -63,6 +64,7 @@ pub(super) struct State {
     /// What the last uploaded spreadsheet changed, with the revision that it led to.
     pub(super) imported: (usize, Vec<medveil_words::Words>),
     pub(super) run: Option<Arc<Run>>,
+    estimate: Option<Arc<Job<Estimate>>>,
     totals: Option<Totals>,
     /// The images that review pages have shown, by id.
     pub(super) shown_images: BTreeMap<String, ImageChoice>,
@@ -157,7 +159,7 @@ impl Work {
             let replaced = std::mem::replace(&mut state.draft, Arc::new(merged));
             state.history.push(replaced);
             // INVARIANT: a run and a sheet always belong to the latest draft.
-            state.sheet = None;
+            (state.sheet, state.estimate) = (None, None);
             state.discard_run();
             state.is_unsaved = self.studies.save_work(self, &state).is_err();
         }
@@ -178,7 +180,9 @@ impl Work {
     pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Scan>> {
         let (stamp, mut state) = (self.stamp(), self.state());
         let basis = (state.draft.reading.clone(), state.draft.dictionary.clone(), stamp);
-        state.scan.take_if(|scan| scan.basis != basis);
+        if state.scan.take_if(|scan| scan.basis != basis).is_some() {
+            state.estimate = None;
+        }
         let scan = state.scan.get_or_insert_with(|| {
             let (backend, input, schema) =
                 (backend.clone(), self.input(&basis.0), Schema::clone(&basis.1));
@@ -199,6 +203,24 @@ impl Work {
             (stamp, Arc::new(Job::start(read_sheet(backend.clone(), input, draft))))
         });
         Arc::clone(job)
+    }
+
+    /// The estimate for the latest draft, which starts if necessary; `None` if it would not help.
+    pub(super) fn estimate(
+        &self,
+        scan: &Arc<Scan>,
+        sheet: &Arc<Sheet>,
+    ) -> Option<Arc<Job<Estimate>>> {
+        let mut state = self.state();
+        if state.estimate.is_none() && Estimate::is_useful(scan, &state.draft) {
+            let (scan, sheet, draft) =
+                (Arc::clone(scan), Arc::clone(sheet), Arc::clone(&state.draft));
+            let task = library::spawn(move |cancelled| {
+                Estimate::new(&scan, &sheet, &draft, cancelled).ok_or_else(Failed::stopped)
+            });
+            state.estimate = Some(Arc::new(Job::start(task)));
+        }
+        state.estimate.clone()
     }
 
     /// A finished sheet, which may predate changes of the list, k or the rules.
@@ -311,6 +333,15 @@ impl Folder {
     /// Where copies of files are. Commands run here, so that messages name files without a path.
     pub(super) fn inputs(&self) -> PathBuf {
         self.directory.path().join("in")
+    }
+
+    /// The inputs of a run on these uploaded files and folders.
+    pub(super) fn uploaded(&self, names: &[String]) -> Vec<PathBuf> {
+        // Several folders may have files of the same name, so their parent is the input.
+        if names.len() > 1 && names.iter().any(|name| self.inputs().join(name).is_dir()) {
+            return vec![self.inputs()];
+        }
+        names.iter().map(PathBuf::from).collect()
     }
 
     /// Where the pages put all else: plans, samples, releases.

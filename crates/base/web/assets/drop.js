@@ -44,11 +44,12 @@ function say(...parts) {
 /** @param {Upload[]} uploads */
 function send(uploads) {
   if (!busy.hidden) return;
-  form.reset();
+  for (const picker of form.querySelectorAll("input")) if (picker.files) picker.value = "";
   const bytes = uploads.reduce((sum, { file }) => sum + file.size, 0);
   if (uploads.length === 0) return say(form.dataset.empty);
   if (bytes > Number(form.dataset.most)) return say(form.dataset.large);
   const body = new FormData();
+  if (form.querySelector("[name=keep-files]:checked")) body.append("keep-files", "on");
   for (const { file, path } of uploads) body.append("file", file, path);
   busy.hidden = false;
   request.open("POST", form.action);
@@ -71,7 +72,7 @@ request.addEventListener("loadend", () => {
 });
 form.addEventListener("reset", () => request.abort());
 form.addEventListener("change", ({ target }) => {
-  if (target instanceof HTMLInputElement) send(named(target.files));
+  if (target instanceof HTMLInputElement && target.files) send(named(target.files));
 });
 addEventListener("beforeunload", (event) => {
   if (!busy.hidden) event.preventDefault();

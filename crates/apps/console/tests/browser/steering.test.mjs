@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { COHORT, COLUMNS, CONFIRM, CREATE, NEXT, PREVIEW, RISK } from "./desk.mjs";
-import { confirmColumns, confirmTables, nameStudy, row, settle } from "./desk.mjs";
+import { confirmColumns, confirmTables, edit, nameStudy, row, settle } from "./desk.mjs";
 import * as data from "./exports.mjs";
 import { task } from "./harness.mjs";
 import { startDesk } from "./visitor.mjs";
@@ -95,6 +95,17 @@ task("conflict", "a researcher's list is repaired with buttons", async ({ actAs 
   assert.equal(data.column(await released(u), "age").filter(Boolean).length, 80);
 });
 
+task("favoured", "a column that cannot be spared is given up by a button", async ({ actAs }) => {
+  const u = await actAs("desk");
+  await begin(u, visits(8));
+  const sex = await edit(u, "sex");
+  await sex.click(["Rule for this study", "本研究的处理规则"]);
+  await sex.check(["Generalise it last", "优先保持精度"]);
+  await u.click(CONFIRM);
+  await u.click(["Let sex lose detail", "允许 sex 损失精度"]);
+  await u.see(PREVIEW);
+});
+
 task("refusal", "a refusal opens its cell", async ({ actAs }) => {
   const cell = `home with ${data.PATIENTS[211].name}`;
   const u = await actAs("desk");
@@ -143,11 +154,12 @@ task("restart", "answers, reports and approvals outlast the program", async ({ a
     desk = await startDesk(home);
     u = await actAs("desk", { url: desk.address });
   }
-  async function resume() {
+  async function resume(keeps = false) {
     await settle(u);
     await restart();
     await u.click("export");
     await u.see(["Your answers are saved", "您的设置均已保存"]);
+    if (keeps) await u.check(["Keep a copy", "保留副本"]);
     await u.upload(FOLDER, folder);
   }
   try {
@@ -156,11 +168,14 @@ task("restart", "answers, reports and approvals outlast the program", async ({ a
     await resume();
     await nameStudy(u, COHORT);
     await u.check("age");
-    await resume();
+    await resume(true);
     await confirmColumns(u);
     await u.check(["10-year bands", "每 10 年一段"]);
-    await resume();
+    await settle(u);
+    await restart();
+    await u.click("export");
     const file = await released(u);
+    assert.deepEqual(fs.readdirSync(`${home}/medveil-uploads`), []);
     assert.equal(new Set(data.column(file, "age")).size, 6);
 
     const scan = data.folderOf({ "signed.pdf": "%PDF-1.7" });

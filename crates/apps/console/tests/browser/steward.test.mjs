@@ -308,7 +308,9 @@ task("answers", "a place, a trait and a finer answer are saved", async ({ actAs 
   await half.click(["More", "更多"]);
   await half.select(["Data class", "数据类别"], ["Genomics", "基因组"]);
   await u.click(SAVE);
-  await half.see([/· Genomics/, /· 基因组/]);
+  await settle(u);
+  await u.click(["You also confirm", "一并确认"]);
+  await u.see([/half · Genomics/, /half · 基因组/]);
   const meaning = (await edit(u, "zq")).scope.locator("select[name$='.meaning']");
   assert.equal(await meaning.inputValue(), "ethnicity");
 });

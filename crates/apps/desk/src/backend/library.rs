@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use medveil_deid_core::codes::CodeTable;
 use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::detect::Options;
+use medveil_deid_core::needs::UnmetNeed;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_dicom as dicom;
@@ -117,7 +118,12 @@ pub(super) fn deidentify(
     };
     let out = deid.path("release");
     let outcome = dataset::deidentify_with_outcome(&request, &out, true, &job, &mut |_, _| Ok(()));
-    if let Some(need) = request.study.unmet_needs().take() {
+    if let Some(need) = request
+        .study
+        .unmet_needs()
+        .take()
+        .or_else(|| lost_column(&request, outcome.as_ref().err()?))
+    {
         deid.unmet.get_or_init(|| need);
     }
     // A report explains a breach of the privacy models, but not an identifier that was left over.
@@ -139,6 +145,13 @@ pub(super) fn deidentify(
         images: pending.images.into_iter().map(Arc::new).collect(),
         omitted_images: pending.omitted,
     })
+}
+
+/// A column that was to be generalised last, and for whose loss the run was refused.
+fn lost_column(request: &Request<'_>, error: &DatasetError) -> Option<UnmetNeed> {
+    let DatasetError::Refused { report, .. } = error else { return None };
+    let lost = medveil_report::lost_needs(request.plan.privacy.as_ref()?, &report.files);
+    Some(UnmetNeed { name: (*lost.first()?).to_owned(), changes: Vec::new(), waiting: None })
 }
 
 fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
@@ -163,7 +176,7 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
     Run::new(plan, options).map_err(Failed::coded)
 }
 
-fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> {
+pub(crate) fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> {
     let (figures, files) = (&released.figures, released.report.files.iter());
     let review: BTreeMap<_, _> = files.map(|file| (&file.path, &file.warnings)).collect();
     let notes: BTreeMap<_, _> = released.notes.iter().cloned().collect();

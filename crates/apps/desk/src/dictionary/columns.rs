@@ -72,7 +72,7 @@ pub(super) async fn page(
         && shows_rows
         && let Some(run) = visitor.run(work).await?
     {
-        trial = Some(Trial::so_far(run, &scan, latest.as_ref()).await);
+        trial = Some(Trial::so_far(run, &scan, latest.as_ref(), LIVE_TIMEOUT).await);
     }
 
     let rows = if shows_rows { sentences(&offer, trial.as_ref()) } else { Vec::new() };
@@ -110,9 +110,22 @@ fn sentences<'a>(offer: &Offer<'a>, trial: Option<&'a Trial>) -> Vec<Sentence<'a
     for (line, table) in sheet.models().iter().enumerate() {
         let columns = table.columns.iter().filter(|column| offer.selects(table, column));
         let entries = columns.filter_map(|it| sheet.entry(&sheet.tables[line].id(&it.name)));
-        rows.extend(entries.map(|entry| Sentence { entry, table, trial, line }));
+        let is_filtered = !offer.listed_items(table).is_empty();
+        rows.extend(entries.map(|entry| Sentence { entry, table, trial, line, is_filtered }));
     }
     rows
+}
+
+/// A confirmation accepts these answers too, although they do not change this release.
+fn classifications(look: &Look, rows: &[Sentence<'_>]) -> Markup {
+    let all = rows.iter().map(|row| (&row.entry.id, row.classification(look)));
+    let all = Vec::from_iter(all.filter(|(_, text)| !text.is_empty()));
+    html! { @if !all.is_empty() { details #classes .more {
+        summary {
+            (look.say("You also confirm these classes and roles", "一并确认的数据类别与临床用途"))
+        }
+        ul .notes.name { @for (id, text) in all { li { bdi { (id) } " · " (text) } } }
+    } } }
 }
 
 impl SheetPage<'_> {
@@ -136,6 +149,13 @@ impl SheetPage<'_> {
                 @if let Some(failed) = trial.and_then(Trial::failure).filter(|_| is_unexplained) {
                     div .notice role="alert" { (failure::details(look, failed)) }
                 }
+                @if trial.is_some_and(|trial| trial.run.unmet.get().is_some()) {
+                    p #conflict .note { (look.say(
+                        "These needs conflict, so some values show as “…”. The next step has the \
+                         ways out.",
+                        "所需变量无法同时满足，部分取值暂以“…”显示。下一步可选择解决办法。"
+                    )) }
+                }
                 @if self.rows.is_empty() { (self.invitation(look)) } @else { (self.form(look)) }
                 (traits::suggestions(offer.sheet))
                 div #notes { (parts::notices(look.say("Notes", "说明"), &notes, 0)) }
@@ -146,6 +166,12 @@ impl SheetPage<'_> {
 
     fn preconditions(&self, look: &Look) -> Markup {
         html! {
+            @if self.visitor.parameters.contains_key("confirmed") && !self.rows.is_empty() {
+                p #unfinished .notice role="status" { (look.say(
+                    "Saved. The rows without a ✓ still need your answer.",
+                    "已保存。没有 ✓ 的各列仍需您确认。"
+                )) }
+            }
             @if self.has_open_tables() {
                 p .notice { a href=(self.work.url("")) {
                     (look.say("Confirm patients and joins first.", "请先确认患者与关联。"))
@@ -210,6 +236,7 @@ impl SheetPage<'_> {
                 }
             } }
             (traits::panel(look, self.offer.sheet, &self.attempt.fields))
+            (classifications(look, pages[number]))
             (self.footer(look))
         } }
     }
@@ -218,8 +245,7 @@ impl SheetPage<'_> {
         let items = self.offer.listed_items(table).join(look.say(", ", "、"));
         html! { @if !items.is_empty() { p .name {
             (look.say("Only the rows of ", "仅发布这些项目的记录："))
-            strong { bdi { (parts::shortened(&items, 300)) } } " "
-            small { (look.say("(examples come from any row)", "（样例取自任意记录）")) }
+            strong { bdi { (parts::shortened(&items, 300)) } }
         } } }
     }
 

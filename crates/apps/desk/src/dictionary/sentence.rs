@@ -1,7 +1,7 @@
 //! A column as one sentence: what it is, what happens to it, and a value before and after.
 
 use maud::{Markup, html};
-use medveil_run::sheet::{Aspect, Entry, Status};
+use medveil_run::sheet::{Aspect, Detail, Entry, Facet, Status};
 use medveil_schema::Table;
 use medveil_web::Look;
 
@@ -18,6 +18,8 @@ pub(super) struct Sentence<'a> {
     pub(super) trial: Option<&'a Trial>,
     /// The position of its table on the sheet.
     pub(super) line: usize,
+    /// Whether only the rows of some items leave.
+    pub(super) is_filtered: bool,
 }
 
 impl Sentence<'_> {
@@ -97,7 +99,7 @@ impl Sentence<'_> {
         predicate.to_owned()
     }
 
-    /// The answers that a confirmation accepts, apart from those that go without saying.
+    /// The answers that decide what leaves, apart from those that go without saying.
     fn description(&self, look: &Look) -> String {
         let mut parts = Vec::new();
         for choice in self.entry.choices.iter().filter(|choice| !choice.is_usual()) {
@@ -108,8 +110,14 @@ impl Sentence<'_> {
                 _ => choice.title().in_language(look.language),
             }));
         }
-        parts.extend(details::titles(look, &self.entry.details));
+        parts
+            .extend(details::titles(look, self.entry.details.iter().filter(|it| !is_for_node(it))));
         parts.join(" · ")
+    }
+
+    /// The answers that only a node reads.
+    pub(super) fn classification(&self, look: &Look) -> String {
+        details::titles(look, self.entry.details.iter().filter(|it| is_for_node(it))).join(" · ")
     }
 
     fn is_trait(&self) -> bool {
@@ -125,9 +133,20 @@ impl Sentence<'_> {
             Some(recoded) => pair(look, &example.input, recoded.as_deref().unwrap_or("…")),
             // Only a finished trial tells what becomes of a trait.
             None if effects.is_none() && self.is_trait() => pair(look, &example.input, "…"),
+            None if self.is_filtered
+                && !self.entry.needs_answer
+                && example.input == example.output =>
+            {
+                let sample = effects.and_then(|effects| effects.samples.get(&self.entry.id));
+                sample.map(|value| pair(look, value, value)).unwrap_or_default()
+            }
             None => pair(look, &example.input, &example.output),
         }
     }
+}
+
+fn is_for_node(detail: &Detail) -> bool {
+    matches!(detail.facet(), Facet::Class | Facet::Clinical)
 }
 
 fn pair(look: &Look, input: &str, output: &str) -> Markup {

@@ -55,6 +55,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
             }
             (exchange::panel(visitor, work, revision))
             (reading::form(look, work, false))
+            p { (publish_link(look, work)) }
         }
     } else {
         html! { p .next {
@@ -80,7 +81,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
 }
 
 fn publish_link(look: &Look, work: &Work) -> Markup {
-    html! { a .button.quiet href=(work.url("/publish")) {
+    html! { a href=(work.url("/publish")) {
         (look.say("Publish to the consortium", "登记到联盟"))
     } }
 }
@@ -107,7 +108,6 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
         div #confirmation {
             (confirmer_field(look, work, true))
             button { (look.say("Confirm patients and joins", "确认患者与关联")) }
-            (publish_link(look, work))
         }
         @if sheet.tables.iter().any(|table| !table.joins.is_empty()) { details .more {
             summary { (look.say("Diagram", "关系图")) }

@@ -89,7 +89,14 @@ async fn change(
     let next = if fields.get("next") == "/plan" { "/plan" } else { "/columns" };
     Ok(visitor.save(&work, &fields, next, |draft| {
         let offer = Offer::new(&sheet, draft);
-        List::edit(draft, |list| picker::apply(&offer, list, &fields));
+        let shifts_dates = !draft.calendars().is_empty();
+        List::edit(draft, |list| {
+            picker::apply(&offer, list, &fields);
+            // A steward who ticks sees the shifted dates, and needs no warning about them.
+            if shifts_dates && list.is_limited && !offer.list.is_limited {
+                list.calendar.get_or_insert_default();
+            }
+        });
         if fields.find("unlimited").is_some() {
             List::edit(draft, |list| list.is_limited = false);
         }

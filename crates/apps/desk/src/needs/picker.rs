@@ -63,9 +63,9 @@ fn table(look: &Look, list: &List, variables: &[Variable<'_>], is_open: bool) ->
             aria-label={ (look.say("Whole table: ", "整张表：")) (line.name) };
         details open[is_open] {
             summary { bdi { (line.name) } @if ticked > 0 { " " span .mark.good { (ticked) } } }
-            @for it in columns {
+            div .boxes { @for it in columns {
                 (tick_box(&it.name, it.is_listed(list), &html! { bdi { (it.column.name) } }))
-            }
+            } }
             @if !items.is_empty() { details {
                 summary { (look.say("Items", "项目")) " (" (items.len()) ")" }
                 @for it in items { (tick_box(&it.name, it.is_listed(list), &html! { span {

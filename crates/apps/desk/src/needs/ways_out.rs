@@ -9,6 +9,7 @@ use super::{List, Offer};
 use crate::{
     draft::Draft,
     form::{Fields, decode, encode},
+    run::Run,
     scan::Scan,
     work::Work,
 };
@@ -50,7 +51,8 @@ pub(crate) fn obstacles(look: &Look, offer: &Offer<'_>, scan: &Scan) -> Vec<Mark
 }
 
 /// A need that a run has failed to meet, with the changes that it has tried.
-pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed) -> Markup {
+pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed, run: &Run) -> Markup {
+    let is_listed = List::of(&run.draft).variables.contains_key(&unmet.name);
     let can_give_up = unmet.changes.contains(&(unmet.name.clone(), None));
     html! {
         p {
@@ -68,8 +70,17 @@ pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed) -> Markup {
                     "暂缓交付特征最少见的患者（至多 {patients} 名）"
                 ))) }
             }
-            @if !can_give_up { (button(look, &unmet.name, None)) }
+            @if !is_listed && run.plan.needed().contains(&unmet.name) {
+                @let name = &unmet.name;
+                button .quiet name="accept" value=(encode(name)) {
+                    (look.text(&words!("Let {name} lose detail", "允许 {name} 损失精度")))
+                }
+            } @else if !can_give_up { (button(look, &unmet.name, None)) }
         }
+        p { (look.say(
+            "Or the researcher analyses the exact data at the hospital.",
+            "也可请研究者在院内分析精确数据。"
+        )) }
     }
 }
 
@@ -98,6 +109,7 @@ pub(super) fn apply(draft: &mut Draft, fields: &Fields) {
     if let Ok(patients) = fields.get("waiting").parse() {
         List::edit(draft, |list| list.max_waiting = Some(patients).filter(|count| *count > 0));
     }
+    draft.needed.extend(fields.find("accept").map(|name| (decode(name), false)));
     let Some((name, precision)) = fields.get("way").split_once('=') else { return };
     let name = decode(name);
     if let Ok(precision) = precision.parse() {

@@ -13,7 +13,7 @@ use crate::{
     form::{self, Fields, encode},
     needs::{List, Offer, ways_out},
     scan::Scan,
-    trial::Trial,
+    trial::{Estimate, Trial},
 };
 
 pub(super) fn render(look: &Look, offer: &Offer<'_>, trial: &Trial) -> Markup {
@@ -35,18 +35,29 @@ fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
     html! { fieldset .panel id=(field(personal)) {
         legend { bdi { (personal.title(look)) } " " small { bdi { (headers.join(", ")) } } }
         (choices(&field(personal), &current, &options))
-        div data-awaited[trial.is_pending] { (effect(look, personal, trial)) }
+        @if personal.level.is_none() {
+            p .note { (look.say("It stays in the hospital.", "该特征留在院内。")) }
+        } @else {
+            div data-awaited[trial.is_pending && trial.estimate.is_none()] {
+                (effect(look, personal, trial))
+            }
+        }
     } }
 }
 
 fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
-    let effect = trial.effects.as_ref().and_then(|all| all.traits.get(personal.name));
-    let Some(effect) = effect else { return html! {} };
     let first = personal.variables[0];
-    let variable =
-        trial.figures().and_then(|it| it.variable(&first.table.file, &first.column.name));
-    let added = effect.added_risk * 100.0;
-    let risk = words!("Adds {added:.1} points of risk", "风险增加 {added:.1} 个百分点");
+    let (traits, figures, file, about) = match (&trial.effects, trial.figures(), &trial.estimate) {
+        (Some(effects), Some(figures), _) => {
+            (&effects.traits, figures, first.table.file.as_str(), "")
+        }
+        (.., Some(estimate)) => (&estimate.traits, &estimate.figures, Estimate::FILE, "≈ "),
+        _ => return html! {},
+    };
+    let Some(effect) = traits.get(personal.name) else { return html! {} };
+    let variable = figures.variable(file, &first.column.name);
+    let added = format!("{about}{:.1}", effect.added_risk * 100.0);
+    let risk = words!("Adds {added} points of risk", "风险增加 {added} 个百分点");
     html! {
         p { strong { (look.text(&risk)) } }
         @if let Some(it) = variable {
@@ -58,10 +69,8 @@ fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
 
 fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Markup {
     let mut dates = offer.variables.iter().filter(|it| it.column.kind == Some(Kind::EventDate));
-    let rules = draft.base.as_ref().and_then(|plan| plan.compiled().ok());
-    let allowed = rules.map(|rules| rules.without_needs().calendars()).unwrap_or_default();
-    let has_choice = allowed.len() > 1 && allowed.contains(&Calendar::Interval);
-    if !has_choice || !draft.takes_list() || !dates.any(|it| offer.selects(it.table, it.column)) {
+    let allowed = draft.calendars();
+    if allowed.is_empty() || !dates.any(|it| offer.selects(it.table, it.column)) {
         return html! {};
     }
     let options = allowed.into_iter().map(|calendar| {
@@ -74,9 +83,12 @@ fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Markup {
         (calendar.name().to_owned(), title.to_owned())
     });
     let current = offer.list.calendar.unwrap_or_default();
+    // A list that is silent on its dates gets a warning, which any choice settles.
+    let is_open = offer.list.is_limited && offer.list.calendar.is_none();
+    let chosen = if is_open { "" } else { current.name() };
     html! { fieldset #calendar .panel {
         legend { (look.say("What dates keep", "日期保留什么")) }
-        (choices("calendar", current.name(), &Vec::from_iter(options)))
+        (choices("calendar", chosen, &Vec::from_iter(options)))
         p .note { (match current {
             Calendar::Interval => look.say(
                 "Each patient's dates move by one secret number of days.",
@@ -111,7 +123,7 @@ pub(super) fn apply(draft: &mut Draft, offer: &Offer<'_>, scan: &Scan, fields: &
     }
     if let Some(name) = fields.changed("calendar") {
         let calendar = Calendar::ALL.into_iter().find(|it| it.name() == name);
-        List::edit(draft, |list| list.calendar = calendar.filter(|it| *it != Calendar::Interval));
+        List::edit(draft, |list| list.calendar = calendar);
     }
 }
 

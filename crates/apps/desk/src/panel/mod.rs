@@ -3,6 +3,8 @@
 mod cards;
 pub(crate) mod traits;
 
+use std::time::{Duration, Instant};
+
 use axum::{
     Form, Router,
     extract::Path,
@@ -20,6 +22,7 @@ use crate::{
     dictionary::rule,
     failure::FailurePage,
     form::{self, Fields},
+    job::LIVE_TIMEOUT,
     needs::{self, List, Offer, ways_out},
     outcome,
     plan::Plan,
@@ -40,6 +43,7 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 const MAX_K: u32 = 1000;
+const ESTIMATE_TIMEOUT: Duration = Duration::from_millis(850);
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
@@ -50,9 +54,19 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         Ok(input) => input,
         Err(page) => return Ok(*page),
     };
+
+    // The estimate has the processors to itself before the trial starts.
+    let began = Instant::now();
+    let estimate = sheet.as_ref().and_then(|sheet| work.estimate(&scan, sheet));
+    let awaited = estimate.as_ref().filter(|job| job.peek().is_none());
+    let timeout = match awaited {
+        Some(job) if matches!(job.outcome(ESTIMATE_TIMEOUT).await, Some(Ok(_))) => Duration::ZERO,
+        _ => LIVE_TIMEOUT.saturating_sub(began.elapsed()),
+    };
     let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
     let sheet = sheet.filter(|_| run.plan.infers_schema());
-    let trial = Trial::so_far(run, &scan, sheet.as_ref()).await;
+    let mut trial = Trial::so_far(run, &scan, sheet.as_ref(), timeout).await;
+    trial.estimate = estimate.filter(|_| trial.is_pending).and_then(|job| job.peek()?.ok());
     let offer = sheet.as_deref().map(|sheet| Offer::new(sheet, &trial.run.draft));
 
     let title = look.say("Balance risk and detail", "权衡风险与精度");
@@ -87,14 +101,17 @@ fn status(
     scan: &Scan,
 ) -> Markup {
     let Some(failed) = trial.failure() else {
-        return html! { div #totals data-awaited[trial.outcome.is_none()] {
+        let is_awaited = trial.outcome.is_none() && trial.estimate.is_none();
+        return html! { div #totals data-awaited[is_awaited] {
             @if trial.outcome.is_some() {
                 (outcome::status(look, work, &trial.run, trial.outcome.as_ref()))
+            } @else if let Some(estimate) = &trial.estimate {
+                (outcome::estimate(look, estimate.figures.totals()))
             }
         } };
     };
     let mut ways = offer.map(|offer| ways_out::obstacles(look, offer, scan)).unwrap_or_default();
-    ways.extend(trial.run.unmet.get().map(|unmet| ways_out::conflict(look, unmet)));
+    ways.extend(trial.run.unmet.get().map(|unmet| ways_out::conflict(look, unmet, &trial.run)));
     if ways.is_empty() {
         return outcome::refusal(look, work, &trial.run, failed);
     }
@@ -114,7 +131,7 @@ fn group_size(look: &Look, scan: &Scan, run: &Run) -> Markup {
                 input #k name="k" type="number" min="2" max=(MAX_K) value=[k] placeholder="–";
                 (look.say(" who look alike.", " 人。"))
             }
-            @if scan.has_tables() { small {
+            @if scan.has_tables() && !run.job.has_failed() { small {
                 span .key.before { (look.say("before", "处理前")) }
                 span .key { (look.say("after", "处理后")) }
             } }

@@ -40,6 +40,10 @@ impl<'a> Trait<'a> {
         groups.into_iter().map(|(name, variables)| Self::new(offer, name, variables)).collect()
     }
 
+    pub(crate) fn released(offer: &'a Offer<'a>) -> Vec<Self> {
+        Self::all(offer).into_iter().filter(|personal| personal.level.is_some()).collect()
+    }
+
     fn new(offer: &'a Offer<'a>, name: &'a str, mut variables: Vec<&'a Variable<'a>>) -> Self {
         let leaves = |it: &&Variable<'_>| {
             offer.selects(it.table, it.column) && offer.can_give(it, &Precision::Default)

@@ -6,6 +6,7 @@
 
 pub(crate) mod archive;
 pub(crate) mod delivery;
+mod kept_uploads;
 pub(crate) mod naming;
 pub(crate) mod page;
 pub(crate) mod papers;

@@ -23,7 +23,7 @@ use crate::{draft::Draft, plan::Plan, reading::Reading, tools::Failed};
 /// The studies of a desk's home folder.
 #[derive(Clone)]
 pub(crate) struct Studies {
-    home: PathBuf,
+    pub(super) home: PathBuf,
 }
 
 /// Settings that are on disk, but do not yet replace the study's.

@@ -1,6 +1,6 @@
 //! Saves every answer of a work that is not delivered yet, so that a restart loses none.
 //!
-//! Copies of uploaded files are still deleted. Such a work asks for its files again.
+//! A work whose uploaded files were not kept asks for them again.
 
 use std::{
     collections::BTreeMap,
@@ -12,7 +12,7 @@ use std::{
 use medveil_deid_core::delivery::Exports;
 use serde::{Deserialize, Serialize};
 
-use super::{Studies, store::SettingsFile};
+use super::{Studies, kept_uploads::KeptUpload, store::SettingsFile};
 use crate::{
     draft::Draft,
     images::SavedChoice,
@@ -63,10 +63,15 @@ impl Studies {
         super::store::stage(&file, self.work_path(state.draft()))?.commit()
     }
 
-    /// Deletes the saved answers, once the study has them or the steward removes the work.
+    /// Deletes the saved answers and files, once the work is delivered or removed.
     pub(crate) fn forget_work(&self, draft: &Draft) {
         // A work that was never edited has no file.
         let _ = fs::remove_file(self.work_path(draft));
+        self.kept_upload(draft).delete();
+    }
+
+    pub(crate) fn kept_upload(&self, draft: &Draft) -> KeptUpload {
+        KeptUpload(self.home.join("medveil-uploads").join(format!("upload-{}", file_stem(draft))))
     }
 
     /// The unfinished works by id, and the files that cannot be read.
@@ -93,8 +98,12 @@ impl Studies {
         let file = serde_json::from_str::<WorkFile>(&text).ok().filter(|it| it.format == FORMAT)?;
         let WorkFile { id, revision, names, bytes, mut inputs, confirmer, draft, .. } = file;
         inputs.retain(|path| path.exists());
-        let state = Mutex::new(State::new(self.restored_draft(draft)?, revision, confirmer));
         let (folder, studies) = (Folder::new().ok()?, self.clone());
+        let draft = self.restored_draft(draft)?;
+        if inputs.is_empty() && self.kept_upload(&draft).restore(&folder.inputs()) {
+            inputs = folder.uploaded(&names);
+        }
+        let state = Mutex::new(State::new(draft, revision, confirmer));
         Some(Work { id, names, bytes, inputs, folder, studies, state })
     }
 
@@ -129,9 +138,12 @@ impl Studies {
     }
 
     fn work_path(&self, draft: &Draft) -> PathBuf {
-        let name = draft.created.replace(|letter: char| !letter.is_ascii_digit(), "-");
-        self.folder().join(FOLDER).join(format!("{name}.json"))
+        self.folder().join(FOLDER).join(format!("{}.json", file_stem(draft)))
     }
+}
+
+fn file_stem(draft: &Draft) -> String {
+    draft.created.replace(|letter: char| !letter.is_ascii_digit(), "-")
 }
 
 const FOLDER: &str = "unfinished";

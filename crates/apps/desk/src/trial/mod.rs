@@ -1,6 +1,7 @@
 //! What the sheet and the panel show of a trial run. They read the files that it has written, which
 //! are those of the release.
 
+mod estimate;
 mod pairs;
 mod traits;
 
@@ -9,7 +10,7 @@ use std::{
     ops::ControlFlow,
     path::PathBuf,
     sync::{Arc, atomic::AtomicBool},
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use maud::{Markup, html};
@@ -18,11 +19,12 @@ use medveil_schema::Table;
 use medveil_table::Hints;
 use medveil_web::Look;
 
+pub(crate) use self::{estimate::Estimate, traits::InputValues};
 use crate::{
     backend::library::{job, spawn},
     draft::Draft,
     figures::Figures,
-    job::{Job, LIVE_TIMEOUT, Outcome},
+    job::{Job, Outcome},
     needs::Offer,
     parts,
     run::{Output, Run},
@@ -36,6 +38,8 @@ pub(crate) struct Trial {
     pub(crate) run: Arc<Run>,
     pub(crate) outcome: Option<Outcome<Output>>,
     pub(crate) effects: Option<Arc<Effects>>,
+    /// What stands in for the results while they are pending.
+    pub(crate) estimate: Option<Arc<Estimate>>,
     pub(crate) is_pending: bool,
 }
 
@@ -43,6 +47,8 @@ pub(crate) struct Trial {
 pub(crate) struct Effects {
     /// For each recoded column by id, what became of its first example, if its row can be told.
     pub(crate) outputs: BTreeMap<String, Option<String>>,
+    /// For each column of a table whose rows the list limits, a value that leaves.
+    pub(crate) samples: BTreeMap<String, String>,
     pub(crate) traits: BTreeMap<String, traits::TraitEffect>,
 }
 
@@ -62,24 +68,37 @@ struct Rows<'a> {
 }
 
 impl Trial {
-    /// Waits only so long that a page still answers within a second.
+    /// Waits no longer than `timeout`, so that a page still answers within a second.
     pub(crate) async fn so_far(
         run: Arc<Run>,
         scan: &Arc<Scan>,
         sheet: Option<&Arc<Sheet>>,
+        timeout: Duration,
     ) -> Self {
         let began = Instant::now();
-        let outcome = run.job.outcome(LIVE_TIMEOUT).await;
+        let outcome = run.job.outcome(timeout).await;
         let (Some(Ok(output)), Some(sheet)) = (outcome.clone(), sheet.cloned()) else {
-            return Self { run, is_pending: outcome.is_none(), outcome, effects: None };
+            return Self {
+                run,
+                is_pending: outcome.is_none(),
+                outcome,
+                effects: None,
+                estimate: None,
+            };
         };
         let (scan, draft) = (Arc::clone(scan), Arc::clone(&run.draft));
         let files = Files { scan, draft, output, release: run.path("release") };
         let reading = run
             .effects
             .get_or_start(|| Job::start(spawn(move |cancelled| files.effects(&sheet, cancelled))));
-        let effects = reading.outcome(LIVE_TIMEOUT.saturating_sub(began.elapsed())).await;
-        Self { run, outcome, is_pending: effects.is_none(), effects: effects.and_then(Result::ok) }
+        let effects = reading.outcome(timeout.saturating_sub(began.elapsed())).await;
+        Self {
+            run,
+            outcome,
+            is_pending: effects.is_none(),
+            effects: effects.and_then(Result::ok),
+            estimate: None,
+        }
     }
 
     pub(crate) fn output(&self) -> Option<&Output> {
@@ -104,14 +123,9 @@ impl Files {
         let offer = Offer::new(sheet, &self.draft);
         Ok(Effects {
             outputs: pairs::find(self, sheet, cancelled)?,
+            samples: pairs::samples(self, &offer, cancelled)?,
             traits: traits::measure(self, &offer, cancelled)?,
         })
-    }
-
-    fn input<'a>(&self, file: &str, model: &'a Table) -> Option<Rows<'a>> {
-        let at = self.scan.tables.iter().position(|table| table.path == file)?;
-        let (source, hints) = (self.scan.sources.get(at)?, self.draft.reading.hints().ok()?);
-        Some(Rows { source: source.clone(), hints, model })
     }
 
     fn released<'a>(&self, model: &'a Table) -> Option<Rows<'a>> {
@@ -123,7 +137,16 @@ impl Files {
     }
 }
 
-impl Rows<'_> {
+impl<'a> Rows<'a> {
+    fn input(scan: &Scan, draft: &Draft, file: &str, model: &'a Table) -> Option<Self> {
+        let at = scan.tables.iter().position(|table| table.path == file)?;
+        Some(Rows {
+            source: scan.sources.get(at)?.clone(),
+            hints: draft.reading.hints().ok()?,
+            model,
+        })
+    }
+
     /// A column that the file lacks has empty cells.
     fn each(
         &self,

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::atomic::AtomicBool};
 use medveil_run::sheet::Sheet;
 
 use super::Files;
-use crate::tools::Failed;
+use crate::{needs::Offer, tools::Failed};
 
 /// The search for one cell among the rows of its patient.
 struct Search<'a> {
@@ -46,6 +46,31 @@ pub(super) fn find(
         outputs.extend(searches.into_iter().map(|search| (search.id, search.value)));
     }
     Ok(outputs)
+}
+
+/// A released value for each column of the long tables that keep only some items. The sheet's own
+/// examples may be those of other items.
+pub(super) fn samples(
+    files: &Files,
+    offer: &Offer<'_>,
+    cancelled: &AtomicBool,
+) -> Result<BTreeMap<String, String>, Failed> {
+    let mut samples = BTreeMap::new();
+    for (line, model) in offer.sheet.tables.iter().zip(offer.sheet.models()) {
+        if !offer.listed_items(model).is_empty()
+            && let Some(rows) = files.released(model)
+        {
+            let mut first = vec![String::new(); model.columns.len()];
+            rows.each(cancelled, |cells| {
+                for (value, cell) in first.iter_mut().zip(cells).filter(|it| it.0.is_empty()) {
+                    value.push_str(cell);
+                }
+            })?;
+            samples.extend(model.columns.iter().map(|it| line.id(&it.name)).zip(first));
+        }
+    }
+    samples.retain(|_, value| !value.is_empty());
+    Ok(samples)
 }
 
 impl Search<'_> {
