@@ -49,7 +49,8 @@ pub(super) async fn before_voting(
         return html! {};
     }
     let previews = visit.get::<Previews>(format!("requests/{}/previews", part(id))).await;
-    let handover = Handover::for_request(visit, names, request);
+    let host = super::hosting::holder(visit, request).await.ok();
+    let handover = Handover::for_request(visit, names, request, host);
     section(visit, names, &previews.unwrap_or_default(), terms, &handover, false)
 }
 
@@ -82,7 +83,8 @@ fn section(
                     @if let Some(advice) = preview.advice() { br; (look.text(&advice)) }
                     @if preview.lacks_dictionary() { br; (look.text(&CONFIRM_DICTIONARY)) }
                 }
-                @let stated = preview.statement.as_ref().and_then(statement::decode);
+                @let stated = read_statement(preview);
+                (figures(look, preview, stated.as_ref(), terms, is_exact))
                 @if let Some(stated) = &stated {
                     @if !is_tried(preview) { p { strong { (look.text(&Statement::UNTRIED)) } } }
                     (statement::section(look, stated, Some(handover)))
@@ -93,7 +95,6 @@ fn section(
                          以免泄露个别患者的信息。"
                     )) } }
                 }
-                (figures(look, preview, stated.as_ref(), terms, is_exact))
                 @if !preview.lost_columns.is_empty() {
                     details open[!is_exact] {
                         summary {
@@ -120,6 +121,15 @@ fn section(
             }
         }
     }
+}
+
+/// Without the number of lost columns, if the page names them.
+fn read_statement(preview: &ReleasePreview) -> Option<Statement> {
+    let mut stated = statement::decode(preview.statement.as_ref()?)?;
+    if stated.conclusion.lost_columns == preview.lost_columns.values().flatten().count() {
+        stated.conclusion.lost_columns = 0;
+    }
+    Some(stated)
 }
 
 /// The size of the cohort and its risk, each beside what the contract demands.

@@ -380,7 +380,7 @@ pub(super) mod tests {
              &scope-2=same&variable-2=visits/age&test-2=below&value-2=-6.5\
              &scope-3=exclude&variable-3=labs/item&test-3=from&value-3=2024-01-31\
              &date=visits/days&from=2024-01-01&to=2024-02-01\
-             &calendar=month&precision-visits.age=5+years",
+             &calendar=month&precision-visits.age=5+years&groups-visits.code=A%3DE10,E11;B%3D*",
             part("a' AND \"b, c; 糖;")
         );
         let (selection, mut form) = (read(&fields).unwrap(), Form::read(""));
@@ -427,6 +427,9 @@ pub(super) mod tests {
             "value-1=E11",
             "calendar=week",
             "precision-visits.age=old",
+            "groups-visits.code=A%3DE10;B%3DE10",
+            "groups-visits.code=A%3DE10+B%3DE11",
+            "groups-visits.code=A%3DE10&precision-visits.code=exact",
             "variable-1=visits/code",
             "variable-1=visits/gone&value-1=1",
             "variable-1=visits/age&test-1=from&value-1=NaN",

@@ -8,11 +8,13 @@
 //! A draft never changes, so its address always restores what was typed, and colleagues cannot
 //! overwrite each other. Where documents cannot be stored, a short form sends its fields by GET.
 
+mod analyses;
 pub(super) mod cohort;
 mod copy;
 mod criteria;
 mod draft;
 mod feasibility;
+mod groups;
 mod offer;
 mod outlook;
 mod precisions;
@@ -66,6 +68,11 @@ async fn show(visit: Visit, Path(id): Path<String>, query: Form) -> Result<Respo
     let offer = Offer::find(&visit, &id, &form).await?;
     let back = format!("{}?{back}", offer.path());
     let mut checked = Checked::new(&form);
+    if step == "add"
+        && let Some(form) = analyses::add(&visit, &offer.variables, &mut checked)
+    {
+        return page(&visit, &offer, &Checked::new(&form)).await;
+    }
     let review = match step.as_str() {
         "review" => review::application(&visit, &offer, &mut checked, back).await?,
         "count" => review::count(&visit, &offer, &mut checked, back).await?,
@@ -170,6 +177,11 @@ fn full_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
             @else if offer.takes_selections { (cohort::section(look, offer, checked)) }
             p .next {
                 button name="step" value="review" { (look.say("Review and sign", "核对并签署")) }
+                @if offer.answers.is_some() && !offer.needs_noise() {
+                    button .quiet name="step" value="add" {
+                        (look.say("Add another analysis", "添加下一项分析"))
+                    }
+                }
                 @if can_count {
                     button .quiet name="step" value="count" {
                         (look.say("Count patients", "估算患者数"))

@@ -9,7 +9,7 @@ use medveil_protocol::Variable;
 use medveil_words::words;
 use serde::{Deserialize, Serialize};
 
-use super::variables::Variables;
+use super::{groups::Groups, variables::Variables};
 use crate::{
     fields::{Checked, Field},
     form::Form,
@@ -22,7 +22,14 @@ const CALENDAR: &str = "calendar";
 
 /// The precision of each variable that has one, by `table.column`.
 #[derive(Default, PartialEq, Deserialize, Serialize)]
-pub(super) struct Precisions(BTreeMap<String, String>);
+pub(super) struct Precisions(BTreeMap<String, Need>);
+
+#[derive(PartialEq, Deserialize, Serialize)]
+#[serde(untagged)]
+enum Need {
+    Setting(String),
+    Groups(Groups),
+}
 
 /// A list without this would also withhold the variables that have no precision.
 #[derive(Deserialize, Serialize)]
@@ -39,10 +46,14 @@ impl Precisions {
             match form.get(&field) {
                 "" => {}
                 text if text.parse::<Precision>().is_ok() => {
-                    chosen.insert(name(variable), text.to_owned());
+                    chosen.insert(name(variable), Need::Setting(text.to_owned()));
                 }
                 _ => checked.refuse(&field, look.say("Choose a precision.", "请选择精度。")),
             }
+            chosen.extend(
+                read_groups(look, &name(variable), checked)
+                    .map(|groups| (name(variable), Need::Groups(groups))),
+            );
         }
         Self(chosen)
     }
@@ -60,19 +71,43 @@ impl Precisions {
         if let Some(calendar) = calendar {
             form.push(CALENDAR, calendar.name());
         }
-        for (name, precision) in &self.0 {
-            form.push(&field(name), precision);
+        let mut fits = self.0.keys().all(|name| name.contains('.'));
+        for (name, need) in &self.0 {
+            match need {
+                Need::Setting(setting) => {
+                    form.push(&field(name), setting);
+                    fits &= LABELS.iter().any(|(own, ..)| *own == setting.as_str());
+                }
+                Need::Groups(groups) => {
+                    form.push(&groups_field(name), &groups.to_string());
+                    fits &= groups.fits_a_line();
+                }
+            }
         }
-        let is_offered = |text: &str| LABELS.iter().any(|(own, ..)| *own == text);
-        self.0.iter().all(|(name, precision)| name.contains('.') && is_offered(precision))
+        fits
     }
 
     pub(super) fn describe(&self, look: &Look, calendar: Option<Calendar>) -> Markup {
-        let dates = calendar.map(|it| (calendar_title(look).to_owned(), it.name()));
-        let variables = self.0.iter().map(|(name, precision)| (title(look, name), &**precision));
+        let dates = calendar.map(|it| (calendar_title(look).to_owned(), label(look, it.name())));
+        let variables = self.0.iter().map(|(name, need)| match need {
+            Need::Setting(setting) => (title(look, name), label(look, setting)),
+            Need::Groups(groups) => (groups_title(look, name), groups.to_string()),
+        });
         let all = dates.into_iter().chain(variables);
-        parts::facts(all.map(|(title, setting)| (title, html! { (label(look, setting)) })))
+        parts::facts(all.map(|(title, text)| (title, html! { bdi { (text) } })))
     }
+}
+
+fn read_groups(look: &Look, name: &str, checked: &mut Checked<'_>) -> Option<Groups> {
+    let (form, own) = (checked.form, groups_field(name));
+    let line = Some(form.get(&own)).filter(|line| !line.trim().is_empty())?;
+    if !form.get(&field(name)).is_empty() {
+        checked.refuse(
+            &own,
+            look.say("State groups or a precision, not both.", "分组与精度只能填写一项。"),
+        );
+    }
+    checked.need(&own, Groups::parse(line), groups_help(look))
 }
 
 pub(super) fn read_calendar(look: &Look, checked: &mut Checked<'_>) -> Option<Calendar> {
@@ -95,8 +130,12 @@ pub(super) fn fields(
         all.push((field(&name(variable)), title(look, &name(variable)), choices(variable)));
     }
     all.retain(|(.., settings)| !settings.is_empty());
+    let categories =
+        Vec::from_iter(variables.0.iter().filter(|it| takes_groups(it, checked.form)).map(name));
+    let has_groups = categories.iter().any(|it| !checked.form.get(&groups_field(it)).is_empty());
+    let has_setting = all.iter().any(|(name, ..)| !checked.form.get(name).is_empty());
     html! {
-        details open[all.iter().any(|(name, ..)| !checked.form.get(name).is_empty())] {
+        details open[has_setting || has_groups] {
             summary { (look.say("State the precision", "指定所需精度")) }
             div .fields {
                 @for (name, title, settings) in &all {
@@ -106,6 +145,14 @@ pub(super) fn fields(
                     ))
                 }
             }
+            @if !categories.is_empty() { details open[has_groups] {
+                summary { (look.say("Merge categories into groups", "将类别合并为分组")) }
+                p .note { (groups_help(look)) }
+                div .fields { @for it in &categories {
+                    @let (name, label) = (groups_field(it), groups_title(look, it));
+                    (checked.text(&Field { name: &name, label: &label, ..Field::default() }))
+                } }
+            } }
             p .note { (look.say(
                 "Choose the coarsest that serves the study. If the hospital cannot give it, \
                  nothing is released, and you are told what would work.",
@@ -116,13 +163,40 @@ pub(super) fn fields(
 }
 
 fn choices(variable: &Variable) -> &'static [&'static str] {
-    match variable.kind.as_deref().and_then(Kind::from_name).or(kind(variable)) {
+    match stated_kind(variable) {
         Some(Kind::Age | Kind::BirthDate) => &["10 years", "5 years", "2 years", "1 year"],
         Some(Kind::Geography | Kind::DivisionCode) => &["province", "prefecture", "county", "town"],
         Some(Kind::Postcode) => &["3 characters"],
         Some(Kind::Sex | Kind::Ethnicity | Kind::MaritalStatus) => &["exact"],
         _ => &[],
     }
+}
+
+/// An application that was written as a file may have groups for any variable.
+fn takes_groups(variable: &Variable, form: &Form) -> bool {
+    use Kind::{Department, Ethnicity, MaritalStatus, Occupation};
+    let is_category =
+        matches!(stated_kind(variable), Some(Department | Ethnicity | MaritalStatus | Occupation));
+    is_category && !is_field(variable) || form.has(&groups_field(&name(variable)))
+}
+
+fn stated_kind(variable: &Variable) -> Option<Kind> {
+    variable.kind.as_deref().and_then(Kind::from_name).or(kind(variable))
+}
+
+fn groups_field(name: &str) -> String {
+    format!("groups-{name}")
+}
+
+fn groups_title(look: &Look, name: &str) -> String {
+    words!("Groups of {name}", "{name} 的分组").into_language(look.language)
+}
+
+fn groups_help(look: &Look) -> &'static str {
+    look.say(
+        "Put each value in one group, and write * for the rest: Alone = single, widowed; Other = *",
+        "每个取值只能属于一组，* 表示其余取值。例如：无配偶 = 未婚、丧偶；其他 = *",
+    )
 }
 
 fn name(variable: &Variable) -> String {
