@@ -47,3 +47,6 @@ if as institute release fetch north/pooled --out study --lang en 2>fetch.txt; th
 fi
 grep -q 'omop-5.4: not updated' fetch.txt
 diff -r before study/omop-5.4
+
+# shellcheck source=.ci/hosted.sh
+[[ -z ${HAS_SANDBOX-} ]] || source "${BASH_SOURCE[0]%/*}/hosted.sh"

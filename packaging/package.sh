@@ -88,7 +88,7 @@ add_service() {
   # Without the comments on installing the file by hand.
   sed '/^#   install/d; s:/usr/local/bin/:/usr/bin/:' packaging/medveil-node@.service \
     >"$units/system/medveil-node@.service"
-  install -m 644 packaging/medveil-enclave@.service "$units/system"
+  install -m 644 packaging/medveil-{enclave,runner}@.service "$units/system"
   # Under /usr/lib, journald reads only drop-ins.
   install -D -m 644 packaging/journald@medveil.conf "$units/journald@medveil.conf.d/medveil.conf"
   install -m 644 packaging/prometheus-alerts.yml "$share/medveil"

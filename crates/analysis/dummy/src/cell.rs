@@ -29,7 +29,9 @@ impl Cell {
         let cell = match table.columns[column].values {
             _ if is_missing(text) => None,
             Values::Category | Values::Removed => None,
-            Values::Pseudonym | Values::IntegerPseudonym | Values::Text => Some(Self::Present),
+            Values::Pseudonym | Values::IntegerPseudonym | Values::Serial | Values::Text => {
+                Some(Self::Present)
+            }
             Values::Year => text.parse().ok().map(|year: f64| Self::Year(year as i32 / 5 * 5)),
             Values::Number | Values::Mixed => {
                 text.trim().parse().ok().filter(|it: &f64| it.is_finite()).map(Self::of_number)

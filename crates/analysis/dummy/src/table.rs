@@ -50,6 +50,8 @@ pub struct Column {
 pub enum Values {
     Pseudonym,
     IntegerPseudonym,
+    /// A key that numbers rows. It joins like a pseudonym, but any count may equal one.
+    Serial,
     Number,
     /// Numbers, categories or both.
     Mixed,
@@ -103,7 +105,7 @@ impl Link {
 
 impl Values {
     pub fn is_pseudonym(self) -> bool {
-        matches!(self, Self::Pseudonym | Self::IntegerPseudonym)
+        matches!(self, Self::Pseudonym | Self::IntegerPseudonym | Self::Serial)
     }
 
     pub fn is_date(self) -> bool {

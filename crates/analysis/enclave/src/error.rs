@@ -23,6 +23,12 @@ pub enum EnclaveError {
     #[error("the study has no data yet; the host adds them with `medveil enclave load`")]
     #[coded("enclave.state", "研究尚无数据；请托管方用 `medveil enclave load` 载入")]
     NoData,
+    #[error("the host is still fetching the data; try again shortly, and tell it if this lasts")]
+    #[coded("enclave.state", "托管方正在获取数据，请稍后重试；若长时间如此，请联系托管方")]
+    Preparing,
+    #[error("this study belongs to a project on the ledger; use `medveil script`")]
+    #[coded("enclave.state", "该研究属于账本上的项目；请使用 `medveil script`")]
+    OnLedger,
     #[error("the study has ended, and its data are destroyed")]
     #[coded("enclave.state", "研究已结束，数据已销毁")]
     Destroyed,

@@ -15,7 +15,10 @@ use medveil_words::Language;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::{APPROVALS, EnclaveError, Files, HostKey, Outcome, Result, Runtime, report};
+use crate::{APPROVALS, EnclaveError, Files, HostKey, Outcome, Result, Runtime, Script, report};
+
+/// The file with the salt of each released output, if the reviewers have signed.
+pub const SALTS: &str = "ledger/salts.json";
 
 /// What the host declares.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -43,6 +46,9 @@ pub struct Delivery {
     pub tables: BTreeMap<String, String>,
     /// The variables of which de-identification has changed or removed some values.
     pub inexact: Vec<String>,
+    /// In a consortium, the version of each release from which the tables were made.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub releases: BTreeMap<String, u64>,
 }
 
 /// A run and its review.
@@ -145,6 +151,12 @@ impl Evidence {
         }
         Ok(())
     }
+}
+
+/// What a reviewer signs for an output of a script. Without its salt, it tells nothing.
+pub fn commitment(salt: &str, script: &Script, name: &str, text: &str) -> [u8; 32] {
+    let parts = (FORMAT, salt, hex::encode(script.digest()), name, text);
+    Sha256::digest(serde_json::to_vec(&parts).expect("texts are JSON")).into()
 }
 
 pub(crate) fn digest(bytes: impl AsRef<[u8]>) -> String {

@@ -11,9 +11,8 @@
 //! A [`Study`] is a folder in which data, scripts and outputs are encrypted. Its methods take the
 //! [`Member`] who acts, and enforce what that member may see, so a front end decides nothing.
 //!
-//! The steps also work without a study, for a host that keeps its state elsewhere:
-//! [`Script::run`], [`check::screen`] and [`evidence::seal`] need only a [`Source`] and a
-//! [`HostKey`].
+//! In a consortium, the ledger knows the members and takes the reviewers' signatures. Its runner
+//! passes on their [`remote::Question`]s, and asks the ledger before each run and each release.
 //!
 //! The host sees the data. The checks catch mistakes: neither they nor a review can stop a script
 //! that encodes records on purpose.
@@ -23,6 +22,7 @@ mod error;
 pub mod evidence;
 mod key;
 mod kit;
+pub mod remote;
 pub mod report;
 mod script;
 mod sealed;
@@ -31,13 +31,14 @@ mod study;
 use std::collections::BTreeMap;
 
 pub use medveil_dummy::{Column, Link, Source, Table, Values, csv};
-pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox};
+pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox, memory_folder};
 
 pub use crate::error::EnclaveError;
 pub use crate::key::HostKey;
 pub use crate::script::Script;
 pub use crate::study::{
-    Decision, Extract, Held, Member, Overview, Role, Run, Status, Study, Submission, Withdrawal,
+    Admission, Decision, Extract, Held, Member, Overview, Role, Run, RunView, SignedRun, Signing,
+    Status, Study, Submission, Withdrawal,
 };
 
 /// Texts by their relative paths.

@@ -5,12 +5,13 @@ use medveil_page::{name, say};
 use medveil_words::{Language, Text};
 
 use crate::check::{self, has_small_count};
-use crate::evidence::{Delivery, RunRecord, Statement, digest};
+use crate::evidence::{Delivery, RunRecord, SALTS, Statement, digest};
 use crate::{Files, Outcome};
 
 /// The style of [`file()`].
 pub const STYLE: &str = "pre{white-space:pre-wrap;overflow-wrap:anywhere;padding:.8rem;\
                          background:var(--faint);font:12.5px/1.5 var(--mono)}\
+                         .facts dd{overflow-wrap:anywhere}\
                          mark{background:#ffe08a;outline:1px solid var(--warn)}";
 
 pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: Language) -> String {
@@ -45,6 +46,13 @@ pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: La
             "托管方已签署本报告及随附文件。请先核对公钥与托管方提供的一致，再运行：",
         )) }
         pre { "medveil enclave verify . --host " (host) }
+        @if files.contains_key(SALTS) {
+            p { (say(
+                "The reviewers have signed each output with their own keys. To check that too:",
+                "审核人已用各自的密钥签署每个结果文件。如需一并核验，请运行：",
+            )) }
+            pre { "medveil script verify . --genesis genesis.toml" }
+        }
         footer { (say(
             "The host sees the data, and these facts are its own statement. Review cannot stop a \
              script that encodes records on purpose.",
@@ -122,6 +130,9 @@ fn delivery_facts(delivery: &Delivery) -> Markup {
                 (say("Values were changed or removed in: ", "以下变量有取值被改动或删除："))
                 (name(&delivery.inexact.join(", ")))
             }
+        }
+        @for (release, version) in &delivery.releases {
+            p .note.hash { "release/" (release) (say(", version ", "，版本 ")) (version) }
         }
         dl .evidence {
             @for (table, sum) in &delivery.tables { dt { (name(table)) } dd .hash { (sum) } }

@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_errors::Coded;
 use medveil_sandbox::{Finished, Input};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use crate::{EnclaveError, Files, Interpreter, Result, Sandbox, Source, Table};
 
@@ -69,6 +70,11 @@ impl Script {
 
     pub fn files(&self) -> &Files {
         &self.files
+    }
+
+    /// The SHA-256 of all its names and texts.
+    pub fn digest(&self) -> [u8; 32] {
+        Sha256::digest(serde_json::to_vec(&self.files).expect("texts are JSON")).into()
     }
 
     pub fn interpreter(&self) -> Interpreter {

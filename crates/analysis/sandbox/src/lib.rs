@@ -16,6 +16,7 @@
 
 #[cfg(target_os = "linux")]
 mod linux;
+pub mod memory_folder;
 mod runtime;
 
 use std::io::{self, Read};

@@ -15,6 +15,7 @@ use crate::{
     live_places::LivePlaces,
     node_reads::NodeReads,
     recent::Recent,
+    runner_relay::RunnerRelay,
     staff::PendingNames,
 };
 
@@ -33,6 +34,7 @@ struct Inner {
     block_times: BlockTimes,
     consent_counts: ConsentCounts,
     recent: Recent,
+    runners: RunnerRelay,
     live_events: LiveEvents,
     live_places: LivePlaces,
     /// Whether everybody may read everything.
@@ -60,6 +62,7 @@ impl App {
             block_times: BlockTimes::default(),
             consent_counts: ConsentCounts::default(),
             recent: Recent::default(),
+            runners: RunnerRelay::default(),
             live_events: LiveEvents::default(),
             live_places: LivePlaces::default(),
             open,
@@ -70,6 +73,10 @@ impl App {
 
     pub(crate) fn custody(&self) -> Option<&Custody> {
         self.0.custody.as_ref()
+    }
+
+    pub(crate) fn runners(&self) -> &RunnerRelay {
+        &self.0.runners
     }
 
     pub(crate) fn counters(&self) -> &Counters {

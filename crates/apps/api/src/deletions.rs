@@ -12,6 +12,7 @@ use medveil_ledger::{
     state::{
         account::Account,
         destruction::Destruction,
+        hosting::Hosting,
         project::{Deliveries, Project},
         release::Release,
         request,
@@ -63,7 +64,7 @@ pub(crate) async fn for_member(
     respond(&app, request, |custody, caller, body| async move {
         let id: ReleaseId = hex_id(&id)?;
         let release = require::<Release>(&ledger, &id).await?;
-        let recipient = require::<request::Request>(&ledger, &release.request).await?.organisation;
+        let recipient = recipient(&ledger, &release).await?.organisation;
         if (caller.capacity, caller.organisation) != (Capacity::Custodian, recipient)
             || release.organisation != custody.organisation()
         {
@@ -88,7 +89,7 @@ async fn read(
     };
 
     // The list is for those to whom the duty falls.
-    let request = require::<request::Request>(app, &release.request).await?;
+    let request = recipient(app, &release).await?;
     let project = find::<Project>(app, &release.request).await?;
     let team = project.unwrap_or_else(|| Project::new(&request)).team;
     let (signed_in, owner) = (session.account, release.organisation);
@@ -106,6 +107,15 @@ async fn read(
     let must_destroy = find::<Destruction>(app, &ObjectRef::release(id)).await?.is_some();
     let pseudonyms = custody.deletion_list(id).await;
     Ok(build!(DeletionList { release: id, owner, pseudonyms, delivery, must_destroy }))
+}
+
+/// The request of a release. A hosted team gets no pseudonyms, and its host needs no list.
+async fn recipient(app: &App, release: &Release) -> Result<request::Request, Problem> {
+    let request = require::<request::Request>(app, &release.request).await?;
+    if find::<Hosting>(app, &request.ask.contract).await?.is_some() {
+        return Err(Problem::of("access.role").detail("the host deletes withdrawn patients"));
+    }
+    Ok(request)
 }
 
 fn unavailable() -> Problem {

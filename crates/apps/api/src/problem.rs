@@ -462,6 +462,24 @@ pub(crate) const REASONS: &[Reason] = &[
     ),
     reason("custody.failed", StatusCode::BAD_GATEWAY, "The item is unavailable", "无法取得"),
     reason(
+        "runner.other_node",
+        StatusCode::FORBIDDEN,
+        "Sign in at the node of the study's host",
+        "请登录该研究托管方的节点",
+    ),
+    reason(
+        "runner.no_delivery",
+        StatusCode::CONFLICT,
+        "No hospital has delivered data for this study",
+        "尚无医院为该研究交付数据",
+    ),
+    reason(
+        "runner.absent",
+        StatusCode::SERVICE_UNAVAILABLE,
+        "The host's runner does not answer; tell the host",
+        "托管方的运行程序没有响应，请联系托管方",
+    ),
+    reason(
         "download.other_node",
         StatusCode::FORBIDDEN,
         "Sign in at your organisation's node, or at the data owner's",

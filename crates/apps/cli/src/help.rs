@@ -36,6 +36,8 @@ mod project;
 #[cfg(feature = "node")]
 mod proof;
 #[cfg(feature = "node")]
+mod script;
+#[cfg(feature = "node")]
 mod study;
 #[cfg(feature = "node")]
 mod vault;
@@ -69,6 +71,7 @@ const OF_THE_LEDGER: &[&[Texts]] = &[
     patient::TEXTS,
     payments::TEXTS,
     project::TEXTS,
+    script::TEXTS,
     proof::TEXTS,
     membership::TEXTS,
     node::TEXTS,

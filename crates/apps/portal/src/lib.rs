@@ -4,8 +4,11 @@
 //!
 //! Researchers fetch dummy tables, submit scripts and collect results. Reviewers see held outputs.
 //! [`Study`] decides who may do what, and no route leads to its tables.
+//!
+//! A node's console shows the same [`pages`] for a project on the ledger.
 
-mod pages;
+pub mod files;
+pub mod pages;
 mod review;
 mod routes;
 mod visitor;

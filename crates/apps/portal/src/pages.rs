@@ -1,14 +1,22 @@
-//! The pages that show no held output.
+//! The contents of the pages.
 
 use axum::response::Html;
 use maud::{Markup, html};
+use medveil_enclave::remote::Home;
 use medveil_enclave::report::{self, both};
-use medveil_enclave::{
-    EnclaveError, Files, Member, Overview, Role, Run, Script, Status, Submission,
-};
+use medveil_enclave::{EnclaveError, Files, Member, Role, Run, RunView, Script, Status};
 use medveil_errors::Coded;
 use medveil_page::{name, say};
 use medveil_words::{Language, Words};
+
+/// Where the pages are served.
+#[derive(Default)]
+pub struct Place {
+    /// The path of the study's own page; empty for the root.
+    pub base: String,
+    /// A value that every form sends back.
+    pub token: String,
+}
 
 pub(crate) fn frame(body: &Markup, language: Language) -> Html<String> {
     let style = [report::STYLE, include_str!("style.css")].concat();
@@ -34,23 +42,32 @@ pub(crate) fn sign_in(error: Option<&EnclaveError>) -> Markup {
 
 pub(crate) fn failure(error: &EnclaveError) -> Markup {
     html! {
-        (back())
+        (back(&Place::default()))
         h1 { (say("That did not work", "操作未完成")) }
         (alert(error))
     }
 }
 
-pub(crate) fn home(study: &Overview, member: &Member, runs: &[Run], token: &str) -> Markup {
+pub(crate) fn signed_in(member: &Member, content: &Markup) -> Markup {
     html! {
         form .account method="post" action="/sign-out" {
             (name(member.name())) button .quiet { (say("Sign out", "退出")) }
         }
+        (content)
+    }
+}
+
+/// A study with its runs, and for a researcher the form that submits a script.
+pub fn home(Home { study, role, runs }: &Home, place: &Place) -> Markup {
+    html! {
         h1 { (name(&study.name)) }
         p { (name(&study.purpose)) }
         @if study.destroyed.is_some() {
             (alert(&EnclaveError::Destroyed))
-        } @else if member.role() == Role::Researcher {
-            (submit_form(token))
+        } @else if study.project.is_some() && study.dummy_editions == 0 {
+            (alert(&EnclaveError::Preparing))
+        } @else if *role == Role::Researcher {
+            (submit_form(place))
         }
         h2 { (say("Runs", "运行记录")) }
         @if runs.is_empty() {
@@ -59,7 +76,9 @@ pub(crate) fn home(study: &Overview, member: &Member, runs: &[Run], token: &str)
         table { @for run in runs.iter().rev() {
             tr {
                 td { (run.number) }
-                th scope="row" { a href={ "/runs/" (run.number) } { (name(&run.title)) } }
+                th scope="row" {
+                    a href={ (place.base) "/runs/" (run.number) } { (name(&run.title)) }
+                }
                 td { (name(&run.author)) small { (run.day) } }
                 td {
                     @if run.status == Status::Held { mark { (both(run.status.title())) } }
@@ -71,9 +90,14 @@ pub(crate) fn home(study: &Overview, member: &Member, runs: &[Run], token: &str)
     }
 }
 
-pub(crate) fn run(run: &Run, submission: &Submission, results: &Files) -> Markup {
+/// A run's progress and results, or its review.
+pub fn run(view: &RunView, place: &Place) -> Markup {
+    let RunView { run, submission, results, held, .. } = view;
+    if let Some(held) = held {
+        return crate::review::page(view, held, place);
+    }
     html! {
-        (heading(run))
+        (heading(run, place))
         div .verdict role="status" { div {
             p .say { (both(run.status.title())) }
             @if let Some(reason) = &run.refusal {
@@ -89,7 +113,7 @@ pub(crate) fn run(run: &Run, submission: &Submission, results: &Files) -> Markup
         } }
         @if !results.is_empty() {
             h2 { (say("Results", "结果")) }
-            a .button href={ "/runs/" (run.number) "/results.zip" } {
+            a .button href={ (place.base) "/runs/" (run.number) "/results.zip" } {
                 (say("Download with report and evidence", "下载结果、报告和证据"))
             }
             (outputs(results))
@@ -106,9 +130,9 @@ pub(crate) fn run(run: &Run, submission: &Submission, results: &Files) -> Markup
     }
 }
 
-pub(crate) fn heading(run: &Run) -> Markup {
+pub(crate) fn heading(run: &Run, place: &Place) -> Markup {
     html! {
-        (back())
+        (back(place))
         h1 { (name(&run.title)) }
         p .note { (say("Run ", "运行 ")) (run.number) " · " (name(&run.author)) " · " (run.day) }
     }
@@ -133,11 +157,12 @@ pub(crate) fn outputs(results: &Files) -> Markup {
     }
 }
 
-pub(crate) fn back() -> Markup {
-    html! { p .kicker { a href="/" { (say("All runs", "全部运行记录")) } } }
+pub(crate) fn back(place: &Place) -> Markup {
+    let home = if place.base.is_empty() { "/" } else { &place.base };
+    html! { p .kicker { a href=(home) { (say("All runs", "全部运行记录")) } } }
 }
 
-fn submit_form(token: &str) -> Markup {
+fn submit_form(Place { base, token }: &Place) -> Markup {
     html! {
         h2 { (say("Write a script", "编写脚本")) }
         p { (say(
@@ -146,9 +171,9 @@ fn submit_form(token: &str) -> Markup {
             "模拟表的文件和列与真实数据相同，患者均为虚构。随附 R 和 Python 的示例脚本，\
              以及已安装的软件包清单。",
         )) }
-        a href="/kit.zip" { (say("Download the dummy tables", "下载模拟表")) }
+        a href={ (base) "/kit.zip" } { (say("Download the dummy tables", "下载模拟表")) }
         h2 { (say("Submit it", "提交脚本")) }
-        form method="post" action="/runs" enctype="multipart/form-data" {
+        form method="post" action={ (base) "/runs" } enctype="multipart/form-data" {
             input type="hidden" name="token" value=(token);
             label {
                 (say("Your script, and any files that it needs", "脚本及其所需的文件"))

@@ -3,23 +3,16 @@
 use maud::{Markup, html};
 use medveil_enclave::check::{Checked, LOG, has_small_count};
 use medveil_enclave::report::{self, both};
-use medveil_enclave::{EnclaveError, Held, Member, Run, Status, Study};
+use medveil_enclave::{Held, RunView, Status};
 use medveil_page::{name, say};
 
-use crate::pages;
+use crate::pages::{self, Place};
 
-pub(crate) fn page(
-    study: &Study,
-    reviewer: &Member,
-    run: &Run,
-    token: &str,
-) -> Result<Markup, EnclaveError> {
-    let held = study.held(reviewer, run.number)?;
-    let mut earlier = study.runs(reviewer)?;
-    earlier.retain(|run| run.status == Status::Released);
-    Ok(html! {
-        (pages::heading(run))
-        p { (say("Purpose of the study: ", "研究目的：")) (name(&study.overview()?.purpose)) }
+pub(crate) fn page(view: &RunView, held: &Held, place: &Place) -> Markup {
+    let RunView { purpose, run, submission, earlier, .. } = view;
+    html! {
+        (pages::heading(run, place))
+        p { (say("Purpose of the study: ", "研究目的：")) (name(purpose)) }
         div .verdict { div {
             p .say { (both(report::outcome(held.outcome))) }
             p { (say(
@@ -31,26 +24,26 @@ pub(crate) fn page(
             )) }
         } }
         div .review {
-            section { (decision_forms(&held, token)) }
+            section { (decision_forms(held, &place.token)) }
             section {
-                (pages::script(&study.submission(run.number)?.script))
+                (pages::script(&submission.script))
                 h2 { (say("Earlier outputs", "此前放行的结果")) }
                 @if earlier.is_empty() { p { (say("Nothing has left yet.", "暂无。")) } }
-                @for (at, other) in earlier.iter().rev().enumerate() {
+                @for (at, (other, outputs)) in earlier.iter().rev().enumerate() {
                     details open[at == 0] {
                         summary { (other.number) " · " (name(&other.title)) }
-                        (pages::outputs(&study.results(other.number)?))
+                        (pages::outputs(outputs))
                     }
                 }
             }
         }
-    })
+    }
 }
 
 /// The answer to a decision.
 pub(crate) fn recorded(status: Status) -> Markup {
     html! {
-        (pages::back())
+        (pages::back(&Place::default()))
         h1 { (say("Your decision is recorded", "已记录您的决定")) }
         p role="status" {
             @if status == Status::Held {

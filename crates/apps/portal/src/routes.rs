@@ -1,26 +1,19 @@
 //! The routes. Each needs an access code.
 
-use std::io::{self, Cursor, Write};
 use std::sync::Arc;
 
-use axum::extract::multipart::MultipartError;
 use axum::extract::{DefaultBodyLimit, Multipart, Path};
 use axum::http::header;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use axum::{Form, Router, middleware};
-use medveil_enclave::{Decision, EnclaveError, Files, Script, Status};
+use medveil_enclave::{Decision, EnclaveError, Script};
 
-use crate::visitor::{Reply, Visitor};
+use crate::files::{Upload, archive, field, read_upload};
+use crate::visitor::Visitor;
 use crate::{Portal, pages, review};
 
 type Fields = Vec<(String, String)>;
-
-#[derive(Default)]
-struct Upload {
-    fields: Fields,
-    files: Vec<(String, Vec<u8>)>,
-}
 
 pub(crate) fn router(portal: Arc<Portal>) -> Router {
     Router::new()
@@ -55,9 +48,8 @@ async fn sign_out(visitor: Visitor) -> Response {
 
 async fn home(visitor: Visitor) -> Response {
     let reply = visitor.answer(|visitor, member| {
-        let study = &visitor.portal.study;
-        let (overview, runs) = (study.overview()?, study.runs(member)?);
-        Ok(visitor.page(&pages::home(&overview, member, &runs, &visitor.form_token())))
+        let home = pages::home(&visitor.portal.study.home(member)?, &visitor.place());
+        Ok(visitor.page(&pages::signed_in(member, &home)))
     });
     reply.await
 }
@@ -81,18 +73,8 @@ async fn submit(visitor: Visitor, form: Multipart) -> Response {
 
 async fn run(visitor: Visitor, Path(number): Path<u32>) -> Response {
     let reply = visitor.answer(move |visitor, member| {
-        let study = &visitor.portal.study;
-        let runs = study.runs(member)?;
-        let run =
-            runs.iter().find(|run| run.number == number).ok_or(EnclaveError::NoRun(number))?;
-        let body = match run.status {
-            Status::Held => review::page(study, member, run, &visitor.form_token())?,
-            Status::Released => {
-                pages::run(run, &study.submission(number)?, &study.results(number)?)
-            }
-            _ => pages::run(run, &study.submission(number)?, &Files::new()),
-        };
-        Ok(visitor.page(&body))
+        let view = visitor.portal.study.view(member, number)?;
+        Ok(visitor.page(&pages::run(&view, &visitor.place())))
     });
     reply.await
 }
@@ -115,34 +97,4 @@ async fn decide(visitor: Visitor, Path(number): Path<u32>, Form(fields): Form<Fi
 async fn results(visitor: Visitor, Path(number): Path<u32>) -> Response {
     let name = format!("results-{number}");
     visitor.answer(move |visitor, _| archive(&name, &visitor.portal.study.results(number)?)).await
-}
-
-async fn read_upload(mut form: Multipart) -> Result<Upload, MultipartError> {
-    let mut upload = Upload::default();
-    while let Some(part) = form.next_field().await? {
-        let name = part.name().unwrap_or_default().to_owned();
-        match part.file_name().map(str::to_owned) {
-            Some(file) => upload.files.push((file, part.bytes().await?.into())),
-            None => upload.fields.push((name, part.text().await?)),
-        }
-    }
-    Ok(upload)
-}
-
-fn field<'a>(fields: &'a [(String, String)], wanted: &str) -> &'a str {
-    fields.iter().find(|(name, _)| name == wanted).map_or("", |(_, value)| value)
-}
-
-fn archive(name: &str, files: &Files) -> Reply {
-    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
-    for (path, text) in files {
-        zip.start_file(format!("{name}/{path}"), zip::write::SimpleFileOptions::default())
-            .map_err(io::Error::from)?;
-        zip.write_all(text.as_bytes())?;
-    }
-    let headers = [
-        (header::CONTENT_TYPE, "application/zip".to_owned()),
-        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.zip\"")),
-    ];
-    Ok((headers, zip.finish().map_err(io::Error::from)?.into_inner()).into_response())
 }

@@ -42,8 +42,12 @@ impl Visitor {
         pages::frame(body, self.language).into_response()
     }
 
+    pub(crate) fn place(&self) -> pages::Place {
+        pages::Place { base: String::new(), token: self.form_token() }
+    }
+
     /// A value in every form, which a page of another site cannot know.
-    pub(crate) fn form_token(&self) -> String {
+    fn form_token(&self) -> String {
         hex::encode(Sha256::digest(format!("form {}", self.code)))
     }
 

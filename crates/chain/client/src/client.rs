@@ -227,7 +227,7 @@ impl Client {
     /// # Errors
     /// [`ClientError`]: unreachable, refused, or not JSON.
     pub fn post_to_node(&self, path: &str, body: &Value) -> Result<Value, ClientError> {
-        self.json(self.post_authorised(path, body)?)
+        self.post_within(path, body, TIMEOUT)
     }
 
     /// Like [`Client::post_to_node`], with the answer byte for byte.
@@ -236,14 +236,33 @@ impl Client {
     /// [`ClientError`]: unreachable or refused.
     #[doc(hidden)]
     pub fn post_for_file(&self, path: &str, body: &Value) -> Result<Vec<u8>, ClientError> {
-        Ok(successful_answer(self.post_authorised(path, body)?)?.1)
+        Ok(successful_answer(self.post_authorised(path, body, TIMEOUT)?)?.1)
     }
 
-    fn post_authorised(&self, path: &str, body: &Value) -> Result<(u16, Vec<u8>), ClientError> {
+    /// Like [`Client::post_to_node`], for an answer that takes long.
+    ///
+    /// # Errors
+    /// [`ClientError`]: unreachable, refused, or not JSON.
+    #[doc(hidden)]
+    pub fn post_within(
+        &self,
+        path: &str,
+        body: &Value,
+        timeout: Duration,
+    ) -> Result<Value, ClientError> {
+        self.json(self.post_authorised(path, body, timeout)?)
+    }
+
+    fn post_authorised(
+        &self,
+        path: &str,
+        body: &Value,
+        timeout: Duration,
+    ) -> Result<(u16, Vec<u8>), ClientError> {
         self.authorised(|base, token| {
             let request = with_bearer(self.agent.post(format!("{base}{path}")), token);
             let request = request.header("content-type", "application/json");
-            request.config().timeout_global(Some(TIMEOUT)).build().send(body.to_string())
+            request.config().timeout_global(Some(timeout)).build().send(body.to_string())
         })
     }
 

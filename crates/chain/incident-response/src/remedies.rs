@@ -8,6 +8,7 @@ use medveil_ledger::measure::{Cause, Freeze, Grounds, SuspendOrganisation};
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
+use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::state::incident::IncidentCause;
 use medveil_ledger::state::organisation::{Organisation, Status};
 use medveil_ledger::state::parameters::Parameters;
@@ -105,7 +106,9 @@ impl<F: Frontend> Response<F> {
         let (object, id) = (case.object, ReleaseId(case.object.id));
         let release = self.get::<Record<Release>>(&format!("releases/{id}"))?.value;
         let request = self.get::<Record<Request>>(&format!("requests/{}", release.request))?.value;
-        let recipient = request.organisation;
+        let path = format!("contracts/{}/hosting", request.ask.contract);
+        let hosting = self.find::<Record<Hosting>>(&path)?;
+        let recipient = hosting.map_or(request.organisation, |found| found.value.host);
         let is_recipient_s = case.leaked_by == Some(Holder::Recipient);
         if is_recipient_s {
             let accesses =

@@ -121,6 +121,11 @@ kinds! {
     "release.posted" "an owner committed to a release" "已登记发布";
     "release.failed" "a release failed an audit" "发布未通过质询";
     "access.granted" "a release was accessed" "已授予访问";
+    "contract.hosted"
+        "a host named its runner and its reviewers" "托管方已指定运行账户和审核人";
+    "run.started" "a script was started on hosted data" "脚本已在托管数据上启动";
+    "run.approved" "a reviewer approved a script's outputs" "审核人已批准脚本的结果";
+    "run.released" "a script's approved outputs left the host" "脚本的结果已获放行";
     "care.opened" "a doctor was shown a patient's records" "医生已调阅患者病历";
     "contract.summaries-allowed" "a contract allows FHIR summaries" "合同允许导出 FHIR 摘要";
     "tariff.set" "a contract was given a tariff" "已设定计费标准";

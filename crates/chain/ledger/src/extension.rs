@@ -114,6 +114,10 @@ extensions! {
     DatasetUpdate;
     #[doc(hidden)] DeletionOrder;
     #[doc(hidden)] ExportDeclare;
+    #[doc(hidden)] ContractHost;
+    #[doc(hidden)] RunStart;
+    #[doc(hidden)] RunApprove;
+    #[doc(hidden)] RunRelease;
 }
 
 /// The registration of the action that an envelope names.

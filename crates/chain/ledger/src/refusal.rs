@@ -68,6 +68,7 @@ pub const CATALOGUE: &[&[Reason]] = &[
     crate::state::settlement::SettlementRefusal::ALL,
     crate::state::sandbox::SandboxRefusal::ALL,
     crate::state::export::ExportRefusal::ALL,
+    crate::state::hosting::HostingRefusal::ALL,
     crate::state::job::JobRefusal::ALL,
     crate::state::challenge::ChallengeRefusal::ALL,
     crate::state::opening_quota::QuotaRefusal::ALL,

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
+use crate::answer_rules::AnswerPlan;
 use crate::bounded::BoundedSet;
 use crate::id::{DatasetId, Digest, OrganisationId};
 use crate::refusal::refusals;
@@ -307,10 +308,23 @@ impl Terms {
     /// # Errors
     /// [`TermsRefusal`]: the first contradiction.
     pub fn check(&self, now_ms: u64) -> Result<(), TermsRefusal> {
+        self.check_as(false, now_ms)
+    }
+
+    /// HST-2: whether these terms keep records at a host.
+    pub(crate) fn can_be_hosted(&self) -> bool {
+        self.release == ReleaseModel::Enclave
+            && self.export == ExportRule::Forbidden
+            && AnswerPlan::parse(self.plan).is_none()
+    }
+
+    /// Like [`Terms::check`], for a contract that may be hosted (HST-2).
+    #[doc(hidden)]
+    pub fn check_as(&self, is_hosted: bool, now_ms: u64) -> Result<(), TermsRefusal> {
         self.check_times(now_ms)?;
         self.check_uses()?;
         self.check_conditions()?;
-        self.check_privacy()?;
+        self.check_privacy(is_hosted)?;
         self.check_price()?;
         let RateLimit { per_account, per_organisation, window_ms } = self.rate;
         if per_account == 0 || per_organisation < per_account || window_ms == 0 {
@@ -409,9 +423,9 @@ impl Terms {
         Ok(())
     }
 
-    fn check_privacy(&self) -> Result<(), TermsRefusal> {
+    fn check_privacy(&self, is_hosted: bool) -> Result<(), TermsRefusal> {
         let (max_risk_ppm, release) = (self.max_risk_ppm, self.release);
-        let limit_ppm = risk_limit_ppm(release);
+        let limit_ppm = if is_hosted { 1_000_000 } else { risk_limit_ppm(release) };
         if max_risk_ppm > limit_ppm {
             return Err(TermsRefusal::Risk { max_risk_ppm, limit_ppm, release });
         }

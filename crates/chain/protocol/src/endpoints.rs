@@ -109,6 +109,24 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "a project's team, schedule and renewal, once one of them has changed"
         "项目的成员、定期交付与续期（首次变更后可查）",
         Op::record::<Project>();
+    contract_hosting(id): Public GET "/api/v1/contracts/{id}/hosting" => by_id::<Hosting>,
+        "the host, runner and reviewers of a hosted contract" "托管合同的托管方、运行账户和审核人",
+        Op::record::<Hosting>();
+    request_hosting(id): Concerned GET "/api/v1/requests/{id}/hosting" => hosting::project,
+        "a hosted project, and how often its data were used" "托管项目及其数据的使用次数",
+        Op::json::<HostedProject>();
+    transaction_run(id): Member GET "/api/v1/transactions/{id}/run" => by_id::<ScriptRun>,
+        "the run that a transaction has started, with its approvals" "该交易启动的运行及其批准记录",
+        Op::record::<ScriptRun>();
+    request_runner(id): Member POST "/api/v1/requests/{id}/runner" => hosting::ask,
+        "asks a hosted project's runner; its team and reviewers only"
+        "向托管项目的运行程序发出请求；仅限项目组和审核人",
+        Op::json::<RunnerMessage>().takes::<RunnerMessage>();
+    runner_calls(): Member POST "/api/v1/runner/calls" => hosting::calls,
+        "waits for the next question to the caller's runner" "等待发给本账户运行程序的下一个请求",
+        Op::list::<RunnerCall>(&[]).takes::<Empty>();
+    runner_replies(): Member POST "/api/v1/runner/replies" => hosting::answer,
+        "answers such a question" "答复该请求", Op::json::<Empty>().takes::<RunnerReply>();
     release_deliveries(id): Member GET "/api/v1/releases/{id}/deliveries" => by_id::<Deliveries>,
         "the changes of a release's latest delivery, and the open deletions"
         "最近一次交付的变更及待确认的删除",

@@ -57,6 +57,7 @@ pub mod enrolment;
 mod event;
 pub mod front_desk;
 mod holder;
+mod hosting;
 mod job_review;
 pub mod keys;
 mod list;
@@ -98,6 +99,8 @@ pub use duty::{Duty, DutyKind};
 pub use event::Event;
 #[doc(hidden)]
 pub use holder::{Attestation, DeletionList, DeletionListRequest};
+#[doc(hidden)]
+pub use hosting::{HostedProject, RunnerCall, RunnerMessage, RunnerReply};
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
 pub use list::List;
 pub use medveil_ledger::Facts;

@@ -4,11 +4,12 @@
 //! enter it, so the accounts of the events decide.
 
 use medveil_ledger::{
-    AccountId, ObjectKind, ObjectRef, ReleaseId,
+    AccountId, ObjectKind, ObjectRef, OrganisationId, ReleaseId,
     role::Capacity,
     state::{
         account::Account,
         destruction::{Destruction, RecipientAttestations},
+        hosting::Hosting,
         release::Release,
         request::Request,
     },
@@ -62,6 +63,14 @@ impl Node {
         Ok(found.is_some_and(|found| found.value.capacity == Capacity::Custodian))
     }
 
+    /// The member that holds a request's releases in place of its applicant (HST-3).
+    pub(crate) async fn host_of(
+        &self,
+        request: &Request,
+    ) -> Result<Option<OrganisationId>, ReadError> {
+        Ok(self.latest::<Hosting>(&request.ask.contract).await?.map(|found| found.value.host))
+    }
+
     /// Those of a release's recipient since DES-4.
     async fn recipient_attestations(
         &self,
@@ -73,7 +82,8 @@ impl Node {
             && let Some(release) = self.latest::<Release>(&id).await?
             && let Some(request) = self.latest::<Request>(&release.value.request).await?
         {
-            let organisation = request.value.organisation;
+            let organisation =
+                self.host_of(&request.value).await?.unwrap_or(request.value.organisation);
             for (height, by_node) in [(found.value.node, true), (found.value.person, false)] {
                 let Some(height) = height else { continue };
                 all.push(build!(Attestation { organisation, height, by_node: Some(by_node) }));

@@ -82,7 +82,7 @@ impl Profile<'_> {
 /// The key of one of a patient's rows. Patient 0 stands for the lists of codes.
 fn key(column: &Column, patient: usize, row: usize) -> String {
     match column.values {
-        Values::IntegerPseudonym => format!("1{patient:05}{row:03}"),
+        Values::IntegerPseudonym | Values::Serial => format!("1{patient:05}{row:03}"),
         _ => format!("DUMMY{patient:08}{row:03}"),
     }
 }

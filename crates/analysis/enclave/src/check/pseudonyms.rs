@@ -3,7 +3,7 @@
 use foldhash::HashMap;
 
 use super::{Block, Checked};
-use crate::Table;
+use crate::{Table, Values};
 
 /// Everything in the outputs that could be a pseudonym, and whether the data have it.
 pub(super) struct Pseudonyms(HashMap<Prefix, bool>);
@@ -20,6 +20,7 @@ impl Pseudonyms {
     pub(super) fn observe(&mut self, table: &Table, row: &[String]) {
         for (column, cell) in table.columns.iter().zip(row) {
             if column.values.is_pseudonym()
+                && column.values != Values::Serial
                 && let Some(is_found) = self.0.get_mut(&prefix(cell.as_bytes()))
             {
                 *is_found = true;

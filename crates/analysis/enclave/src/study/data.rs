@@ -9,7 +9,7 @@ use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
 use super::store::DeliveryFiles;
-use super::{State, Status, Study, today};
+use super::{Overview, State, Status, Study, today};
 use crate::evidence::{self, Delivery, Statement};
 use crate::key::random;
 use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
@@ -22,6 +22,8 @@ pub struct Extract<'a> {
     pub patients: &'a mut dyn Iterator<Item = io::Result<[String; 2]>>,
     /// See [`Delivery::inexact`].
     pub inexact: Vec<String>,
+    /// See [`Delivery::releases`].
+    pub releases: BTreeMap<String, u64>,
 }
 
 /// What a list of withdrawals has done.
@@ -39,7 +41,7 @@ impl Study {
     /// Replaces the data, without the patients who have withdrawn. Dummy tables are made, and
     /// `epsilon` is spent, only if the columns are new or it is larger than before.
     pub fn load(&self, extract: Extract<'_>, epsilon: NonZeroU16) -> Result<Delivery> {
-        let Extract { tables, source, patients, inexact } = extract;
+        let Extract { tables, source, patients, inexact, releases } = extract;
         self.update(|state| {
             if state.overview.destroyed.is_some() {
                 return Err(EnclaveError::Destroyed);
@@ -47,7 +49,7 @@ impl Study {
             let is_new = state.tables != tables || epsilon.get() > state.epsilon;
             state.tables = tables;
             let roster = patients.map(|it| it.map(|[id, alias]| [self.patient_tag(&id), alias]));
-            self.deliver(state, source, roster, inexact)?;
+            self.deliver(state, source, roster, inexact, releases)?;
             if is_new {
                 self.make_dummy_tables(state, epsilon)?;
             }
@@ -69,11 +71,32 @@ impl Study {
             let unknown = (0..tags.len()).filter(|at| unknown.contains(&tags[*at])).collect();
 
             state.withdrawn.extend(tags);
-            let inexact = state.latest_delivery().inexact.clone();
-            let removed =
-                if is_needed { self.deliver(state, &data, roster(&data)?, inexact)? } else { 0 };
+            let Delivery { inexact, releases, .. } = state.latest_delivery().clone();
+            let removed = if is_needed {
+                self.deliver(state, &data, roster(&data)?, inexact, releases)?
+            } else {
+                0
+            };
             Ok(Withdrawal { removed, unknown })
         })
+    }
+
+    /// The delivery whose tables are stored.
+    pub fn delivery(&self) -> Result<Option<Delivery>> {
+        let state = self.state()?;
+        Ok(state.data_key.map(|_| state.latest_delivery().clone()))
+    }
+
+    /// Deletes the tables and every unreleased output. Queued scripts wait for the next load.
+    pub fn discard(&self) -> Result<()> {
+        self.update(|state| {
+            state.data_key = None;
+            state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
+            Ok(())
+        })?;
+
+        // The sandbox has a working copy until it has stopped.
+        self.lock(super::runner::LOCK).map(drop)
     }
 
     /// Ends the study, and returns the certificate. Released results stay.
@@ -98,7 +121,7 @@ impl Study {
     }
 
     pub(super) fn dummy_tables(&self, state: &State) -> Result<DummyTables> {
-        self.data(state)?;
+        state.check_open()?;
         self.kept("dummy", state.overview.dummy_editions).map(DummyTables)
     }
 
@@ -119,6 +142,7 @@ impl Study {
         source: &dyn Source,
         roster: impl Iterator<Item = io::Result<[String; 2]>>,
         inexact: Vec<String>,
+        releases: BTreeMap<String, u64>,
     ) -> Result<usize> {
         let (number, key) = (state.deliveries.len() + 1, random()?);
         let files = self.delivery_files(number, key);
@@ -147,7 +171,13 @@ impl Study {
             tables.insert(table.file.clone(), digest);
         }
 
-        state.deliveries.push(Delivery { number: number as u32, day: today(), tables, inexact });
+        state.deliveries.push(Delivery {
+            number: number as u32,
+            day: today(),
+            tables,
+            inexact,
+            releases,
+        });
         state.data_key = Some(key);
         state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
         Ok(removed.len())
@@ -159,6 +189,16 @@ impl Study {
 }
 
 impl State {
+    /// Scripts can be tried and queued between two deliveries too.
+    pub(super) fn check_open(&self) -> Result<()> {
+        match self.overview {
+            Overview { destroyed: Some(_), .. } => Err(EnclaveError::Destroyed),
+            Overview { dummy_editions: 0, project: Some(_), .. } => Err(EnclaveError::Preparing),
+            Overview { dummy_editions: 0, .. } => Err(EnclaveError::NoData),
+            _ => Ok(()),
+        }
+    }
+
     pub(super) fn latest_delivery(&self) -> &Delivery {
         self.deliveries.last().expect("a study with data has a delivery")
     }

@@ -14,7 +14,7 @@ pub enum Role {
     Reviewer,
 }
 
-/// Someone who has shown their access code. Only [`Study::sign_in`] makes one.
+/// Someone who has shown their access code, or has signed in at a node.
 #[derive(Clone, Debug)]
 pub struct Member {
     name: String,
@@ -68,6 +68,11 @@ impl Study {
 }
 
 impl Member {
+    /// **Skips the access code.** The caller has authenticated this person, and knows their role.
+    pub fn assume_authenticated(name: String, role: Role) -> Self {
+        Self { name, role }
+    }
+
     pub fn name(&self) -> &str {
         &self.name
     }

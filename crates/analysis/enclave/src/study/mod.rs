@@ -6,6 +6,7 @@
 //! heart/state           members, deliveries and runs
 //! heart/private/        the current tables, and the outputs that wait for review
 //! heart/kept/           dummy tables, scripts and released results
+//! heart/memory/         empty, except to the process that loads tables
 //! ```
 //!
 //! All but the first two are encrypted. A step writes its files and then replaces `state`, under a
@@ -16,6 +17,7 @@ mod members;
 mod review;
 mod runner;
 mod runs;
+mod signed;
 mod store;
 
 use std::collections::BTreeSet;
@@ -32,7 +34,9 @@ use serde::{Deserialize, Serialize};
 pub use self::data::{Extract, Withdrawal};
 pub use self::members::{Member, Role};
 pub use self::review::{Decision, Held};
-pub use self::runs::{Run, Status, Submission};
+pub use self::runner::Admission;
+pub use self::runs::{Run, RunView, Status, Submission};
+pub use self::signed::{SignedRun, Signing};
 use crate::evidence::Delivery;
 use crate::key::random;
 use crate::script::is_hidden;
@@ -49,6 +53,8 @@ pub struct Study {
 pub struct Overview {
     pub name: String,
     pub purpose: String,
+    /// The id of its project, if a ledger governs it.
+    pub project: Option<String>,
     /// The public key that verifies its evidence.
     pub host_key: String,
     /// How often dummy tables were made, and the epsilon of all those times together.
@@ -84,6 +90,16 @@ struct KeyFile {
 impl Study {
     /// Makes the folder, and a key beside it.
     pub fn create(folder: &Path, name: &str, purpose: &str) -> Result<Self> {
+        Self::create_for(folder, name, purpose, None)
+    }
+
+    /// Like [`Study::create`], perhaps for a project on a ledger.
+    pub fn create_for(
+        folder: &Path,
+        name: &str,
+        purpose: &str,
+        project: Option<String>,
+    ) -> Result<Self> {
         let (name, purpose, secret) = (label(name)?, label(purpose)?, random()?);
         private::create_folder(folder).map_err(|error| error.located(folder.display()))?;
         let study = Self { folder: folder.canonicalize()?, key: HostKey::from_bytes(secret) };
@@ -98,8 +114,13 @@ impl Study {
 
         let settings = toml::to_string(&Sandbox::default()).expect("the settings are TOML");
         fs::write(folder.join(SETTINGS), settings)?;
-        let overview =
-            Overview { name, purpose, host_key: study.key.public(), ..Overview::default() };
+        let overview = Overview {
+            name,
+            purpose,
+            project,
+            host_key: study.key.public(),
+            ..Overview::default()
+        };
         study.initialise(&State { overview, ..State::default() })?;
         Ok(study)
     }

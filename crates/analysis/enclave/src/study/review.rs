@@ -48,6 +48,9 @@ impl Study {
                     entry.run.status = Status::Refused;
                     entry.run.refusal = Some(format!("{reviewer}: {reason}"));
                 }
+                Decision::Approve(_) if state.overview.project.is_some() => {
+                    return Err(EnclaveError::OnLedger);
+                }
                 Decision::Approve(files) => {
                     let open = held.unblocked();
                     if files.is_empty() || !files.iter().all(|name| open.contains_key(name)) {
@@ -56,7 +59,7 @@ impl Study {
                     let approvals = &mut state.entry(number)?.approvals;
                     approvals.push(Approval { reviewer, day: today(), files });
                     if approvals.len() == APPROVALS {
-                        self.release(state, number, held)?;
+                        self.release(state, number, held, || Ok(Files::new()))?;
                     }
                 }
             }
@@ -87,7 +90,14 @@ impl Study {
         note.content.map_err(|_| EnclaveError::ReasonQuotesData)
     }
 
-    fn release(&self, state: &mut State, number: u32, held: Held) -> Result<()> {
+    /// `authorise` has the last word, and returns further files of evidence.
+    pub(super) fn release(
+        &self,
+        state: &mut State,
+        number: u32,
+        held: Held,
+        authorise: impl FnOnce() -> Result<Files>,
+    ) -> Result<()> {
         // INVARIANT: a new delivery stops every held run, so this one has read the latest.
         let (study, deliveries) = (state.overview.clone(), vec![state.latest_delivery().clone()]);
         let entry = state.entry(number)?;
@@ -103,7 +113,10 @@ impl Study {
             return Ok(());
         }
 
-        let mut files = Files::new();
+        let mut files = authorise()?;
+        if let Some(signing) = self.signing(entry, &outputs) {
+            files.insert(evidence::SALTS.to_owned(), serde_json::json!(signing.salts).to_string());
+        }
         for (folder, own) in
             [("output", outputs), ("script", self.submission(number)?.script.into())]
         {

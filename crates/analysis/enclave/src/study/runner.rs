@@ -7,24 +7,52 @@ use std::time::Duration;
 
 use medveil_platform::sharing;
 
+use super::runs::Entry;
 use super::store::DeliveryFiles;
-use super::{Held, Run, Status, Study, today};
+use super::{Held, Run, State, Status, Study, today};
+use crate::evidence::Delivery;
 use crate::{Outcome, Result, Table, check};
 
 /// Held for as long as a working copy exists.
 pub(super) const LOCK: &str = "runner";
 
+/// Whether a script may start now.
+pub enum Admission {
+    /// It may, under this id if a ledger has recorded it.
+    Granted(Option<String>),
+    /// It never may, for a reason that its author reads.
+    Refused(String),
+}
+
 impl Study {
     /// Runs the oldest queued script, and holds all that it writes. `None` if the queue is empty.
     pub fn run_next(&self, cancelled: &AtomicBool) -> Result<Option<Run>> {
+        self.run_next_if(cancelled, |_, _| Ok(Admission::Granted(None)))
+    }
+
+    /// Like [`Study::run_next`], after `admit`. If that fails, the script stays in the queue.
+    pub fn run_next_if(
+        &self,
+        cancelled: &AtomicBool,
+        admit: impl FnOnce(&Run, &Delivery) -> Result<Admission>,
+    ) -> Result<Option<Run>> {
         let _runner = self.lock(LOCK)?;
-        let next = self.all_runs()?.into_iter().find(|run| run.status == Status::Waiting);
-        let Some(Run { number, .. }) = next else { return Ok(None) };
-        let (data, tables) = self.update(|state| {
+        let State { runs, data_key, .. } = self.state()?;
+        let next = runs.iter().find(|entry| entry.run.status == Status::Waiting);
+        let Some(number) = data_key.and(next).map(|it| it.run.number) else { return Ok(None) };
+        let (run, data, tables) = self.update(|state| {
             state.move_runs(&[Status::Running], Status::Interrupted);
-            state.entry(number)?.run.status = Status::Running;
-            Ok((self.data(state)?, state.tables.clone()))
+            let (data, delivery) = (self.data(state)?, state.latest_delivery().clone());
+            let Entry { run, record, .. } = state.entry(number)?;
+            match admit(run, &delivery)? {
+                Admission::Granted(id) => (run.status, *record) = (Status::Running, id),
+                Admission::Refused(why) => (run.status, run.refusal) = (Status::Refused, Some(why)),
+            }
+            Ok((run.clone(), data, state.tables.clone()))
         })?;
+        if run.status == Status::Refused {
+            return Ok(Some(run));
+        }
 
         let held =
             self.while_wanted(number, cancelled, |stop| self.execute(number, &tables, &data, stop));

@@ -5,10 +5,10 @@ use std::sync::atomic::AtomicBool;
 use medveil_words::{Language, Text};
 use serde::{Deserialize, Serialize};
 
-use super::{Member, Role, State, Study, label, today};
+use super::{Held, Member, Role, Signing, State, Study, label, today};
 use crate::check::{self, Block};
 use crate::evidence::Approval;
-use crate::{EnclaveError, Outcome, Result, Script};
+use crate::{EnclaveError, Files, Outcome, Result, Script};
 
 /// A submission and its progress.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,12 +50,30 @@ pub struct Submission {
     pub blocked: Vec<(String, Block)>,
 }
 
+/// All that one member may see of a run.
+#[derive(Serialize, Deserialize)]
+pub struct RunView {
+    pub purpose: String,
+    pub run: Run,
+    pub submission: Submission,
+    /// Empty unless it is released.
+    pub results: Files,
+    /// The outputs that wait for this reviewer.
+    pub held: Option<Held>,
+    /// Beside those, the outputs that have left before.
+    pub earlier: Vec<(Run, Files)>,
+    /// Beside those, if a ledger takes the approval.
+    pub signing: Option<Signing>,
+}
+
 #[derive(Serialize, Deserialize)]
 pub(super) struct Entry {
     pub(super) run: Run,
     pub(super) approvals: Vec<Approval>,
     /// The tag of the language in which the report opens.
     pub(super) language: String,
+    /// The id under which a ledger knows the run.
+    pub(super) record: Option<String>,
 }
 
 impl Study {
@@ -74,7 +92,7 @@ impl Study {
         let has_passed = submission.outcome == Outcome::Completed;
 
         self.update(|state| {
-            self.data(state)?;
+            state.check_open()?;
             let run = Run {
                 number: state.runs.len() as u32 + 1,
                 title,
@@ -85,7 +103,12 @@ impl Study {
             };
             self.keep("script", run.number, &submission)?;
             let language = language.tag().to_owned();
-            state.runs.push(Entry { run: run.clone(), approvals: Vec::new(), language });
+            state.runs.push(Entry {
+                run: run.clone(),
+                approvals: Vec::new(),
+                language,
+                record: None,
+            });
             Ok(run)
         })
     }
@@ -105,6 +128,33 @@ impl Study {
             entry.run
         });
         Ok(runs.collect())
+    }
+
+    pub fn view(&self, member: &Member, number: u32) -> Result<RunView> {
+        let runs = self.runs(member)?;
+        let run = runs.iter().find(|run| run.number == number);
+        let mut view = RunView {
+            purpose: self.overview()?.purpose,
+            run: run.ok_or(EnclaveError::NoRun(number))?.clone(),
+            submission: self.submission(number)?,
+            results: Files::new(),
+            held: None,
+            earlier: Vec::new(),
+            signing: None,
+        };
+        if view.run.status == Status::Released {
+            view.results = self.results(number)?;
+        } else if view.run.status == Status::Held {
+            let held = self.held(member, number)?;
+            view.signing = self.signing(self.state()?.entry(number)?, &held.unblocked());
+            view.held = Some(held);
+            for run in runs.into_iter().filter(|run| run.status == Status::Released) {
+                let mut outputs = self.results(run.number)?;
+                outputs.retain(|path, _| path.starts_with("output/"));
+                view.earlier.push((run, outputs));
+            }
+        }
+        Ok(view)
     }
 
     pub fn submission(&self, number: u32) -> Result<Submission> {
@@ -154,6 +204,7 @@ impl Entry {
     pub(super) fn awaits(&self, member: &Member) -> bool {
         self.run.status == Status::Held
             && member.role() == Role::Reviewer
+            && member.name() != self.run.author
             && self.approvals.iter().all(|approval| approval.reviewer != member.name())
     }
 }

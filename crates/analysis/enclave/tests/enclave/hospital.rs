@@ -104,7 +104,8 @@ impl Host {
     pub fn load(&self) -> Files {
         let patients = &mut (0..PATIENTS).map(|n| Ok([format!("MRN{n}"), pseudonym(n)]));
         let (tables, source) = (tables().into(), &Hospital::new());
-        let extract = Extract { tables, source, patients, inexact: Vec::new() };
+        let extract =
+            Extract { tables, source, patients, inexact: Vec::new(), releases: [].into() };
         self.study.load(extract, 10.try_into().unwrap()).unwrap().tables
     }
 

@@ -1,7 +1,7 @@
 library(survival)
 
 # All tables of the study, one below the other.
-d <- do.call(rbind, lapply(list.files("data"), function(file) {
+d <- do.call(rbind, lapply(list.files("data", recursive = TRUE), function(file) {
   cbind(read.csv(file.path("data", file), na.strings = c("", "NA"), strip.white = TRUE), file)
 }))
 dir.create("output", showWarnings = FALSE)

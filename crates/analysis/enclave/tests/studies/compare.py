@@ -69,6 +69,11 @@ def is_equal(name: str, folder: Path) -> bool:
     subprocess.run(["Rscript", "main.R"], cwd=folder, check=True)
     expected = outputs(folder)
 
+    if name == "ebmt":
+        command = ["bash", HERE / "pooled.sh", PROGRAM, ",".join(expected)]
+        subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+        return outputs(folder / "results") == expected
+
     medveil(f"enclave create study --name {name} --purpose Replication")
     medveil("review data --plan study/plan.toml --schema columns.toml --by test --confirm all")
     medveil("enclave load study data --schema columns.toml")

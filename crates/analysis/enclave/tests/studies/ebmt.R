@@ -1,4 +1,4 @@
-# EBMT registry, pooled from three files: causes of death as competing risks.
+# EBMT registry, pooled from three hospitals: causes of death as competing risks.
 source("common.R")
 d <- na.omit(subset(d, select = -phone))
 save_table("incidence", cmprsk::timepoints(cmprsk::cuminc(d$time, d$status), c(12, 60))$est)

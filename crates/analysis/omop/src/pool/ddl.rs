@@ -139,6 +139,11 @@ pub(super) fn columns(table: &str) -> Vec<Column> {
     all.map(column).collect()
 }
 
+/// Whether pooling ever writes a value into this column.
+pub fn is_pooled(table: &str, column: &str) -> bool {
+    columns(table).iter().any(|own| own.name == column && own.is_filled)
+}
+
 fn type_of(table: &str, name: &str) -> Type {
     match name {
         "domain_id" | "vocabulary_id" | "concept_class_id" => Type::Text,

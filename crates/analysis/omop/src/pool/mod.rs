@@ -20,6 +20,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::{Message, message};
 
 use self::concepts::Concepts;
+pub use self::ddl::is_pooled;
 use self::events::Events;
 use self::output::Output;
 use self::persons::Persons;

@@ -8,11 +8,12 @@ use medveil_ledger::state::{
     access::Access, account::Account, assumptions::Assumptions, budget::Budget,
     certificate::Certificate, challenge::Challenge, consent::Consent, contract::Contract,
     credential::CredentialKey, custody::Custody, custody::KeyRequest, custody::Partial,
-    dataset::Dataset, destruction::Destruction, export::Filing, export::Regime, incident::Incident,
-    issuer::Issuer, job::Job, job::JobQuestion, offer::Offer, organisation::Organisation,
-    parameters::Parameters, patient::Patient, project::Deliveries, project::Project,
-    proposal::Proposal, release::Release, sandbox::Supervision, settlement::Settlement,
-    tariff::Tariff, trail::TrailEntry, validators::ValidatorSet,
+    dataset::Dataset, destruction::Destruction, export::Filing, export::Regime, hosting::Hosting,
+    hosting::ScriptRun, incident::Incident, issuer::Issuer, job::Job, job::JobQuestion,
+    offer::Offer, organisation::Organisation, parameters::Parameters, patient::Patient,
+    project::Deliveries, project::Project, proposal::Proposal, release::Release,
+    sandbox::Supervision, settlement::Settlement, tariff::Tariff, trail::TrailEntry,
+    validators::ValidatorSet,
 };
 use medveil_protocol::custody::{CheckResults, ObjectHealth, Offered, ShardCheck};
 use medveil_protocol::front_desk::{

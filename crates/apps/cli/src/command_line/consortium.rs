@@ -4,7 +4,7 @@ use clap::Subcommand;
 use medveil_commands::command::consortium::{
     account, alert, audit, budget, care, consent, contract, dataset, destruction, emergency,
     export, genomics, governance, incident, linkage, network, node, patient, project, proof,
-    release, request, sandbox, settlement, study, tariff, vault, vitals,
+    release, request, sandbox, script, settlement, study, tariff, vault, vitals,
 };
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
@@ -42,6 +42,9 @@ pub enum Command {
     Request(request::RequestArgs),
     /// Manage a granted study's team, term and deliveries
     Project(project::ProjectArgs),
+    /// Run R or Python at the host of a project, and review its outputs
+    #[command(subcommand)]
+    Script(script::ScriptCommand),
     /// List, inspect and download releases
     Release(release::ReleaseArgs),
     /// Refer a patient, and read a referred patient's records
@@ -115,6 +118,7 @@ impl Command {
             Command::Contract(args) => contract::run(args, console),
             Command::Request(args) => request::run(args, console),
             Command::Project(args) => project::run(args, console),
+            Command::Script(step) => script::run(step, console),
             Command::Release(args) => release::run(args, console),
             Command::Care(args) => care::run(args, console),
             Command::Vitals(args) => vitals::run(args, console),

@@ -187,6 +187,9 @@ pub(super) async fn assumptions(
     contract: &Record<Contract>,
 ) -> Result<Markup, Fault> {
     let (id, terms) = (&contract.id, &contract.value.terms);
+    if let Some(hosting) = super::hosting::find(visit, id).await? {
+        return Ok(super::hosting::terms(visit, &hosting));
+    }
     let path = format!("contracts/{id}/assumptions");
     let found = visit.find::<Record<Assumptions>>(path).await?;
     let plan = match AnswerPlan::parse(terms.plan) {

@@ -35,7 +35,9 @@ async fn recipient(visit: &Visit, object: ObjectRef) -> Result<Option<Organisati
         && let Some(release) = visit.allowed::<Record<Release>>(path).await?
     {
         let path = format!("requests/{}", release.value.request);
-        return Ok(visit.allowed::<Record<Request>>(path).await?.map(|it| it.value.organisation));
+        if let Some(request) = visit.allowed::<Record<Request>>(path).await? {
+            return super::hosting::holder(visit, &request.value).await.map(Some);
+        }
     }
     Ok(None)
 }

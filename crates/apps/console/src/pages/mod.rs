@@ -28,6 +28,8 @@ mod exports;
 mod freezes;
 mod front_desk;
 mod home;
+mod hosted_study;
+mod hosting;
 mod incidents;
 pub(crate) mod jobs;
 mod ledger;
@@ -84,6 +86,7 @@ pub(crate) fn routes() -> Router<Console> {
         freezes::routes(),
         front_desk::routes(),
         home::routes(),
+        hosted_study::routes(),
         incidents::routes(),
         jobs::routes(),
         ledger::routes(),

@@ -96,6 +96,7 @@ pub(super) async fn panel(
         } });
     }
     let is_applicant = super::projects::may_use(visit, id, value).await?;
+    let is_hosted = super::hosting::find(visit, value.ask.contract).await?.is_some();
     let is_waiting = value.released.len() < value.ask.datasets.len();
     let remedies = remedies(look, request);
     let stage =
@@ -103,7 +104,7 @@ pub(super) async fn panel(
     Ok(html! {
         section .panel #progress data-poll=[is_waiting.then_some("reload")] {
             (stages(look, stage))
-            @if stage > 1 { (releases(look, id, value, is_applicant)) }
+            @if stage > 1 { (releases(look, id, value, is_applicant && !is_hosted)) }
             (remedies)
             @if !remedies.0.is_empty() { (apply_again(look, request)) }
             @if is_waiting && remedies.0.is_empty() {

@@ -73,6 +73,7 @@ pub(super) async fn section(
     let may_approve = actor.zip(project.renewal.as_ref()).is_some_and(|(actor, approvals)| {
         actor.is_among(&terms.approvals.committee) && !actor.is_among(approvals)
     });
+    let hosted = super::hosting::section(visit, id).await?;
     let team =
         html! { @for account in &project.team { div { (parts::name("account", account)) } } };
     let mut facts = vec![(visit.say("Team", "项目组"), team)];
@@ -92,6 +93,7 @@ pub(super) async fn section(
     };
     Ok(html! {
         h2 { (visit.say("Project", "项目")) }
+        (hosted)
         (parts::facts(facts))
         p {
             @if may_ask { (button("order", "Get the latest data", "获取最新数据")) }

@@ -47,6 +47,8 @@ pub(super) fn routes() -> Router<Console> {
 /// The records that decide whether a release can be used, as far as the visitor may read them.
 struct Context {
     request: Option<Request>,
+    /// The member that gets the release in place of its applicant.
+    host: Option<medveil_ledger::OrganisationId>,
     destruction: Option<Destruction>,
     has_failed: bool,
     has_ended: bool,
@@ -58,7 +60,12 @@ impl Context {
             visit.allowed::<Record<Request>>(format!("requests/{}", release.value.request)),
             visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", release.id)),
         )?;
+        let hosting = match &request {
+            Some(request) => super::hosting::find(visit, request.value.ask.contract).await?,
+            None => None,
+        };
         Ok(Self {
+            host: hosting.map(|hosting| hosting.host),
             has_failed: release.value.failed.is_some(),
             has_ended: request.as_ref().is_some_and(|request| !request.value.is_open(now_ms)),
             request: request.map(|found| found.value),
@@ -82,7 +89,7 @@ impl Context {
 
     fn recipient(&self, look: &Look, names: &Names) -> Markup {
         html! {
-            (names.link(self.request.as_ref().map(|request| request.organisation)))
+            (names.link(self.host.or(self.request.as_ref().map(|request| request.organisation))))
             @if let Some(request) = &self.request { div .note { (purposes(look, request)) } }
         }
     }
@@ -156,6 +163,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         citation(&visit, &names, &found),
     )?;
     let is_applicant = match &context.request {
+        Some(_) if context.host.is_some() => false,
         Some(request) => projects::may_use(&visit, &value.request.to_string(), request).await?,
         None => visit.session().await?.is_none(),
     };
@@ -164,8 +172,10 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         Some(stated) => knowledge(stated.conclusion.knows),
         None => assumed_knowledge(&visit, &context, &value.figures).await,
     };
-    let handover =
-        context.request.as_ref().map(|request| Handover::for_request(look, &names, request));
+    let handover = context
+        .request
+        .as_ref()
+        .map(|request| Handover::for_request(look, &names, request, context.host));
     let attested = super::destructions::attestations(&visit, object).await?;
     let changes = projects::changes(&visit, id, is_applicant, knows).await?;
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);

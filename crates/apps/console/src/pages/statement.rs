@@ -23,8 +23,13 @@ pub(super) struct Handover {
 }
 
 impl Handover {
-    pub(super) fn for_request(look: &Look, names: &Names, request: &Request) -> Handover {
-        let recipient = names.of(request.organisation.as_str()).to_owned();
+    pub(super) fn for_request(
+        look: &Look,
+        names: &Names,
+        request: &Request,
+        host: Option<medveil_ledger::OrganisationId>,
+    ) -> Handover {
+        let recipient = names.of(host.unwrap_or(request.organisation).as_str()).to_owned();
         Handover { recipient, purpose: purposes(look, request) }
     }
 }

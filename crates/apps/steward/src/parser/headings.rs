@@ -34,7 +34,11 @@ const COMMANDS: &[Group] = &[
     ),
     Group::new("Data sharing", "数据共享", "dataset contract request project release omop vault"),
     Group::new("Patients", "患者", "patient consent care vitals"),
-    Group::new("Privacy computing", "隐私计算", "enclave job study linkage genomics proof budget"),
+    Group::new(
+        "Privacy computing",
+        "隐私计算",
+        "enclave script job study linkage genomics proof budget",
+    ),
     Group::new("Public health", "公共卫生", "syndromes outbreaks"),
     Group::new(
         "Oversight",

@@ -1,10 +1,15 @@
 //! `medveil enclave`, from a hospital's export to verified results.
 
 use std::fmt::Write;
+use std::sync::Arc;
+
+use arrow_array::{ArrayRef, Int32Array, RecordBatch, StringArray};
+use parquet::arrow::ArrowWriter;
 
 use crate::{Home, Said};
 
 #[test]
+#[ignore = "needs a sandbox"]
 fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
     let home = study();
     home.write("draft.toml", "version = 3\n");
@@ -18,6 +23,7 @@ fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
 }
 
 #[test]
+#[ignore = "needs a sandbox"]
 fn a_study_takes_a_workbook() {
     let home = study();
     let mut workbook = rust_xlsxwriter::Workbook::new();
@@ -34,12 +40,15 @@ fn a_study_takes_a_workbook() {
 }
 
 #[test]
+#[ignore = "needs a sandbox"]
 fn without_a_sandbox_nothing_runs_and_the_error_says_how_to_install_it() {
     let home = study();
     home.write("a.py", "print('ran')");
-    let mut command = home.command(&Vec::from_iter(SUBMIT.split(' ')));
-    let said = Said::from(command.env("PATH", home.path("nowhere")).output().unwrap());
-    assert!(said.stderr.contains("bubblewrap") && said.stderr.contains("install"));
+    for line in [SUBMIT, LOAD] {
+        let mut command = home.command(&Vec::from_iter(line.split(' ')));
+        let said = Said::from(command.env("PATH", home.path("nowhere")).output().unwrap());
+        assert!(said.stderr.contains("bubblewrap") && said.stderr.contains("install"));
+    }
     assert_eq!(ok(&home, "enclave status study --json").json()["runs"], serde_json::json!([]));
 }
 
@@ -76,7 +85,7 @@ if 'DUMMY' not in open('data/raw.csv').read(): os.execvp('sleep', ['sleep', '300
     home.write("a.py", script);
     ok(&home, SUBMIT);
     let mut host = home.command(&["enclave", "run", "study"]).spawn().unwrap();
-    let script = wait_for(|| sleeper(&host.id().to_string()));
+    let script = wait_for(|| descendant(&host.id().to_string(), &is_sleep));
     host.kill().unwrap();
     host.wait().unwrap();
 
@@ -89,6 +98,54 @@ if 'DUMMY' not in open('data/raw.csv').read(): os.execvp('sleep', ['sleep', '300
     }
 }
 
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_killed_load_leaves_no_plain_file() {
+    let home = study();
+    let (folder, before) =
+        (home.path("study").canonicalize().unwrap(), crate::names(&home.path("study")));
+
+    // With this lock taken, the load waits once all its plain files are written.
+    let lock = std::fs::File::open(folder.join("state.lock")).unwrap();
+    lock.lock().unwrap();
+    let mut load = home.command(&Vec::from_iter(LOAD.split(' '))).spawn().unwrap();
+    let table = format!("{}/memory/in-use/tables/raw.csv", folder.display());
+    let has_table =
+        |process: &str| std::fs::metadata(format!("/proc/{process}/root{table}")).is_ok();
+    let inner = wait_for(|| descendant(&load.id().to_string(), &has_table));
+    load.kill().unwrap();
+    load.wait().unwrap();
+
+    wait_for(|| (!has_table(&inner)).then_some(()));
+    assert_eq!(crate::names(&folder), before);
+    assert!(crate::names(&folder.join("memory")).is_empty());
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_parquet_table_reaches_scripts_as_csv() {
+    let home = study();
+    let ids = StringArray::from_iter_values((0..40).map(|n| format!("P80{n:02}")));
+    let ages = Int32Array::from_iter((0..40).map(|n| (n > 0).then_some(60 + n % 7)));
+    let columns: [(_, ArrayRef); 2] = [("patient_id", Arc::new(ids)), ("age", Arc::new(ages))];
+    let batch = RecordBatch::try_from_iter(columns).unwrap();
+    let file = std::fs::File::create(home.path("ward.parquet")).unwrap();
+    let mut writer = ArrowWriter::try_new(file, batch.schema(), None).unwrap();
+    writer.write(&batch).unwrap();
+    writer.close().unwrap();
+
+    let source = "ward.parquet --schema ward.toml";
+    ok(&home, &format!("review {source} --plan study/plan.toml --by Lin --confirm all"));
+    ok(&home, &format!("enclave load study {source}"));
+    let script = "import csv
+print('sum', sum(int(row['age'] or 0) for row in csv.DictReader(open('data/ward.csv'))))";
+    home.write("a.py", script);
+    ok(&home, SUBMIT);
+    ok(&home, "enclave run study");
+    assert!(ok(&home, "enclave review study 1 --code Bo").stdout.contains("sum 2455"));
+}
+
+const LOAD: &str = "enclave load study raw.csv --encoding gb18030 --schema dictionary.toml";
 const SUBMIT: &str = "enclave submit study a.py --title Ages --code Ada";
 
 /// A study of 40 patients aged 60 to 99, exported in GB 18030 with semicolons.
@@ -103,22 +160,26 @@ fn study() -> Home {
     ok(&home, "enclave create study --name Ages --purpose Ageing");
     let source = "raw.csv --encoding gb18030 --schema dictionary.toml";
     ok(&home, &format!("review {source} --plan study/plan.toml --by Lin --confirm all"));
-    ok(&home, &format!("enclave load study {source}"));
+    ok(&home, LOAD);
     for (role, name) in [("researcher", "Ada"), ("reviewer", "Bo"), ("reviewer", "Cy")] {
         home.write(name, ok(&home, &format!("enclave invite study --{role} {name}")).stdout);
     }
     home
 }
 
-/// The process `sleep` among the descendants of a process.
-fn sleeper(process: &str) -> Option<String> {
-    if std::fs::read_to_string(format!("/proc/{process}/comm")).ok()? == "sleep\n" {
+fn is_sleep(process: &str) -> bool {
+    std::fs::read_to_string(format!("/proc/{process}/comm")).is_ok_and(|name| name == "sleep\n")
+}
+
+/// A wanted one among a process and its descendants.
+fn descendant(process: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<String> {
+    if is_wanted(process) {
         return Some(process.to_owned());
     }
     let parent = format!("\nPPid:\t{process}\n");
     crate::names("/proc".as_ref()).into_iter().find_map(|other| {
         let status = std::fs::read_to_string(format!("/proc/{other}/status")).ok()?;
-        status.contains(&parent).then(|| sleeper(&other))?
+        status.contains(&parent).then(|| descendant(&other, is_wanted))?
     })
 }
 

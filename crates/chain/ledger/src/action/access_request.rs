@@ -10,7 +10,7 @@ use crate::Text;
 use crate::border::Crossing;
 use crate::call::{Call, Halt};
 use crate::charge::Usage;
-use crate::decision::decide;
+use crate::decision::{DecisionBasis, Requester, decide};
 use crate::id::{AccessId, ChainId, ObjectRef, ReleaseId};
 use crate::policy::Step;
 use crate::refusal::fact;
@@ -20,9 +20,10 @@ use crate::state::access::{Access, AccessRefusal};
 use crate::state::coverage::Withdrawals;
 use crate::state::custody::{Custody, CustodyRefusal, KeyRequest, OneTimeKeys, check_keys};
 use crate::state::destruction::{Destruction, HOLDER_RULES};
+use crate::state::hosting::HostedProject;
 use crate::state::key::Key;
 use crate::state::release::Release;
-use crate::state::request::{Obligations, Subject};
+use crate::state::request::{Obligations, Request, Subject};
 use crate::transaction::Body;
 
 /// Requests the use of a release, with one-time keys for the partial keys of the custody committee.
@@ -38,6 +39,8 @@ use crate::transaction::Body;
 /// >
 /// > CUS-2: of what is in custody, members are asked for partial keys, each sealed to a one-time
 /// > key of its own.
+/// >
+/// > HST-3: under a hosted contract, only the runner has access.
 ///
 /// See `docs/spec/contracts.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -62,7 +65,7 @@ impl Execute for AccessRequest {
             key: KeyUse::Everyday,
             while_frozen: false,
         },
-        rules: &["ACS-1", "ACS-2", "CUS-2"],
+        rules: &["ACS-1", "ACS-2", "CUS-2", "HST-3"],
     };
 
     fn verify(&self, _: ChainId) -> Result<(), Halt> {
@@ -87,19 +90,11 @@ impl Execute for AccessRequest {
             call.state.check_sandbox(&request.ask.contract, &terms, request.organisation)?;
         }
         check_usable(call.state, self.release, Some(&release))?;
-        if !call.may_use(release.request, &request)? {
-            return Err(AccessRefusal::NotYours { account: request.requester }.into());
-        }
+        let by = admit_caller(call, &release, &request)?;
         let Obligations { until_ms, decided_at, .. } = *request.granted(call.now_ms())?;
-        let (patients, records) = (release.figures.patients, release.figures.records);
-        let step = Step::Access(release.dataset, Released { patients, records });
-        let by = call.on_behalf_of(&request);
-        let decided = decide(call.state, &request.ask, by, step, Some(until_ms))?;
-        let terms = &decided.contract.value.terms;
-        let (owner, cohort_at) = (release.organisation, release.figures.cohort_at);
-        check_fresh(call.state, &request, terms, owner, cohort_at, Withdrawals::OfPosted)?;
-        check_term(call, release.request, &request, cohort_at)?;
-        let organisation = request.organisation;
+        let decided = check_use(call, &release, &request, by)?;
+        let (terms, owner) = (&decided.contract.value.terms, release.organisation);
+        let (organisation, holder) = (request.organisation, call.holder(&request)?);
         if !self.keys.is_empty() {
             let custody = release.figures.custody.ok_or(CustodyRefusal::NotInCustody {})?;
             let kept: u64 = call.state.latest::<Custody>(&custody)?.map_or(0, |kept| kept.version);
@@ -108,7 +103,7 @@ impl Execute for AccessRequest {
                 version: kept,
                 grant: ObjectRef::access(id),
                 requester: call.caller.id,
-                organisation,
+                organisation: holder,
                 keys: self.keys.clone(),
                 until_ms,
             };
@@ -118,7 +113,7 @@ impl Execute for AccessRequest {
             release: self.release,
             version,
             account: call.caller.id,
-            organisation,
+            organisation: holder,
             until_ms,
         };
         call.state.create(&id, access);
@@ -158,4 +153,39 @@ impl Execute for AccessRequest {
         keys.push(Release::head_key(&self.release));
         keys.push(Destruction::head_key(&ObjectRef::release(self.release)));
     }
+}
+
+/// ACS-1, HST-3: refuses a caller who may not decrypt. Returns whose use it is.
+fn admit_caller(
+    call: &Call<'_, '_>,
+    release: &Release,
+    request: &Request,
+) -> Result<Requester, Halt> {
+    if call.hosting(&request.ask.contract)?.is_some() {
+        HostedProject::read(call, release.request)?.check_runner(call)?;
+        Ok(request.by())
+    } else if call.may_use(release.request, request)? {
+        Ok(call.on_behalf_of(request))
+    } else {
+        Err(AccessRefusal::NotYours { account: request.requester }.into())
+    }
+}
+
+/// ACS-2: decides the request again, and checks the consents of its release.
+pub(crate) fn check_use(
+    call: &Call<'_, '_>,
+    release: &Release,
+    request: &Request,
+    by: Requester,
+) -> Result<DecisionBasis, Halt> {
+    let until_ms = request.granted(call.now_ms())?.until_ms;
+    let (patients, records) = (release.figures.patients, release.figures.records);
+    let step = Step::Access(release.dataset, Released { patients, records });
+    let decided = decide(call.state, &request.ask, by, step, Some(until_ms))?;
+
+    let terms = &decided.contract.value.terms;
+    let (owner, cohort_at) = (release.organisation, release.figures.cohort_at);
+    check_fresh(call.state, request, terms, owner, cohort_at, Withdrawals::OfPosted)?;
+    check_term(call, release.request, request, cohort_at)?;
+    Ok(decided)
 }

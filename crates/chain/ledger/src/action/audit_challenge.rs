@@ -79,7 +79,10 @@ impl Execute for AuditChallenge {
         if call.caller.role != Role::Regulator {
             let request = call.state.request(&release.value.request)?.value;
             let contract = call.state.contract(&request.ask.contract)?.value;
-            if !contract.terms.approvals.committee.contains(&organisation) {
+            // HST-3: a seat on the committee must not open records to the team.
+            let is_barred = request.organisation == organisation
+                && call.hosting(&request.ask.contract)?.is_some();
+            if is_barred || !contract.terms.approvals.committee.contains(&organisation) {
                 return Err(ChallengeRefusal::NotAuditor { organisation }.into());
             }
         }

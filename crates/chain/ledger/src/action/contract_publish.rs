@@ -15,6 +15,7 @@ use crate::state::Record;
 use crate::state::assumptions::{Assumptions, proposed_key};
 use crate::state::contract::{Contract, ContractRefusal, Standing};
 use crate::state::dataset::Dataset;
+use crate::state::hosting::HostingRefusal;
 use crate::state::key::{self, Domain, Key};
 use crate::state::organisation::Organisation;
 use crate::state::project::PROJECT_RULES;
@@ -114,7 +115,11 @@ pub(super) fn publish(
             return Err(ContractRefusal::TellsDisease {}.into());
         }
     }
-    terms.check(call.now_ms())?;
+    let is_hosted = call.hosting(&contract)?.is_some();
+    if is_hosted && !terms.can_be_hosted() {
+        return Err(HostingRefusal::Terms {}.into());
+    }
+    terms.check_as(is_hosted, call.now_ms())?;
     let owners = owners(call, publisher, terms)?;
     let awaiting: BTreeSet<OrganisationId> =
         owners.iter().copied().filter(|owner| *owner != publisher).collect();

@@ -63,7 +63,16 @@ impl Execute for DeliveryAttest {
         call.state.request_keys([Release::head_key(&id), Deliveries::head_key(&id)])?;
         let release = call.state.release(&id)?;
         let project = release.value.request;
-        if !call.may_use(project, &call.state.request(&project)?.value)? {
+        let request = call.state.request(&project)?.value;
+        let is_holder = match call.hosting(&request.ask.contract)? {
+            Some(hosting) => {
+                hosting.runner == call.caller.id
+                    || hosting.host == call.caller.account.organisation
+                        && capacity == Capacity::Administrator
+            }
+            None => call.may_use(project, &request)?,
+        };
+        if !is_holder {
             return Err(ProjectRefusal::NotInTeam { account: call.caller.id }.into());
         }
         let nothing = || ProjectRefusal::NothingToAttest { number };

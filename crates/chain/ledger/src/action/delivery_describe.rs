@@ -117,7 +117,7 @@ impl Call<'_, '_> {
         let facts = vec![
             fact("request", project),
             fact("version", number),
-            fact("member", request.organisation),
+            fact("member", self.holder(&request)?),
             fact("patients", patients),
             fact("due_ms", due_ms),
         ];

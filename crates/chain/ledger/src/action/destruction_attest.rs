@@ -82,7 +82,7 @@ impl DestructionAttest {
         }
         let id = ReleaseId(self.object.id);
         let request = call.state.release(&id)?.value.request;
-        let recipient = call.state.request(&request)?.value.organisation;
+        let recipient = call.holder(&call.state.request(&request)?.value)?;
         Ok((recipient == call.caller.account.organisation).then_some(id))
     }
 }

@@ -115,7 +115,7 @@ impl IncidentReport {
             (IncidentCause::NotDestroyed, ObjectKind::Release) => {
                 // A release is held by its recipient and its owner. Here the recipient is liable.
                 let release = call.state.release(&ReleaseId(object.id))?.value;
-                let recipient = call.state.request(&release.request)?.value.organisation;
+                let recipient = call.holder(&call.state.request(&release.request)?.value)?;
                 let order = call.state.latest::<Destruction>(&object)?;
                 let overdue = order.filter(|order| {
                     call.now_ms() > order.value.due_ms

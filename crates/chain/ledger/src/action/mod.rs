@@ -28,6 +28,8 @@ pub mod contract_allow_summaries;
 pub mod contract_assume;
 pub mod contract_classify;
 pub mod contract_countersign;
+#[doc(hidden)]
+pub mod contract_host;
 pub mod contract_publish;
 pub mod contract_publish_with_policy;
 pub mod contract_require_signatures;
@@ -81,6 +83,12 @@ pub mod release_post;
 pub mod request_cancel;
 pub mod request_submit;
 pub mod request_vote;
+#[doc(hidden)]
+pub mod run_approve;
+#[doc(hidden)]
+pub mod run_release;
+#[doc(hidden)]
+pub mod run_start;
 pub mod sandbox_end;
 pub mod sandbox_enrol;
 pub mod sandbox_open;
@@ -122,6 +130,8 @@ pub use contract_allow_summaries::ContractAllowSummaries;
 pub use contract_assume::ContractAssume;
 pub use contract_classify::ContractClassify;
 pub use contract_countersign::ContractCountersign;
+#[doc(hidden)]
+pub use contract_host::ContractHost;
 pub use contract_publish::ContractPublish;
 pub use contract_publish_with_policy::ContractPublishWithPolicy;
 pub use contract_require_signatures::ContractRequireSignatures;
@@ -175,6 +185,12 @@ pub use release_post::ReleasePost;
 pub use request_cancel::RequestCancel;
 pub use request_submit::RequestSubmit;
 pub use request_vote::RequestVote;
+#[doc(hidden)]
+pub use run_approve::RunApprove;
+#[doc(hidden)]
+pub use run_release::RunRelease;
+#[doc(hidden)]
+pub use run_start::RunStart;
 pub use sandbox_end::SandboxEnd;
 pub use sandbox_enrol::SandboxEnrol;
 pub use sandbox_open::SandboxOpen;

@@ -146,21 +146,19 @@ impl Execute for ReleasePost {
             failed: None,
         };
         call.state.append_version(&id, version, release);
-        call.emit(
-            "release.posted",
-            object,
-            vec![
-                fact("request", self.request),
-                fact("version", self.version),
-                fact("root", self.figures.root),
-                fact("seed", self.figures.seed),
-                fact("plan", self.figures.plan),
-                fact("patients", self.figures.patients),
-                fact("records", self.figures.records),
-                fact("risk_ppm", self.figures.risk_ppm),
-                fact("cohort_at", self.figures.cohort_at),
-            ],
-        );
+        let mut facts = vec![
+            fact("request", self.request),
+            fact("version", self.version),
+            fact("root", self.figures.root),
+            fact("seed", self.figures.seed),
+            fact("plan", self.figures.plan),
+            fact("patients", self.figures.patients),
+            fact("records", self.figures.records),
+            fact("risk_ppm", self.figures.risk_ppm),
+            fact("cohort_at", self.figures.cohort_at),
+        ];
+        facts.extend(call.hosting(&request.ask.contract)?.map(|it| fact("member", it.host)));
+        call.emit("release.posted", object, facts);
         Ok(())
     }
 
@@ -174,7 +172,7 @@ impl Execute for ReleasePost {
 }
 
 /// REL-7: refuses a release that failed a challenge or must be destroyed.
-pub(super) fn check_usable(
+pub(crate) fn check_usable(
     state: &State<'_>,
     id: ReleaseId,
     release: Option<&Release>,

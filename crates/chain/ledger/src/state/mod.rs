@@ -30,6 +30,8 @@ pub mod destruction;
 pub mod export;
 pub mod exposure;
 pub mod freeze;
+#[doc(hidden)]
+pub mod hosting;
 pub mod incident;
 pub mod issuer;
 pub mod job;

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
+use super::account::Account;
 use super::job::Job;
 use super::key::Domain;
 use super::request::{Request, Subject};
@@ -89,6 +90,29 @@ impl Project {
     pub fn new(request: &Request) -> Self {
         let team = BTreeSet::from([request.requester]);
         Self { team, ordered_at: 0, schedule: None, renewed_at: 0, renewal: None }
+    }
+
+    /// PRJ-2: whether an account acts for the project.
+    #[doc(hidden)]
+    pub fn includes(
+        &self,
+        id: AccountId,
+        account: &Account,
+        request: &Request,
+        terms: &Terms,
+    ) -> bool {
+        self.team.contains(&id)
+            || account.organisation == request.organisation
+                && account.capacity == Capacity::Administrator
+                && !terms.conditions.contains(&Condition::ApprovedUser)
+    }
+}
+
+impl Deliveries {
+    /// PRJ-7: whether this delivery has patients whose deletion is ordered.
+    #[doc(hidden)]
+    pub fn has_deletion_after(&self, number: u64) -> bool {
+        self.deletions.keys().any(|ordered| *ordered > number)
     }
 }
 
@@ -235,10 +259,6 @@ impl Call<'_, '_> {
     }
 
     fn is_in_team(&self, project: &Project, request: &Request, terms: &Terms) -> bool {
-        let account = &self.caller.account;
-        project.team.contains(&self.caller.id)
-            || account.organisation == request.organisation
-                && account.capacity == Capacity::Administrator
-                && !terms.conditions.contains(&Condition::ApprovedUser)
+        project.includes(self.caller.id, &self.caller.account, request, terms)
     }
 }

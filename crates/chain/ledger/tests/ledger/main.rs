@@ -20,6 +20,7 @@ mod export;
 mod genesis;
 mod governance;
 mod history;
+mod hosting;
 mod jobs;
 mod life;
 mod opening_quota;

@@ -14,8 +14,8 @@ use crate::csv::write::write_field;
 /// Collects the pseudonyms that a run gives to patients.
 pub struct Crosswalk {
     path: PathBuf,
-    /// By canonical id. A plan with several rules may give a patient several.
-    pseudonyms: Mutex<BTreeMap<String, BTreeSet<String>>>,
+    /// By canonical id. A plan with several rules may give a patient several, in order.
+    pseudonyms: Mutex<BTreeMap<Box<str>, Vec<Box<str>>>>,
     text: Mutex<Zeroizing<Vec<u8>>>,
 }
 
@@ -40,8 +40,12 @@ impl Crosswalk {
 
     pub(super) fn add(&self, patient: &str, pseudonym: &str) {
         let mut all = self.pseudonyms.lock().unwrap_or_else(PoisonError::into_inner);
-        if !all.get(patient).is_some_and(|known| known.contains(pseudonym)) {
-            all.entry(patient.to_owned()).or_default().insert(pseudonym.to_owned());
+        let Some(known) = all.get_mut(patient) else {
+            all.insert(patient.into(), vec![pseudonym.into()]);
+            return;
+        };
+        if let Err(at) = known.binary_search_by(|other| (**other).cmp(pseudonym)) {
+            known.insert(at, pseudonym.into());
         }
     }
 
@@ -53,11 +57,9 @@ impl Crosswalk {
             let id = &entry.id;
             [&*id.value, &*id.issuer, &*id.scheme, id.origin.name(), &*entry.patient]
         });
-        let others = pseudonyms
-            .keys()
-            .map(String::as_str)
-            .filter(|id| !indexed.contains(id) && !is_missing(id));
-        let (mut text, none) = (Vec::from(Crosswalk::HEADER), BTreeSet::from([String::new()]));
+        let others =
+            pseudonyms.keys().map(|id| &**id).filter(|id| !indexed.contains(id) && !is_missing(id));
+        let (mut text, none) = (Vec::from(Crosswalk::HEADER), vec![Box::from("")]);
         for row in rows.chain(others.map(|id| [id, "", "", "", id])) {
             for pseudonym in pseudonyms.get(row[4]).unwrap_or(&none) {
                 row.iter().for_each(|field| write(field, b',', &mut text));

@@ -192,17 +192,20 @@ struct Holder {
 async fn holder(node: &Node, id: ReleaseId) -> Result<Option<Holder>, DutyError> {
     let Some(release) = read::<Release>(node, &id).await? else { return Ok(None) };
     let Some(request) = read::<Request>(node, &release.request).await? else { return Ok(None) };
+    let host = node.host_of(&request).await?;
+    let recipient = host.unwrap_or(request.organisation);
     let attestations = node.attestations(ObjectRef::release(id)).await?;
-    if attestations.iter().any(|one| one.is_by_person_of(request.organisation)) {
+    if attestations.iter().any(|one| one.is_by_person_of(recipient)) {
         return Ok(None);
     }
 
     let order = read::<Destruction>(node, &ObjectRef::release(id)).await?;
-    let member = read::<Organisation>(node, &request.organisation).await?;
+    let member = read::<Organisation>(node, &recipient).await?;
     let project = read::<Project>(node, &release.request).await?;
+    let team = project.unwrap_or_else(|| Project::new(&request)).team;
     Ok(Some(Holder {
-        recipient: request.organisation,
-        team: project.unwrap_or_else(|| Project::new(&request)).team,
+        recipient,
+        team: if host.is_some() { BTreeSet::new() } else { team },
         owner: release.organisation,
         destroy_by_ms: order.map(|order| order.due_ms),
         has_left: member.is_some_and(|member| member.status == Status::Removed),

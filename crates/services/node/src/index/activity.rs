@@ -282,6 +282,9 @@ impl Counter<'_> {
     }
 
     fn recipient_of(&self, posted: &Event) -> rusqlite::Result<Option<OrganisationId>> {
+        if let Some(host) = member_in(posted) {
+            return Ok(Some(host));
+        }
         let Some(FactValue::Bytes(id)) = posted.fact("request") else { return Ok(None) };
         self.applicant(ObjectRef { kind: ObjectKind::Request, id: *id })
     }

@@ -66,6 +66,8 @@ mod release_serve;
 pub mod request;
 mod request_lookup;
 pub mod sandbox;
+#[doc(hidden)]
+pub mod script;
 pub mod seat_claim;
 mod secret_file;
 pub mod selection;

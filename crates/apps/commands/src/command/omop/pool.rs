@@ -169,7 +169,7 @@ fn releases_in(input: &Path) -> Result<Vec<(String, PathBuf)>, Failure> {
     Ok(found)
 }
 
-fn pool(
+pub(in crate::command) fn pool(
     releases: &[(String, PathBuf)],
     options: &PoolOptions<'_>,
     (out, overwrite): (&Path, bool),

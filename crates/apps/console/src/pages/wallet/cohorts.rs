@@ -228,6 +228,7 @@ async fn card(
         None if presence.is_possible() => Used::Possibly,
         None => Used::No,
     };
+    let hosted = crate::pages::hosting::uses(visit, &item.request).await?.unwrap_or_default();
     let purposes = request.ask.purposes.iter().map(|purpose| phrases::purpose(visit, *purpose));
     let purposes = phrases::capital(&phrases::join(visit, purposes));
     Ok(Some(html! {
@@ -246,6 +247,7 @@ async fn card(
                     (basis(visit, patient, presence))
                 }
             }
+            (hosted)
             p .note {
                 bdi { (names.say(visit, request.organisation.as_str())) } " · "
                 @if summary.is_some() { (purposes) " · " }

@@ -14,7 +14,7 @@ pub(super) fn table(
     model: &schema::Table,
     file: &FileReceipt,
     header: &[String],
-    dialect: Dialect,
+    dialect: Option<Dialect>,
 ) -> Result<Table, Failure> {
     let columns: Vec<Column> = header.iter().map(|name| column(model, file, name)).collect();
     let patient = position(header, model.patient.as_ref()).map(Link::Patient);
@@ -39,7 +39,8 @@ pub(super) fn table(
         link,
         columns,
         item: results.find_map(|column| position(header, column.of.as_ref())),
-        is_month_first: model.date_order.unwrap_or(dialect.around.dates) == Order::MonthFirst,
+        is_month_first: model.date_order.or(dialect.map(|it| it.around.dates))
+            == Some(Order::MonthFirst),
     })
 }
 

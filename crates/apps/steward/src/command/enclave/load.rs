@@ -6,8 +6,7 @@ use std::path::Path;
 
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
-use medveil_enclave::{Extract, csv};
-use medveil_run::temporary::PrivateFolder;
+use medveil_enclave::{Extract, csv, memory_folder};
 use medveil_run::{Released, Run, RunOptions};
 use medveil_words::words;
 
@@ -21,18 +20,23 @@ use crate::failure::Failure;
 
 pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let study = args.study.open()?;
-    let scratch = PrivateFolder::new_in(&args.study.path).map_err(Failure::invalid)?;
+    let Some(scratch) = memory_folder::find(&args.study.path) else {
+        // The other process has printed the summary, or its error.
+        let status = memory_folder::rerun(&args.study.path, &[]).map_err(Failure::invalid)?;
+        std::process::exit(status.code().unwrap_or(2));
+    };
     let [release, crosswalk, plain] =
-        ["release", "ids.csv", "tables"].map(|name| scratch.path().join(name));
+        ["release", "ids.csv", "tables"].map(|name| scratch.join(name));
     let released = deidentify(args, &release, &crosswalk, console)?;
-    let plain = PlainTables(plain);
-    let (tables, inexact) = plain.import(&release, &released.receipt)?;
+    let mut plain = PlainTables::new(plain);
+    plain.import("", &release, &released.receipt)?;
 
     let patients = &mut patients(&crosswalk).map_err(Failure::invalid)?;
-    let extract = Extract { tables, source: &plain, patients, inexact };
+    let (tables, inexact) = (plain.tables.clone(), plain.inexact.clone());
+    let extract = Extract { tables, source: &plain, patients, inexact, releases: [].into() };
     let delivery = study.load(extract, args.epsilon)?;
 
-    extract_summary::records(&released, console);
+    extract_summary::records(&released, true, console);
     left_out::print_unreleased(&released, console);
     if !delivery.inexact.is_empty() {
         let label =
@@ -54,7 +58,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
 }
 
 /// The plan for hosted data. It is not built in, so that nobody picks it for a release that leaves.
-pub(super) fn plan() -> String {
+pub fn plan() -> String {
     let rules = Kind::ALL.iter().map(|kind| {
         let action = match kind.class() {
             _ if kind.namespace() == Kind::PatientId.namespace() => "pseudonymize",
@@ -83,7 +87,7 @@ fn deidentify(
     let run = Run::new(plan, options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
 
-    // A signal ends the process, and removes the private folder.
+    // A signal ends the process, and the memory folder with it.
     let cancelled = false.into();
     Ok(medveil_run::deidentify(&request, out, false, &job(&args.run, &cancelled, &|_| ()))?)
 }

@@ -5,18 +5,19 @@ pub(crate) mod help;
 mod layout;
 mod load;
 mod plain_tables;
-mod runs;
+pub mod runs;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Component, Path};
 
 use medveil_enclave::{EnclaveError, Files, Role, Study, evidence};
 use medveil_errors::{Coded, message};
-use medveil_run::temporary::PrivateFolder;
 use medveil_words::{Words, words};
 
 pub use self::args::EnclaveCommand;
 use self::args::StudyFolder;
+pub use self::load::plan;
+pub use self::plain_tables::PlainTables;
 use crate::console::Console;
 use crate::failure::Failure;
 
@@ -53,8 +54,9 @@ pub fn run(command: EnclaveCommand, console: &Console) -> Result<(), Failure> {
 impl StudyFolder {
     fn open(&self) -> Result<Study, Failure> {
         let study = Study::open(&self.path)?;
-        // This removes the plain tables that a killed `load` has left.
-        PrivateFolder::new_in(&self.path).map_err(Failure::invalid)?;
+        if study.overview()?.project.is_some() {
+            return Err(EnclaveError::OnLedger.into());
+        }
         Ok(study)
     }
 }
@@ -140,7 +142,7 @@ fn withdraw(study: &Study, list: &Path, console: &Console) -> Result<(), Failure
 }
 
 /// Writes a new folder. It is made first, because `make` may do what cannot be undone.
-fn write(
+pub fn write(
     out: &Path,
     console: &Console,
     make: impl FnOnce() -> Result<Files, Failure>,
@@ -148,6 +150,10 @@ fn write(
     fs::create_dir(out).map_err(|error| Failure::invalid(error.located(out.display())))?;
     let files = make().inspect_err(|_| drop(fs::remove_dir(out)))?;
     for (path, text) in files {
+        // The names may come from another machine.
+        if !Path::new(&path).components().all(|part| matches!(part, Component::Normal(_))) {
+            return Err(EnclaveError::Altered(path.escape_debug().to_string()).into());
+        }
         let path = out.join(path);
         fs::create_dir_all(path.parent().unwrap_or(out))
             .and_then(|()| fs::write(&path, text))

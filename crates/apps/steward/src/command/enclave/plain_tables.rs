@@ -2,72 +2,109 @@
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::receipt::Receipt;
-use medveil_enclave::{Source, Table, csv};
-use medveil_errors::{Coded, message};
-use medveil_table::Encoding;
+use medveil_enclave::{Link, Source, Table, csv};
+use medveil_errors::{Coded, io_error, message};
+use medveil_run::Format;
+use medveil_table::{Encoding, Hints, Job};
 
 use super::layout;
 use crate::failure::Failure;
 
 /// A temporary folder of converted tables.
-pub(super) struct PlainTables(pub(super) PathBuf);
+pub struct PlainTables {
+    pub folder: PathBuf,
+    pub tables: Vec<Table>,
+    /// The variables that differ from the source.
+    pub inexact: Vec<String>,
+}
 
 impl PlainTables {
-    /// Converts a release. Returns its tables, and the variables that are not exact.
-    pub(super) fn import(
-        &self,
+    pub fn new(folder: PathBuf) -> Self {
+        Self { folder, tables: Vec::new(), inexact: Vec::new() }
+    }
+
+    /// Converts a release. `prefix` keeps its files and keys apart from those of other releases.
+    pub fn import(
+        &mut self,
+        prefix: &str,
         release: &Path,
         receipt: &Receipt,
-    ) -> Result<(Vec<Table>, Vec<String>), Failure> {
+    ) -> Result<(), Failure> {
+        let is_linked = receipt.plan().is_ok_and(|plan| plan.links());
         let schema = receipt.schema().unwrap_or_default();
         let order = schema.parents_first().map_err(Failure::invalid)?;
         let mut files = Vec::from_iter(&receipt.files);
         files.sort_by_key(|file| order.iter().position(|model| model.file == file.path));
 
-        let (mut tables, mut inexact) = (Vec::new(), Vec::new());
         for file in files {
-            let found = schema.table(&file.path).zip(Dialect::from_description(&file.format));
-            let Some((model, dialect)) = found.filter(|(_, dialect)| dialect.header) else {
+            let dialect = Dialect::from_description(&file.format);
+            let is_parquet = Format::described(&file.format) == Some(Format::Parquet);
+            let has_header = dialect.map_or(is_parquet, |dialect| dialect.header);
+            let Some(model) = schema.table(&file.path).filter(|_| has_header) else {
                 return Err(Failure::invalid(message!(
                     "enclave.table",
-                    "{}: a hosted study takes only tables with a header, from CSV or workbooks",
-                    "{}：托管研究只接受带标题行的 CSV 或工作簿数据表",
+                    "{}: a hosted study takes only tables with a header: CSV, Parquet or workbooks",
+                    "{}：托管研究只接受带标题行的 CSV、Parquet 或工作簿数据表",
                     file.path
                 )));
             };
-            let name = self.free_name(&file.path);
-            let header = medveil_run::released_source(&release.join(&file.path), &file.format)
-                .map_err(Failure::invalid)?
-                .open()
-                .and_then(|text| self.add(&name, text, dialect))
-                .map_err(|error| Failure::invalid(error.located(&file.path)))?;
-            tables.push(Table { file: name, ..layout::table(model, file, &header, dialect)? });
-            inexact.extend(layout::inexact(model, file, &header));
+            let name = self.free_name(&format!("{prefix}{}", file.path));
+            let source = medveil_run::released_source(&release.join(&file.path), &file.format)
+                .map_err(Failure::invalid)?;
+            let header = match dialect {
+                Some(dialect) => source.open().and_then(|text| self.add(&name, text, dialect)),
+                None => self.add_parquet(&name, &source),
+            };
+            let header = header.map_err(|error| Failure::invalid(error.located(&file.path)))?;
+
+            let mut table = Table { file: name, ..layout::table(model, file, &header, dialect)? };
+            for (at, column) in table.columns.iter_mut().enumerate() {
+                column.key = if is_linked && table.link == Link::Patient(at) {
+                    Some(LINKED_PATIENT.to_owned())
+                } else {
+                    column.key.as_ref().map(|key| format!("{prefix}{key}"))
+                };
+            }
+            self.tables.push(table);
+            let inexact = layout::inexact(model, file, &header);
+            self.inexact.extend(inexact.iter().map(|variable| format!("{prefix}{variable}")));
         }
-        Ok((tables, inexact))
+        Ok(())
+    }
+
+    /// Notes the inexact variables of a release whose rows are in the folder already.
+    pub fn note_inexact(&mut self, receipt: &Receipt) {
+        let schema = receipt.schema().unwrap_or_default();
+        for file in &receipt.files {
+            let Some(model) = schema.table(&file.path) else { continue };
+            let all = Vec::from_iter(model.columns.iter().map(|column| column.name.clone()));
+            self.inexact.extend(layout::inexact(model, file, &all));
+        }
+        self.inexact.sort();
+        self.inexact.dedup();
     }
 
     /// `2024/visits.csv` for `2024/visits.xlsx`, unless another table has that name.
     fn free_name(&self, path: &str) -> String {
         let folder = &path[..path.rfind('/').map_or(0, |slash| slash + 1)];
         let short = format!("{folder}{}.csv", medveil_schema::table_name(path));
-        if self.0.join(&short).exists() { format!("{path}.csv") } else { short }
+        if self.folder.join(&short).exists() { format!("{path}.csv") } else { short }
     }
 
     /// Converts one table, and returns its header.
     fn add(&self, name: &str, mut text: File, dialect: Dialect) -> io::Result<Vec<String>> {
-        let path = self.0.join(name);
-        fs::create_dir_all(path.parent().unwrap_or(&self.0))?;
+        let mut out = self.create(name)?;
         if dialect.encoding == Encoding::Gb18030 {
-            text = decode(text, &self.0.with_extension("decoded"))?;
+            text = decode(text, &self.folder.with_extension("decoded"))?;
         }
 
         let mut rows = csv::Reader::new(BufReader::new(text), dialect.delimiter);
-        let mut out = BufWriter::new(File::create_new(path)?);
         let (mut header, mut line) = (None, String::new());
         while let Some(row) = rows.next_row()? {
             header.get_or_insert_with(|| row.to_vec());
@@ -78,11 +115,47 @@ impl PlainTables {
         out.flush()?;
         Ok(header.unwrap_or_default())
     }
+
+    /// Like [`Self::add`]. Each value becomes its text, and a null an empty cell.
+    fn add_parquet(&self, name: &str, source: &medveil_run::Source) -> io::Result<Vec<String>> {
+        let job = Job {
+            threads: NonZeroUsize::MIN,
+            memory: 16 << 20,
+            max_record: 4 << 20,
+            hints: Hints::default(),
+            cancelled: &AtomicBool::new(false),
+            progress: &|_| (),
+        };
+        let header = source.headers(&job).map_err(io_error)?;
+        let (mut out, mut text) = (self.create(name)?, String::new());
+        csv::write_row(&mut text, &header);
+
+        let mut written = out.write_all(text.as_bytes());
+        let read = source.each_block(&job, &mut |block| {
+            text.clear();
+            for row in 0..block.rows() {
+                let cells = (0..header.len()).map(|at| block.text(row, at).to_owned());
+                csv::write_row(&mut text, &Vec::from_iter(cells));
+            }
+            if written.is_ok() {
+                written = out.write_all(text.as_bytes());
+            }
+        });
+        read.map_err(io_error).and(written)?;
+        out.flush()?;
+        Ok(header)
+    }
+
+    fn create(&self, name: &str) -> io::Result<BufWriter<File>> {
+        let path = self.folder.join(name);
+        fs::create_dir_all(path.parent().unwrap_or(&self.folder))?;
+        File::create_new(path).map(BufWriter::new)
+    }
 }
 
 impl Source for PlainTables {
     fn open(&self, file: &str) -> io::Result<Box<dyn BufRead + '_>> {
-        Ok(Box::new(BufReader::new(File::open(self.0.join(file))?)))
+        Ok(Box::new(BufReader::new(File::open(self.folder.join(file))?)))
     }
 }
 
@@ -95,3 +168,6 @@ fn decode(text: File, path: &Path) -> io::Result<File> {
     out.flush()?;
     File::open(path)
 }
+
+/// The key of the pseudonyms that several hospitals share.
+const LINKED_PATIENT: &str = "linked-patient";

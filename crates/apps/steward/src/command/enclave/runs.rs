@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use medveil_enclave::check::{Block, has_small_count};
-use medveil_enclave::{Decision, Held, Run, Script, Status, Study, report};
+use medveil_enclave::{Decision, Held, Run, Script, Status, Study, Submission, report};
 use medveil_errors::message;
 use serde_json::json;
 
@@ -18,8 +18,11 @@ pub(super) fn submit(args: &SubmitArgs, console: &Console) -> Result<(), Failure
     let author = study.sign_in(&text_file::read(&args.code)?)?;
     let script = Script::read(&args.files)?;
     let run = study.submit(&author, &args.title, script, console.language(), &interruptible())?;
+    print_trial(&run, &study.submission(run.number)?, console)
+}
 
-    let trial = study.submission(run.number)?;
+/// Prints the log of a trial, and fails unless the script is queued.
+pub fn print_trial(run: &Run, trial: &Submission, console: &Console) -> Result<(), Failure> {
     console.note(console.text("Trial on the dummy tables:", "模拟表试运行："));
     let outcome = report::outcome(trial.outcome).in_language(console.language());
     console.note(format_args!("{}{outcome}", trial.log));
@@ -33,7 +36,7 @@ pub(super) fn submit(args: &SubmitArgs, console: &Console) -> Result<(), Failure
             "脚本未进入队列；请修改后重新提交"
         )));
     }
-    print_run(&run, console)
+    print_run(run, console)
 }
 
 pub(super) fn run_queue(study: &Study, console: &Console) -> Result<(), Failure> {
@@ -76,7 +79,8 @@ pub(super) fn review(args: ReviewArgs, console: &Console) -> Result<(), Failure>
     })
 }
 
-fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(), Failure> {
+/// Prints a script and its outputs for a reviewer.
+pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(), Failure> {
     for (name, text) in script.files() {
         console.print(format_args!("== {name}"))?;
         lines(text).try_for_each(|line| console.print(format_args!("  {line}")))?;
@@ -110,7 +114,8 @@ fn blocked(name: &str, block: Block, console: &Console) -> String {
     format!("{}{}{reason}", printable(name), console.text(" is blocked. ", " 被拦截："))
 }
 
-fn print_run(run: &Run, console: &Console) -> Result<(), Failure> {
+/// Prints the line of a run.
+pub fn print_run(run: &Run, console: &Console) -> Result<(), Failure> {
     let Run { number, day, author, title, .. } = run;
     let status = run.status.title().in_language(console.language());
     console.print(format_args!("{number}  {day}  {author}  {title}  [{status}]"))?;

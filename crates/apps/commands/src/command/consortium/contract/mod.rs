@@ -2,11 +2,13 @@
 //!
 //! - `terms.rs` reads the terms of a contract from a template, a file and options.
 //! - `assumptions.rs` reads what it assumes about its recipients.
+//! - `host.rs` names the runner and the reviewers of a hosted contract.
 //! - `plan.rs` shares and prints its plan.
 //! - `policy.rs` reads and checks its policies.
 //! - `preview.rs` shows what a request would get.
 
 mod assumptions;
+mod host;
 mod plan;
 mod policy;
 mod preview;
@@ -75,6 +77,8 @@ pub enum ContractCommand {
                             rejected. Other owners of datasets countersign before anything is \
                             granted.\nCedar policies can only restrict the terms.")]
     Publish(Box<PublishArgs>),
+    /// Name the runner and the reviewers of a hosted contract, before publishing it or later
+    Host(Box<host::HostArgs>),
     /// Run a contract's plan on the consenting patients, print the figures, and release nothing
     #[command(after_help = "Example:\
                             \n  medveil contract preview hospital-1/diabetes-2026 --recipient \
@@ -208,6 +212,7 @@ pub struct PublishArgs {
 pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
         ContractCommand::Publish(args) => publish(args, console),
+        ContractCommand::Host(args) => host::run(args, console),
         ContractCommand::Preview(args) => preview::run(args, console),
         ContractCommand::Plan(args) => plan::run(args, console),
         ContractCommand::Templates { json } => templates(*json, console),
@@ -235,6 +240,9 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
             let mut found: Value = get_contract(&client, id, console)?;
             if let Some(assumptions) = assumptions::read(&client, id, console)? {
                 found["assumptions"] = json!(assumptions);
+            }
+            if let Some(hosting) = host::read(&client, id, console)? {
+                found["hosting"] = json!(hosting);
             }
             if read.json { console.json(&found) } else { show(&found, console) }
         }
@@ -306,8 +314,10 @@ fn show(found: &Value, console: &Console) -> Result<(), Failure> {
     let policy = contract.policy.take();
     let mut shown: Record<Value> = decode(found, console)?;
     shown.value = json!(contract);
-    if let Some(assumptions) = found.get("assumptions") {
-        shown.value["assumptions"] = assumptions.clone();
+    for name in ["assumptions", "hosting"] {
+        if let Some(value) = found.get(name) {
+            shown.value[name] = value.clone();
+        }
     }
     if let Some(plan) = AnswerPlan::parse(contract.terms.plan) {
         shown.value["answers"] = json!(plan.rules());
@@ -365,6 +375,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         signer.require_rules(medveil_ledger::state::care::CARE_RULES, console)?;
     }
     let contract = ContractId::derive(signer.chain(), publisher, args.label);
+    let is_hosted = host::check(signer.client(), contract, args.terms.hosted, console)?;
     let is_named = args.terms.plan.is_some();
     let assumptions =
         args.assumptions.resolve(contract, &terms, plan.as_ref(), is_named, &signer, console)?;
@@ -379,7 +390,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         if let Some(policy) = &policy {
             policy::check(policy, console)?;
         }
-        return terms.check(now_ms).map_err(|refusal| {
+        return terms.check_as(is_hosted, now_ms).map_err(|refusal| {
             Failure::Refused(console.say(
                 format!("the ledger would refuse it: {refusal} ({})", refusal.name()),
                 format!("账本将拒绝：{}（{}：{refusal}）", refusal.chinese(), refusal.name()),
@@ -399,7 +410,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         plan::share(plan, &args.common.sign, console);
     }
     // The ledger explains terms that contradict each other.
-    let preview = terms.check(now_ms).is_ok().then(|| {
+    let preview = terms.check_as(is_hosted, now_ms).is_ok().then(|| {
         previews::before_signing(signer.client(), (contract, &terms), args.strict, console)
     });
     let previews = preview.transpose()?.unwrap_or_default().datasets;
@@ -472,6 +483,7 @@ fn countersign(
         (named, latest) => latest.map(|latest| (named.unwrap_or(latest.revision), Some(latest)))?,
     };
     plan::prefetch(contract, &common.sign, console);
+    host::note(signer.client(), contract, console)?;
     let preview = latest.filter(|latest| latest.revision == revision).map(|latest| {
         previews::before_signing(signer.client(), (contract, &latest.terms), is_strict, console)
     });

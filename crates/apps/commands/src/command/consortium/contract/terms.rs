@@ -59,6 +59,10 @@ pub struct TermsArgs {
     /// Let the rows of pooled data name their hospital, instead of its pseudonym
     #[arg(long, conflicts_with_all = ["answers", "terms"])]
     pub name_sites: bool,
+    /// Give exact records only to your runner, and let researchers submit scripts; first run
+    /// `contract host`
+    #[arg(long, conflicts_with_all = ["answers", "release"])]
+    pub hosted: bool,
     /// Also write the contract's plan to this JSON file
     #[arg(long, value_name = "FILE", conflicts_with = "answers")]
     pub plan_out: Option<PathBuf>,
@@ -259,6 +263,9 @@ impl TermsArgs {
             };
             (terms.plan, terms.release) = (plan.to_digest(), ReleaseModel::Enclave);
         }
+        if self.hosted {
+            (terms.release, terms.max_risk_ppm) = (ReleaseModel::Enclave, 1_000_000);
+        }
         if let Some(study) = self.study {
             terms.study = Some(study.study(chain));
         }
@@ -297,6 +304,7 @@ impl TermsArgs {
     pub(super) fn plan(&self, signer: &Signer, console: &Console) -> Result<Option<Plan>, Failure> {
         let plan = match (&self.plan, self.template.filter(|_| self.answers.is_none())) {
             (Some(name), _) => load_plan(name)?,
+            (None, Some(_)) if self.hosted => super::host::plan(),
             (None, Some(template)) => {
                 let datasets = self.dataset.iter().map(|dataset| dataset.dataset(signer.chain()));
                 super::plan::usual(template, &datasets.collect::<Vec<_>>(), signer, console)?
