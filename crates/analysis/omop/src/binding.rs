@@ -11,6 +11,7 @@ use medveil_identifiers::number::Mark;
 use serde::{Deserialize, Serialize};
 
 use crate::balance::BalanceShares;
+use crate::confirmation::Confirmation;
 use crate::coverage::{Coverage, Shares};
 use crate::csv::file_error;
 use crate::mapping::Rule;
@@ -32,6 +33,8 @@ pub struct Binding {
     balance: Option<BalanceShares>,
     rules: BTreeMap<Domain, Vec<Rule>>,
     terminology: Terminology,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmation: Option<Confirmation>,
 }
 
 impl Binding {
@@ -43,8 +46,22 @@ impl Binding {
         terminology: Terminology,
         coverage: Coverage,
         balance: BalanceShares,
+        confirmation: &Confirmation,
     ) -> Binding {
-        Binding { version: VERSION, coverage, balance: Some(balance), rules, terminology }
+        let confirmation = confirmation.is_complete().then(|| confirmation.clone());
+        Binding {
+            version: VERSION,
+            coverage,
+            balance: Some(balance),
+            rules,
+            terminology,
+            confirmation,
+        }
+    }
+
+    /// The confirmation of the source, if it holds for the mapped tables.
+    pub fn confirmation(&self) -> Option<&Confirmation> {
+        self.confirmation.as_ref()
     }
 
     /// What other members are told.

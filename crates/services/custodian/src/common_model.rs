@@ -16,6 +16,7 @@ use medveil_run::Source;
 use serde_json::{Map, Value, json};
 use tempfile::TempDir;
 
+use crate::completion::proposed;
 use crate::custodian::Custodian;
 use crate::error::{JobError, file_fault};
 use crate::interrupt::Interrupt;
@@ -130,6 +131,26 @@ pub(crate) fn bind(schema: String, copy: &Path) -> Result<String, Reason> {
         serde_json::from_str(&schema).expect("the custodian has just written this schema");
     for file in files.iter_mut().filter(|file| file["path"] == PERSONS) {
         file.insert("mapping".to_owned(), json!(text));
+    }
+    Ok(json!(files).to_string())
+}
+
+/// The inferred schema of a copy, with the entries that follow from the confirmation of its source.
+pub(crate) fn inherit(schema: String, copy: &Path) -> Result<String, Reason> {
+    let Some(text) = Binding::text_in(copy).map_err(invalid)? else { return Ok(schema) };
+    let binding = Binding::parse(&text).map_err(invalid)?;
+    let Some(confirmation) = binding.confirmation() else { return Ok(schema) };
+    let models = proposed(&SchemaFile::parse(&schema).unwrap_or_default());
+    // Somebody may have added files to a folder of mapped tables.
+    if !models.tables().iter().all(medveil_omop::is_mapped_table) {
+        return Ok(schema);
+    }
+
+    let mut files: Vec<Map<String, Value>> =
+        serde_json::from_str(&schema).expect("the custodian has just written this schema");
+    for (file, mut table) in files.iter_mut().zip(models.tables().iter().cloned()) {
+        confirmation.confirm(&mut table);
+        file.insert("inherited".to_owned(), json!(table));
     }
     Ok(json!(files).to_string())
 }

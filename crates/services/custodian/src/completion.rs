@@ -139,6 +139,16 @@ pub(crate) fn older_results(model: &Table) -> Option<Table> {
     test.roles.contains(&Role::TestName).then_some(table)
 }
 
+/// The inferred models of mapped tables, with the roles that a review of them would propose.
+pub(crate) fn proposed(files: &[SchemaFile]) -> Schema {
+    let models = files.iter().map(|file| {
+        let mut model = stated(file);
+        model.file.clone_from(&file.path);
+        model
+    });
+    Schema::new(models.collect()).with_proposed_roles()
+}
+
 /// The table of a dictionary that describes a file: by its path, or else by its name.
 pub(crate) fn find<'a>(dictionary: &'a Schema, file: &str) -> Option<&'a Table> {
     let is_namesake =

@@ -45,14 +45,19 @@ impl ConfirmedSchema {
             return Err(Reason::Source { fault });
         }
         self.check(&files).map_err(invalid)?;
-        if files.iter().all(|file| file.confirmed.as_ref() == self.0.table(&file.path)) {
+        if files.iter().all(|file| file.confirmed.as_ref() == self.entry(file)) {
             return Ok(schema.to_owned());
         }
         let mut objects: Vec<Map<String, Value>> = serde_json::from_str(schema).map_err(invalid)?;
         for (object, file) in objects.iter_mut().zip(&files) {
-            object.insert("confirmed".to_owned(), json!(self.0.table(&file.path)));
+            object.insert("confirmed".to_owned(), json!(self.entry(file)));
         }
         Ok(json!(objects).to_string())
+    }
+
+    /// A dictionary of mapped tables replaces all that they inherit from their source's.
+    fn entry<'a>(&'a self, file: &'a SchemaFile) -> Option<&'a Table> {
+        if self.0.tables().is_empty() { file.inherited.as_ref() } else { self.0.table(&file.path) }
     }
 
     /// As in a run, a schema may cover more than the data, unless it omits one of their tables.

@@ -36,6 +36,8 @@ pub(crate) struct SchemaFile {
     newer_model: Option<Table>,
     /// The steward's entry. Parsing lays it over `newer_model`.
     pub(crate) confirmed: Option<Table>,
+    /// The entry that follows from the confirmed source of a mapped table.
+    pub(crate) inherited: Option<Table>,
     /// `newer_model` with the amendments for one release. Consents never follow it.
     #[serde(skip)]
     amended: Option<Table>,

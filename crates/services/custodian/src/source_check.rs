@@ -151,6 +151,16 @@ pub fn registration(
     Ok(state.map(|(_, fault)| fault.map_or(Ok(()), Err)))
 }
 
+/// The custodian's copy of a dataset's latest version, if there is one.
+#[doc(hidden)]
+pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
+    let copies = std::fs::read_dir(settings.folder.join("sources").join(label.as_str())).ok()?;
+    let numbered = copies
+        .flatten()
+        .filter_map(|copy| Some((copy.file_name().to_str()?.parse::<u64>().ok()?, copy.path())));
+    numbered.max().map(|(_, path)| path)
+}
+
 /// Lets the custodian register an export despite its `fault`, as [`registration`] gives it. Returns
 /// a file that exists until the custodian has looked at the source again.
 ///
@@ -202,7 +212,7 @@ fn read(
     let folder = input.parent().filter(|_| input.is_file()).unwrap_or(&input);
     let patient = choose_patient(folder, &inferred, &dataset.patient)?;
     let schema = found.schema_with_models(inputs, Some(&patient), &job).map_err(unreadable)?;
-    let schema = corrections.apply(&schema)?;
+    let schema = corrections.apply(&common_model::inherit(schema, folder)?)?;
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;
     let of_records = RecordPatients::read(&source, &patient)?;

@@ -505,6 +505,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let level = settings.level.or(Level::new(default)).expect("3 and 4 are levels");
         let schema =
             found.schema_with_models(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
+        let schema = common_model::inherit(schema, &inputs[0])?;
         let schema = Corrections::read(&self.settings.plans, settings.label)?.apply(&schema)?;
         let schema = common_model::bind(schema, &inputs[0])?;
         let fingerprint = Fingerprint {
@@ -544,7 +545,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             });
         for schema in std::iter::once(Ok(found.schema())).chain(modelled) {
             let schema = schema.map_err(unreadable)?;
-            let corrected = corrections.apply(&schema)?;
+            let corrected =
+                corrections.apply(&common_model::inherit(schema.clone(), &inputs[0])?)?;
             for schema in [common_model::bind(corrected.clone(), &inputs[0])?, corrected, schema] {
                 if schema_digest(&schema) == registered.schema {
                     return Ok(schema);

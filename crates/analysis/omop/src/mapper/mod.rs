@@ -24,6 +24,7 @@ use self::persons::Persons;
 use self::rows::RuleMapper;
 use crate::balance::{Accounts, Balance};
 use crate::binding::Binding;
+use crate::confirmation::Confirmation;
 use crate::coverage::{Counts, Coverage, Issue, Shares};
 use crate::csv::{CsvFile, file_error};
 use crate::dates::{Dates, DayTexts};
@@ -59,6 +60,9 @@ pub struct Mapped {
     #[doc(hidden)]
     #[serde(skip)]
     pub dictionary: medveil_schema::Schema,
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub confirmation: Confirmation,
     /// The tables that no rule reads.
     pub unread: Vec<String>,
     #[serde(skip)]
@@ -101,7 +105,13 @@ pub fn map(
     let coverage =
         Coverage(coverage.0.into_iter().filter(|(_, of)| *of != Counts::default()).collect());
     let shares = balance.shares(mapping);
-    let binding = Binding::new(mapping.rules.clone(), terminology, coverage.clone(), shares);
+    let binding = Binding::new(
+        mapping.rules.clone(),
+        terminology,
+        coverage.clone(),
+        shares,
+        &input.confirmation,
+    );
     binding.write(out)?;
     Ok(Mapped {
         coverage,
@@ -110,6 +120,7 @@ pub fn map(
         read: input.read,
         guarded: input.guarded,
         dictionary: input.dictionary,
+        confirmation: input.confirmation,
         unread: input.unread,
         other_numbers: persons.other_numbers,
     })

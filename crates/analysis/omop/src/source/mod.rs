@@ -41,6 +41,7 @@ pub(crate) use self::query::{may_read, mentions, wildcard};
 use self::statement::Statement;
 pub(crate) use self::table::{EachCells, Table};
 use crate::balance::{Accounts, Fate};
+use crate::confirmation::Confirmation;
 use crate::coverage::Issue;
 use crate::dates::Dates;
 use crate::mapping::{Mapping, Rule};
@@ -111,6 +112,7 @@ pub(crate) struct Input {
     /// Those of them that have restricted or genomic data.
     pub(crate) guarded: Vec<String>,
     pub(crate) dictionary: Schema,
+    pub(crate) confirmation: Confirmation,
     /// The tables that no rule reads.
     pub(crate) unread: Vec<String>,
     /// The FHIR records whose status or modifier is not understood.
@@ -145,6 +147,7 @@ impl Input {
             read,
             guarded,
             dictionary,
+            confirmation: Confirmation::default(),
             unread,
             unclear,
             accounts,
@@ -170,6 +173,9 @@ impl Input {
             input.add_other_files(resources.iter().chain(&messages).map(|file| file.name.clone()));
         }
         for (domain, rule, queries, place) in &planned {
+            for query in queries {
+                query.trace((*domain, place), &mut input.confirmation);
+            }
             let reading = Reading::new((*domain, place), rule, queries, &input.database);
             input.readings.push(reading.map_err(|error| error.located(place))?);
         }

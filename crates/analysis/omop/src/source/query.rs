@@ -6,11 +6,12 @@ use medveil_identifiers::cell;
 
 use super::database::Database;
 use super::statement::Statement;
-use super::tokens::bare_name;
+use super::tokens::{Join, bare_name, is_any, tokens};
 use super::typing::{as_date, typed};
 use super::{Row, Table, no_column};
+use crate::confirmation::Confirmation;
 use crate::mapping::Rule;
-use crate::model::Field;
+use crate::model::{Domain, Field};
 
 /// One application of a rule. A rule with patterns has several.
 pub(super) struct Query<'a> {
@@ -46,7 +47,8 @@ pub(super) fn expand<'a>(
     };
     let mut found: Vec<_> = tables.iter().filter(is_meant).map(Some).collect();
     let is_resource = has_resources && super::fhir::TABLES.contains(&from.as_str());
-    if found.is_empty() && (is_resource || is_join(from)) {
+    let has_alias = tokens(from).iter().any(|token| is_any(token, "as"));
+    if found.is_empty() && (is_resource || has_alias || is_join(from)) {
         found.push(None);
     }
     let pattern = choices(Field::Code).find(|code| code.contains('*') && is_name(code));
@@ -173,6 +175,50 @@ impl<'a> Query<'a> {
             }
         }
         systems
+    }
+
+    /// Notes the columns that fill each field. `place` is the rule's name.
+    pub(super) fn trace(&self, (domain, place): (Domain, &str), found: &mut Confirmation) {
+        let Some(tables) = self.named_tables() else {
+            return found.add_obstacle(place.to_owned());
+        };
+        for (field, choices) in &self.fields {
+            for choice in choices {
+                if let Some(table) = self.table.filter(|table| table.position(choice).is_some()) {
+                    table.trace(choice, (domain, *field), found);
+                    continue;
+                }
+                for token in tokens(choice) {
+                    // A name that begins with no known alias may be that of any table.
+                    let is_of = |alias: &str| token.starts_with(&format!("{alias}."));
+                    let is_bare = !tables.iter().any(|(_, alias)| is_of(alias));
+                    for (table, _) in tables.iter().filter(|(_, alias)| is_bare || is_of(alias)) {
+                        table.trace(&bare_name(token), (domain, *field), found);
+                    }
+                }
+            }
+        }
+    }
+
+    /// The tables that fill its fields, with their aliases. `None` for FHIR resources, and where a
+    /// subquery could rename columns.
+    fn named_tables(&self) -> Option<Vec<(&'a Table, &'a str)>> {
+        let choices = self.fields.iter().flat_map(|(_, choices)| choices);
+        let mut words = choices.chain([&self.rule.from]).flat_map(|sql| tokens(sql));
+        if words.any(|word| is_any(word, "select")) {
+            return None;
+        }
+        if let Some(table) = self.table {
+            return Some(vec![(table, table.name.as_str())]);
+        }
+
+        let mut named = Vec::new();
+        for (name, alias) in Join::parse(&self.rule.from).tables {
+            named.push((self.tables.iter().find(|it| it.name.to_lowercase() == name)?, alias));
+        }
+        // The parser does not look into a join in brackets.
+        let joins = tokens(&self.rule.from).into_iter().filter(|it| is_any(it, "join")).count();
+        (named.len() > joins).then_some(named)
     }
 
     /// The column that a choice names, as SQL writes it.

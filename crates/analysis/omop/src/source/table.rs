@@ -13,7 +13,9 @@ use medveil_schema::{Cells, Column, Schema, table_name};
 use super::variables::Variables;
 use super::{dictionary, no_column};
 use crate::completion::is_guarded;
+use crate::confirmation::Confirmation;
 use crate::dates;
+use crate::model::{Domain, Field};
 
 pub(crate) type EachCells<'a> = &'a mut (dyn FnMut(&[&str]) -> Result<(), Message> + Send);
 type EachNumbered<'a> = &'a mut (dyn FnMut(usize, &[&str]) -> Result<(), Message> + Send);
@@ -65,6 +67,17 @@ impl Table {
     pub(super) fn entry(&self, column: &str) -> Option<&Column> {
         let header = &self.headers[self.position(column)?];
         self.models.iter().find_map(|model| model.columns.get(model.position(header)?))
+    }
+
+    /// Notes that a field reads a column, if the table has it.
+    pub(super) fn trace(&self, column: &str, field: (Domain, Field), found: &mut Confirmation) {
+        let is_meant = |header: &&String| super::sql_name(header) == super::sql_name(column);
+        for header in self.headers.iter().filter(is_meant) {
+            if self.models.is_empty() {
+                found.add_obstacle(self.name.clone());
+            }
+            self.models.iter().for_each(|model| found.add(field, model, header));
+        }
     }
 
     /// The names of those `columns` that have restricted or genomic data, and its own if it has.

@@ -4,6 +4,7 @@ use std::fs;
 
 use medveil_custodian::audit::Fault;
 use medveil_custodian::common_model::stated_shares;
+use medveil_custodian::source_check::check;
 use medveil_custodian::trace::Confidence;
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::state::challenge::Verdict;
@@ -73,6 +74,63 @@ fn a_release_has_the_models_tables_of_consenting_patients_and_passes_its_audit()
     assert!(read("coverage.toml").contains("unmapped-percent = 50"));
     assert!(read("coverage.toml").contains("[balance.percent-by-table.labs]\nmapped = 100"));
     assert_eq!(audited(&world, request, 100).findings, []);
+}
+
+/// Gives the mapping a dictionary that Lin has confirmed, with this entry for the results.
+fn confirm_source(world: &World, result: &str) {
+    let dictionary = "version = 3
+        [[table]]
+        file = 'people.csv'
+        patient = 'id'
+        OK
+        columns = [
+            { name = 'id', type = 'code', kind = 'patient-id', key = 'id', primary = true, OK },
+            { name = 'sex', type = 'category', kind = 'sex', OK },
+            { name = 'born', type = 'date', kind = 'birth-date', OK },
+        ]
+        [[table]]
+        file = 'labs.csv'
+        patient = 'id'
+        OK
+        columns = [
+            { name = 'id', type = 'code', kind = 'patient-id', key = 'id', OK },
+            { name = 'day', type = 'date', kind = 'event-date', known-as = 'visit', OK },
+            { name = 'code', type = 'code', known-as = 'chart', forms = ['code'], OK },
+            { name = 'unit', type = 'category', known-as = 'chart', OK },
+            { name = 'result', type = 'number', forms = ['number'], RESULT },
+        ]";
+    let text = dictionary.replace("RESULT", result).replace("OK", "confirmed-by = 'Lin'");
+    fs::write(world.home.path().join("dictionary.toml"), text).unwrap();
+    set_mapping(world, &format!("dictionary = '../../dictionary.toml'\n{MAPPING}"));
+}
+
+#[test]
+fn the_mapped_tables_of_a_confirmed_source_need_no_second_confirmation() {
+    let world = hospital("labs").consenting(1..=15);
+    turn(&world);
+    confirm_source(&world, "known-as = 'chart', OK");
+    assert!(check(&world.settings(), &world.settings().datasets[0]).unwrap().confirmed);
+    let request = world.granted();
+    turn(&world);
+    let read =
+        |name: &str| fs::read_to_string(world.release_folder(request, 1).join(name)).unwrap();
+    assert!(read("measurement.csv").contains(",14771-0,LOINC,5.05,mmol/L,101 mg/dL,"));
+    assert!(read("receipt.json").contains("standard: OMOP CDM"));
+    assert_eq!(world.chain().latest::<Dataset>(&world.dataset).unwrap().version, 2);
+    assert_eq!(audited(&world, request, 30).findings, []);
+}
+
+#[test]
+fn a_column_that_was_not_confirmed_as_a_result_confirms_no_mapped_one() {
+    let world = hospital("labs");
+    for result in
+        ["known-as = 'chart'", "remove = true, OK", "kind = 'age', OK", "known-as = 'visit', OK"]
+    {
+        confirm_source(&world, result);
+        let found = check(&world.settings(), &world.settings().datasets[0]).unwrap();
+        assert!(!found.confirmed, "{result}");
+        assert!(found.mapped.unwrap().confirmation.obstacles().iter().eq(["labs.result"]));
+    }
 }
 
 #[test]

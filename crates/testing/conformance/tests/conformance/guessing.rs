@@ -38,7 +38,11 @@ const SCREENS: &str = "screens the item that a cell names, which can only withho
 
 /// Each file that may name some guessers, with the reason.
 const EXCEPTIONS: &[(&str, &str, &str)] = &[
-    ("services/custodian/src/completion.rs", "drafting announced subject_of", COMPLETES),
+    (
+        "services/custodian/src/completion.rs",
+        "drafting announced subject_of with_proposed_roles",
+        COMPLETES,
+    ),
     ("analysis/omop/src/completion.rs", "drafting", COMPLETES),
     ("analysis/jobs/src/input/completion.rs", "drafting subject_of", COMPLETES),
     ("services/custodian/src/care/cells.rs", "announced", SCREENS),

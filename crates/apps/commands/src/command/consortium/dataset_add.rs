@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_custodian::common_model::mapping_file;
 use medveil_custodian::persons::{Declaration, Roster, Survey};
-use medveil_custodian::source_check::{Contents, check_numbers, registration};
+use medveil_custodian::source_check::{Contents, check_numbers, latest_copy, registration};
 use medveil_custodian::{Place, PlanStore, Reason, Settings};
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
@@ -14,7 +14,7 @@ use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};
 use medveil_node::Folder;
 use medveil_node::control::{self, Request};
-use medveil_omop::{BUILT_IN, Mapping, PERSON_ID};
+use medveil_omop::{BUILT_IN, Mapping, PERSON_ID, describes_mapped_tables};
 use serde::Serialize;
 use serde_json::json;
 
@@ -23,7 +23,7 @@ use super::dataset::{HashesArg, parse_level};
 use super::dataset_numbers::{self, DeclarationArgs};
 use super::output;
 use super::register::failed;
-use crate::command::plan_file::load_plan;
+use crate::command::plan_file::{load_plan, load_schema};
 use crate::command::{key, omop, read_key, write_new};
 use crate::console::Console;
 use crate::failure::Failure;
@@ -183,12 +183,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         }
     }
     if !contents.confirmed {
-        // An address may have a password, and a mapping makes other tables.
-        let export = match &entry.path {
-            Source::Path(path) if args.mapping.is_none() => Some(path.as_path()),
-            _ => None,
-        };
-        note_unconfirmed(export, &settings.plans.join(format!("schemas/{label}.toml")), console);
+        note_unconfirmed(&contents, &entry, &settings, console);
     }
     if args.json {
         let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
@@ -214,14 +209,41 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
 }
 
 /// Says how the dataset gets a confirmed source dictionary.
-fn note_unconfirmed(export: Option<&Path>, dictionary: &Path, console: &Console) {
+fn note_unconfirmed(contents: &Contents, entry: &Entry, settings: &Settings, console: &Console) {
+    let described = contents.mapped.as_ref().filter(|it| !it.dictionary.tables().is_empty());
+    let obstacles = Vec::from_iter(described.iter().flat_map(|it| it.confirmation.obstacles()));
+    if !obstacles.is_empty() {
+        let names = console.list(&obstacles, 12);
+        console.wrapped(console.say(
+            format!(
+                "The mapping reads what is not confirmed for that use: {names}. Correct the \
+                 source's dictionary or the rules, or else review the mapped tables."
+            ),
+            format!(
+                "映射读取的以下内容尚未按该用途确认：{names}。\
+                 请更正源数据字典或映射规则，否则须另行确认映射后的各表。"
+            ),
+        ));
+    }
+
+    // An address may have a password, and a mapping makes other tables.
+    let export = match &entry.path {
+        Source::Path(path) if contents.mapped.is_none() => Some(path.clone()),
+        _ => latest_copy(settings, entry.label),
+    };
+    let Some(export) = export else {
+        return console.wrapped(console.text(
+            "Its source dictionary is not confirmed, so its releases would be drafts.",
+            "其源数据字典尚未确认，发布包将是草稿。",
+        ));
+    };
+    let dictionary = settings.plans.join(format!("schemas/{}.toml", entry.label));
     console.wrapped(console.text(
         "Its source dictionary is not confirmed. Its releases are drafts, and wait if the contract \
          allows none. To confirm it, run:",
         "其源数据字典尚未确认，发布包将是草稿；合同不允许草稿时，发布将等待。请运行以下命令确认：",
     ));
-    let (export, dictionary) =
-        (export.unwrap_or(Path::new("EXPORT")).display(), dictionary.display());
+    let (export, dictionary) = (export.display(), dictionary.display());
     console.note(format!("  medveil review {export} --plan research-cohort --schema {dictionary}"));
 }
 
@@ -250,7 +272,10 @@ pub(super) fn source_refusal(reason: Reason) -> Failure {
 
 /// Puts `--classes`, `--schema` and `--mapping` where the custodian reads them for every version.
 fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
-    for (path, folder) in [(&args.classes, "classes"), (&args.schema, "schemas")] {
+    let is_of_source =
+        args.mapping.is_some() && !describes_mapped_tables(&load_schema(args.schema.as_deref())?);
+    let schema = args.schema.as_ref().filter(|_| !is_of_source);
+    for (path, folder) in [(args.classes.as_ref(), "classes"), (schema, "schemas")] {
         // `medveil review` may write there later.
         let folder = plans.join(folder);
         std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
@@ -266,7 +291,12 @@ fn copy_corrections(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
     let base = if is_built_in { name.into() } else { absolute(name.as_ref())? };
     let file = mapping_file(plans, args.label);
     file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
-    write_new(&file, Mapping::reference(&base.to_string_lossy()).as_bytes(), true, false)
+    let mut text = Mapping::reference(&base.to_string_lossy());
+    if let Some(path) = args.schema.as_ref().filter(|_| is_of_source) {
+        let path = toml::Value::from(absolute(path)?.display().to_string());
+        text.extend(["dictionary = ", &path.to_string(), "\n"]);
+    }
+    write_new(&file, text.as_bytes(), true, false)
 }
 
 fn absolute(path: &Path) -> Result<PathBuf, Failure> {
