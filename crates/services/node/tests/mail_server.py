@@ -21,7 +21,7 @@ class Inbox:
         if mode != "plain" and not session.authenticated:
             return "530 Authentication required"
         if address == "unknown@example.org":
-            return f"550 No such user: {address}"
+            return f"550 用户不存在: {address}".encode("gbk")
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
@@ -35,7 +35,7 @@ class Inbox:
         }
         with open("inbox.jsonl", "a") as inbox:
             print(json.dumps(entry), file=inbox)
-        return "250 OK"
+        return "250 已接收".encode("gbk")
 
 
 def authenticate(server, session, envelope, mechanism, data):
@@ -54,6 +54,7 @@ controller = Controller(
     ssl_context=context if mode == "implicit" else None,
     authenticator=authenticate,
     auth_require_tls=False,
+    auth_exclude_mechanism=["PLAIN" if mode == "implicit" else "LOGIN"],
 )
 controller.start()
 print("ready", flush=True)

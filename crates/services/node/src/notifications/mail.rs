@@ -1,27 +1,26 @@
-//! Sends duties by SMTP, always over TLS with a verified certificate.
+//! Sends duties by e-mail.
 
-use std::{collections::BTreeSet, path::Path, time::Duration};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-use lettre::{
-    Message, SmtpTransport, Transport as _,
-    message::SinglePart,
-    transport::smtp::{
-        self, SUBMISSION_PORT, SUBMISSIONS_PORT,
-        authentication::Credentials,
-        client::{Certificate, Tls, TlsParameters},
-    },
-};
+use lettre::{Message, message::SinglePart};
 use medveil_ledger::OrganisationId;
 use medveil_words::{Words, words};
+use rustls::{
+    ClientConfig, RootCertStore,
+    crypto::aws_lc_rs::default_provider,
+    pki_types::{CertificateDer, pem::PemObject as _},
+};
+use zeroize::Zeroizing;
 
 use super::{
-    Channel, MailSettings, Notification, SendFailure, Subscriber, letter,
+    Channel, MailSettings, Notification, Scope, SendFailure, Subscriber, letter,
     settings::{Login, TlsMode},
+    smtp::{Server, SmtpError, Step},
 };
 use crate::{Refusal, Settings, Undelivered, config, duties::OpenDuty, keys};
 
 pub(super) struct Mail {
-    transport: SmtpTransport,
+    server: Server,
     settings: MailSettings,
     own: OrganisationId,
 }
@@ -32,21 +31,22 @@ impl Mail {
         folder: &Path,
         own: OrganisationId,
     ) -> Result<Self, Refusal> {
-        let parameters = tls_parameters(&settings, folder)?;
-        let (tls, usual_port) = match settings.tls {
-            TlsMode::Starttls => (Tls::Required(parameters), SUBMISSION_PORT),
-            TlsMode::Implicit => (Tls::Wrapper(parameters), SUBMISSIONS_PORT),
+        let usual_port = match settings.tls {
+            TlsMode::Starttls => 587,
+            TlsMode::Implicit => 465,
         };
-        // This builder is only "dangerous" until it is given TLS.
-        let mut builder = SmtpTransport::builder_dangerous(&settings.server.0)
-            .tls(tls)
-            .port(settings.port.map_or(usual_port, u16::from))
-            .timeout(Some(TIMEOUT));
+        let mut server = Server {
+            host: settings.server.0.clone(),
+            port: settings.port.map_or(usual_port, u16::from),
+            mode: settings.tls,
+            tls: Arc::new(tls_config(&settings, folder)?),
+            login: None,
+        };
         if let Some(Login { user, password_file }) = &settings.login {
             let password = keys::read_text(&folder.join(password_file))?;
-            builder = builder.credentials(Credentials::new(user.clone(), password.trim().into()));
+            server.login = Some((user.clone(), Zeroizing::new(password.trim().to_owned())));
         }
-        Ok(Self { transport: builder.build(), settings, own })
+        Ok(Self { server, settings, own })
     }
 
     /// `None` if the address is invalid.
@@ -86,7 +86,10 @@ impl Channel for Mail {
                 "负责人尚未在 /staff 页面登记有效邮箱",
             ))
         })?;
-        self.transport.send(&message).map(drop).map_err(|error| failure(&error))
+        let (from, content) = (self.settings.from.0.email.to_string(), message.formatted());
+        let mut recipients = message.envelope().to().iter();
+        let sent = recipients.try_for_each(|to| self.server.submit(&from, to.as_ref(), &content));
+        sent.map_err(|error| failure(&error))
     }
 
     fn warning(&self, count: usize, Words { en, zh }: Words) -> Undelivered {
@@ -94,35 +97,48 @@ impl Channel for Mail {
     }
 }
 
-fn tls_parameters(settings: &MailSettings, folder: &Path) -> Result<TlsParameters, Refusal> {
-    let mut builder = TlsParameters::builder(settings.server.0.clone());
+fn tls_config(settings: &MailSettings, folder: &Path) -> Result<ClientConfig, Refusal> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     if let Some(file) = &settings.ca_file {
         let path = folder.join(file);
-        let roots = Certificate::from_pem(config::read_text(&path)?.as_bytes());
-        builder = builder.add_root_certificate(roots.map_err(|error| Refusal::file(&path, error))?);
+        let text = config::read_text(&path)?;
+        for root in CertificateDer::pem_slice_iter(text.as_bytes()) {
+            let root = root.map_err(|error| Refusal::file(&path, error))?;
+            roots.add(root).map_err(|error| Refusal::file(&path, error))?;
+        }
     }
-    builder.build().map_err(|error| Refusal::file(&folder.join(Settings::FILE), error))
+    let builder = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Refusal::file(&folder.join(Settings::FILE), error))?;
+    Ok(builder.with_root_certificates(roots).with_no_client_auth())
 }
 
 /// The server's own words may quote an address, so only the log has them.
-fn failure(error: &smtp::Error) -> SendFailure {
-    tracing::warn!(error = ?error.to_string(), "SMTP failed");
-    let Some(code) = error.status() else {
-        return SendFailure::outage(words(
+fn failure(SmtpError { step, code, text }: &SmtpError) -> SendFailure {
+    tracing::warn!(?step, ?code, ?text, "SMTP failed");
+    let cause = match (step, code) {
+        (Step::Connection, None) => words(
             "there is no secure connection to the mail server; see the log",
             "无法与邮件服务器建立安全连接，详见日志",
-        ));
+        ),
+        (_, None) => {
+            words("the mail server broke off; see the log", "邮件服务器中断了连接，详见日志")
+        }
+        (Step::Login, Some(code)) => {
+            words!("the mail server refuses the login ({code})", "邮件服务器拒绝登录（{code}）")
+        }
+        (Step::Sender, Some(code)) => {
+            words!("the mail server refuses the sender ({code})", "邮件服务器拒绝发件人（{code}）")
+        }
+        (_, Some(code)) => words!("the mail server answers {code}", "邮件服务器返回 {code}"),
     };
-    let cause = words!("the mail server answers {code}", "邮件服务器返回 {code}");
-    match u16::from(code) {
-        // The service or the login has failed (RFC 5321, 4.2.3; RFC 4954, 6). Trying each further
-        // message could lock the account.
-        421 | 454 | 530..=538 => SendFailure::outage(cause),
-        _ => SendFailure::rejection(cause),
+    match (step, code) {
+        (Step::Login, Some(500..)) => SendFailure { cause, scope: Scope::Login },
+        (Step::Message, _) => SendFailure::rejection(cause),
+        _ => SendFailure::outage(cause),
     }
 }
 
 /// The destination of duties that reach nobody. Sending there fails, which warns the stewards.
 const NOBODY: &str = "";
-
-const TIMEOUT: Duration = Duration::from_secs(20);

@@ -12,7 +12,8 @@
 //! | module | subject |
 //! |---|---|
 //! | `outbox` | which messages are due; reminders and retries |
-//! | `mail`, `letter`, `settings` | SMTP; the text of an e-mail; `[alerts.mail]` in `node.toml` |
+//! | `mail`, `letter`, `settings` | duties as e-mail; its text; `[alerts.mail]` in `node.toml` |
+//! | `smtp` | the dialogue with a mail server |
 //! | `webhook` | duties as JSON |
 //! | `undelivered` | the warning while messages wait |
 
@@ -20,6 +21,7 @@ mod letter;
 mod mail;
 mod outbox;
 mod settings;
+mod smtp;
 mod undelivered;
 mod webhook;
 
@@ -70,17 +72,25 @@ struct Subscriber {
 pub(crate) struct SendFailure {
     /// It appears in `/readyz`, so it names no address.
     pub(crate) cause: Words,
-    /// Whether other messages would fail too.
-    is_outage: bool,
+    scope: Scope,
+}
+
+/// Which messages a failure concerns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Scope {
+    Destination,
+    Channel,
+    /// All of the channel, and further attempts could lock its account.
+    Login,
 }
 
 impl SendFailure {
     pub(crate) fn outage(cause: Words) -> Self {
-        Self { cause, is_outage: true }
+        Self { cause, scope: Scope::Channel }
     }
 
     pub(crate) fn rejection(cause: Words) -> Self {
-        Self { cause, is_outage: false }
+        Self { cause, scope: Scope::Destination }
     }
 }
 

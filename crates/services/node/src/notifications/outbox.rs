@@ -12,7 +12,7 @@ use medveil_words::{Words, words};
 use serde::{Deserialize, Serialize};
 use tokio::{sync::oneshot, task::spawn_blocking};
 
-use super::{Channel, SendFailure};
+use super::{Channel, Scope, SendFailure};
 use crate::{Undelivered, json_file};
 
 /// Open duties by their destinations.
@@ -26,6 +26,8 @@ pub(super) struct Outbox {
     saved: Journal,
     /// The destinations whose last message failed.
     retries: BTreeMap<String, Retry>,
+    /// The pause of the whole channel after its login was refused.
+    login: Option<Retry>,
 }
 
 /// A duty, and the occasion on which somebody is told of it.
@@ -64,7 +66,14 @@ impl Outbox {
         let stored = json_file::read::<Journal>(&path, FORMAT)
             .inspect_err(|error| tracing::warn!(%error, "open duties will be sent again"));
         let journal = stored.ok().flatten().unwrap_or_default();
-        Self { channel, path, saved: journal.clone(), journal, retries: BTreeMap::new() }
+        Self {
+            channel,
+            path,
+            saved: journal.clone(),
+            journal,
+            retries: BTreeMap::new(),
+            login: None,
+        }
     }
 
     /// Sends what is due of these duties, and forgets all others. Returns a warning while messages
@@ -72,7 +81,8 @@ impl Outbox {
     pub(super) async fn deliver(&mut self, duties: Addressed, now_ms: u64) -> Option<Undelivered> {
         let messages = self.due_messages(duties, now_ms);
         self.retries.retain(|destination, _| messages.contains_key(destination));
-        let mut outage = None;
+        self.login.take_if(|pause| pause.is_due(now_ms));
+        let mut outage = self.login.as_ref().map(|pause| SendFailure::outage(pause.cause.clone()));
         for (destination, content) in messages {
             if self.retries.get(&destination).is_some_and(|retry| !retry.is_due(now_ms)) {
                 continue;
@@ -85,7 +95,11 @@ impl Outbox {
                 Ok(()) => self.note_sent(destination, content, now_ms),
                 Err(failure) => {
                     self.note_failed(destination, failure.cause.clone(), now_ms);
-                    outage = failure.is_outage.then_some(failure);
+                    if failure.scope == Scope::Login {
+                        let (cause, backoff_ms) = (failure.cause.clone(), LOGIN_PAUSE_MS);
+                        self.login = Some(Retry { failed_ms: now_ms, backoff_ms, cause });
+                    }
+                    outage = (failure.scope != Scope::Destination).then_some(failure);
                 }
             }
         }
@@ -194,3 +208,4 @@ const REMINDER_MS: u64 = 2 * 86_400_000;
 const SEND_TIMEOUT: Duration = Duration::from_secs(120);
 const MIN_BACKOFF_MS: u64 = 5_000;
 const MAX_BACKOFF_MS: u64 = 300_000;
+const LOGIN_PAUSE_MS: u64 = 3_600_000;

@@ -41,7 +41,7 @@ fn addressed(addresses: &[&str], due_ms: u64) -> Addressed {
 /// A channel that records its attempts.
 #[derive(Default)]
 struct Recorder {
-    is_down: bool,
+    failure: Option<Scope>,
     attempts: Mutex<Vec<Stage>>,
 }
 
@@ -62,7 +62,8 @@ impl Channel for Recorder {
 
     fn send(&self, _: &str, content: &[Notification]) -> Result<(), SendFailure> {
         lock(&self.attempts).extend(content.iter().map(|notification| notification.stage));
-        if self.is_down { Err(SendFailure::outage(words("down", "停机"))) } else { Ok(()) }
+        self.failure
+            .map_or(Ok(()), |scope| Err(SendFailure { cause: words("down", "停机"), scope }))
     }
 
     fn warning(&self, count: usize, Words { en, zh }: Words) -> Undelivered {
@@ -103,7 +104,7 @@ async fn a_duty_is_sent_again_if_it_returns_or_the_journal_is_damaged() {
 #[tokio::test]
 async fn an_outage_is_retried_ever_more_slowly_and_warns_until_the_duty_is_done() {
     let folder = tempfile::tempdir().unwrap();
-    let channel = Arc::new(Recorder { is_down: true, ..Recorder::default() });
+    let channel = Arc::new(Recorder { failure: Some(Scope::Channel), ..Recorder::default() });
     let mut outbox = Outbox::open(folder.path().join("sent.json"), channel.clone());
     let mut attempts = Vec::new();
     for second in 0..1000 {
@@ -113,6 +114,20 @@ async fn an_outage_is_retried_ever_more_slowly_and_warns_until_the_duty_is_done(
     }
     assert_eq!(attempts, [0, 5, 15, 35, 75, 155, 315, 615, 915]);
     assert!(outbox.deliver(Addressed::new(), HOUR).await.is_none());
+}
+
+#[tokio::test]
+async fn a_refused_login_is_repeated_once_an_hour_however_many_messages_come() {
+    let folder = tempfile::tempdir().unwrap();
+    let channel = Arc::new(Recorder { failure: Some(Scope::Login), ..Recorder::default() });
+    let mut outbox = Outbox::open(folder.path().join("sent.json"), channel.clone());
+    let mut attempts = Vec::new();
+    for minute in (0..150_u64).step_by(10) {
+        let duties = addressed(&[ANNA, &minute.to_string()], WEEK);
+        assert!(outbox.deliver(duties, minute * 60_000).await.is_some());
+        attempts.extend(channel.take().iter().map(|_| minute));
+    }
+    assert_eq!(attempts, [0, 60, 120]);
 }
 
 fn settings(lines: &str) -> Result<MailSettings, toml::de::Error> {
