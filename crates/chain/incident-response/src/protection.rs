@@ -27,10 +27,15 @@ impl<F: Frontend> Response<F> {
             let object = ObjectRef::release(exposure.release);
             let is_ended =
                 self.find::<Record<Destruction>>(&format!("destructions/{object}"))?.is_some();
-            // A custodian numbers the versions in custody like those of the release.
             let exposed = exposure.versions.keys().max().copied();
             match release.value.figures.custody {
-                Some(id) if !is_ended => self.retire(case, id, exposure.owner, exposed)?,
+                Some(id) if !is_ended => {
+                    // Its custodian retires a delivery that is replaced, under whatever number.
+                    let is_current = exposed == Some(release.version);
+                    let stored =
+                        if is_current { self.stored_at(id, release.height)? } else { None };
+                    self.retire(case, id, exposure.owner, stored.or(exposed))?;
+                }
                 _ => {}
             }
         }
@@ -43,6 +48,15 @@ impl<F: Frontend> Response<F> {
             }
         }
         Ok(())
+    }
+
+    /// The version that an object had at a height. It counts deliveries that were never posted.
+    fn stored_at(&self, id: CustodyId, height: u64) -> Result<Option<u64>, F::Error> {
+        let object = ObjectRef::custody(id);
+        let events =
+            self.recent::<Event>(&format!("events?kind=custody.registered&object={object}"))?;
+        let earlier = events.iter().filter(|event| event.height <= height);
+        Ok(earlier.filter_map(|event| event.facts.number("version")).max())
     }
 
     /// Retires an object up to the version that is `exposed`, or else all that it was at the alarm.

@@ -74,6 +74,7 @@
 //! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |
 //! | `trace` | from leaked rows to their release |
+//! | `replaced` | destruction of deliveries that a later one has replaced |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
@@ -155,6 +156,7 @@ pub mod register;
 mod release;
 mod release_patients;
 mod renewal;
+mod replaced;
 mod run;
 pub mod selection;
 mod settings;

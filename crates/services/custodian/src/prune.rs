@@ -23,7 +23,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Removes all files that are no longer needed.
     pub(crate) fn prune(&self) -> Result<(), CustodianError> {
         self.prune_releases()?;
-        self.prune_copies()
+        self.prune_copies()?;
+        self.destroy_replaced()
     }
 
     /// Removes the files of release versions whose jobs ended before the post. The job has ended

@@ -6,7 +6,6 @@ use medveil_ledger::action::DestructionOrder;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::state::coverage::{Coverage, Withdrawals, last_change};
-use medveil_ledger::state::custody::Retirement;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::export::{Filing, Review};
 use medveil_ledger::state::key;
@@ -72,7 +71,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 // The steward's decision shows whether it must be destroyed.
             } else if is_stale
                 || is_overruled
-                || self.is_retired(&release.value, version)?
+                || self.is_retired(&release)?
                 || self.is_renewed(request, cohort_at)?
                 || version == release.version && self.is_ordered(&release, self.ledger.tip()?)?
             {
@@ -221,13 +220,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         self.review.note_checked(id, version);
         Ok(false)
-    }
-
-    /// Whether others may have the data key of a version of a release (CUS-6).
-    fn is_retired(&self, release: &Release, version: u64) -> Result<bool, CustodianError> {
-        let Some(object) = release.figures.custody else { return Ok(false) };
-        let retired = latest::<Retirement>(&self.ledger, &object)?;
-        Ok(retired.is_some_and(|retired| retired.value.version >= version))
     }
 
     /// The height at which a relevant consent last ended. A release whose patients were selected

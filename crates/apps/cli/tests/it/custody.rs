@@ -223,13 +223,23 @@ fn an_object_survives_loss_and_lies_and_ends_with_its_destruction() {
     // Sealed again, it is the same under another key, and no member keeps what the old key opens.
     let all = || (0..MEMBERS).flat_map(|index| segments(&network, index)).map(|(.., path)| path);
     let old: Vec<_> = all().collect();
-    assert_eq!(done(vault(&network, &["reseal", "second"]))["version"], 2);
+    let resealed = done(vault(&network, &["reseal", "second"]));
+    assert_eq!(resealed["version"], 2);
+    await_notes_of_destruction(&network, resealed["object"].as_str().unwrap());
     wait_for("the end of the old shards", Duration::from_secs(120), || {
         old.iter().all(|path| !path.exists()).then_some(())
     });
     done(vault(&network, &["get", "second", "--out", "resealed.csv"]));
     assert_eq!(network.home.text("resealed.csv"), "small");
     assert!(old.len() == MEMBERS && all().all(|path| !old.contains(&path)));
+}
+
+fn await_notes_of_destruction(network: &Network, object: &str) {
+    let path = format!("/api/v1/events?kind=audit.notarised&object=custody/{object}");
+    wait_for("each member's note of the destruction", Duration::from_secs(120), || {
+        let notes = network.get(0, &path)?.to_string().matches(r#""destroy""#).count();
+        (notes >= MEMBERS).then_some(())
+    });
 }
 
 #[test]

@@ -201,7 +201,7 @@ fn a_list_that_would_be_short_becomes_an_order_to_destroy() {
     // An earlier version of Medveil kept no pseudonyms, and its restore no replaced delivery.
     let db = rusqlite::Connection::open(world.settings().folder.join("custodian.sqlite")).unwrap();
     db.execute_batch("DELETE FROM alias; DELETE FROM aliased").unwrap();
-    fs::remove_dir_all(world.release_folder(request, 1)).unwrap();
+    assert!(!world.owners_folder(request, 1).exists());
     world.withdraw(2);
     turns(&world);
     assert_eq!(world.posted(request).unwrap().version, 2);

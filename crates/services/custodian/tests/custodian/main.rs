@@ -51,6 +51,7 @@ mod refusals;
 mod register;
 mod releases;
 mod removals;
+mod replaced;
 mod restores;
 mod selections;
 mod skipped_parts;

@@ -407,8 +407,32 @@ impl World {
         self.chain().latest::<Release>(&self.release_id(request))
     }
 
-    /// The folder of a version of a release.
+    /// The files of a version of a release: the owner's, or once it is replaced, those that a
+    /// recipient would have fetched.
     pub fn release_folder(&self, request: RequestId, version: u64) -> PathBuf {
+        let own = self.owners_folder(request, version);
+        let is_replaced = !own.exists()
+            && own.parent().unwrap().exists()
+            && self.posted(request).is_some_and(|last| last.version > version);
+        if !is_replaced {
+            return own;
+        }
+        let id = self.release_id(request);
+        let posted = ledger::version::<Release>(&self.book, &id, version).unwrap().unwrap();
+        let object = posted.value.figures.custody.unwrap();
+        let kept = ledger::at::<Custody>(&self.book, &object, posted.height).unwrap().unwrap();
+        let fetched = self.home.path().join(format!("fetched/{id}/{version}"));
+        for (name, bytes) in
+            self.safe.kept.borrow().get(&(object, kept.version)).into_iter().flatten()
+        {
+            std::fs::create_dir_all(fetched.join(name).parent().unwrap()).unwrap();
+            std::fs::write(fetched.join(name), bytes).unwrap();
+        }
+        fetched
+    }
+
+    /// The custodian's own folder of a version of a release.
+    pub fn owners_folder(&self, request: RequestId, version: u64) -> PathBuf {
         let release = self.release_id(request).to_string();
         self.home.path().join("custodian/releases").join(release).join(version.to_string())
     }

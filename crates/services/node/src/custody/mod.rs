@@ -161,6 +161,8 @@ struct Inner {
     checked: Mutex<BTreeMap<(ObjectId, u64), ShardCheck>>,
     /// When the loss of a shard was last noted on the ledger.
     loss_noted: Mutex<Option<tokio::time::Instant>>,
+    /// Held while the destruction of retired versions is noted on the ledger.
+    noting_retired: tokio::sync::Mutex<()>,
 }
 
 impl fmt::Debug for Custody {
@@ -233,6 +235,7 @@ impl Custody {
             checks,
             checked: Mutex::default(),
             loss_noted: Mutex::default(),
+            noting_retired: tokio::sync::Mutex::default(),
         }));
         let tasks = vec![
             ("key ceremonies", tokio::spawn(ceremony::run(custody.clone()))),

@@ -9,7 +9,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use medveil_ledger::{
     CustodyId, Digest as LedgerDigest, ObjectKind, ObjectRef, ReleaseId,
-    action::{CustodyPostPartial, DestructionAttest},
+    action::{AuditNotarise, CustodyPostPartial, DestructionAttest},
     bounded::OpaqueBytes,
     id::NameError,
     state::{
@@ -18,6 +18,7 @@ use medveil_ledger::{
         parameters::Parameters,
         release::Release,
         request::Request,
+        trail::{Reason, Step, TrailEntry},
     },
 };
 use medveil_vault::{
@@ -276,7 +277,7 @@ impl Custody {
     }
 }
 
-/// Deletes this member's shards of the versions up to `last`.
+/// Deletes this member's shards of the versions up to `last`, and notes that on the audit log.
 async fn retire(
     custody: &Custody,
     object: CustodyId,
@@ -291,6 +292,38 @@ async fn retire(
                 () = custody.agent().closed() => return Err(ActError::Stopped.into()),
             }
         }
+    }
+    note_retired(custody, object, last).await
+}
+
+/// Notes that this member holds no version up to `last`, unless that is its latest note.
+async fn note_retired(
+    custody: &Custody,
+    id: CustodyId,
+    last: u64,
+) -> Result<(), ReleaseServiceError> {
+    let (node, object) = (custody.agent().node(), ObjectRef::custody(id));
+    let details = LedgerDigest::of("medveil/retired-shards/1", &[&id.0, &last.to_be_bytes()]);
+    // A member that catches up handles several events of one object at the same time.
+    let _alone = custody.0.noting_retired.lock().await;
+    let entries = node.latest::<TrailEntry>(&object).await?.map_or(0, |entry| entry.version);
+    for number in (1..=entries).rev() {
+        let entry = node.version::<TrailEntry>(&object, number).await?.map(|entry| entry.value);
+        match entry.filter(|entry| entry.organisation == custody.organisation()) {
+            Some(own) if own.details == details => return Ok(()),
+            Some(_) => break,
+            None => {}
+        }
+    }
+
+    let note = AuditNotarise { object, step: Step::Destroy, reason: Reason::Maintenance, details };
+    match custody.agent().act(note).await {
+        Ok(_) => tracing::info!(%object, last, "retired versions are destroyed"),
+        // The next note covers these versions too.
+        Err(ActError::Refused { name, .. }) => {
+            tracing::warn!(%object, reason = name, "a destruction is not on the audit log");
+        }
+        Err(error) => return Err(error.into()),
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ use std::{
     path::PathBuf,
 };
 
-use medveil_vault::committee::{Identity, ReleaseList};
+use medveil_vault::committee::{Identity, ReleaseList, ReleaseListError};
 
 use crate::Refusal;
 
@@ -20,6 +20,8 @@ pub(super) struct ReleaseListFile {
     path: PathBuf,
     file: File,
     list: ReleaseList,
+    /// Whether every change has reached the file.
+    is_saved: bool,
 }
 
 impl ReleaseListFile {
@@ -48,7 +50,7 @@ impl ReleaseListFile {
             file.seek(SeekFrom::End(0)).map_err(fail)?;
             file.write_all(b"\n").map_err(fail)?;
         }
-        Ok(Self { path, file, list })
+        Ok(Self { path, file, list, is_saved: true })
     }
 
     pub(super) fn list(&self) -> &ReleaseList {
@@ -65,6 +67,11 @@ impl ReleaseListFile {
 
     /// Removes an identity forever. The change is on disk when this returns.
     pub(super) fn destroy(&mut self, identity: Identity) -> Result<(), Refusal> {
+        if matches!(self.list.check(&identity), Err(ReleaseListError::Destroyed { .. }))
+            && self.is_saved
+        {
+            return Ok(());
+        }
         self.list.destroy(identity);
         self.append('-', identity)
     }
@@ -73,6 +80,7 @@ impl ReleaseListFile {
         let written = self.file.write_all(format!("{sign}{identity}\n").as_bytes());
         written
             .and_then(|()| self.file.sync_data())
+            .inspect_err(|_| self.is_saved = false)
             .map_err(|error| Refusal::file(&self.path, error))
     }
 }
