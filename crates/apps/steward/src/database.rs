@@ -137,9 +137,13 @@ pub fn read_each<E: Extension>(
     let limits = Limits { memory: run.memory, longest: run.max_record, cancelled: &cancelled };
     let mut extracts = Vec::new();
     for query in &queries {
-        let extract = database.extract(query, &limits).map_err(fail)?;
+        let read = database.extract_with_losses(query, &limits);
+        let (extract, losses) = read.map_err(|error| Failure::invalid(error.located(&address)))?;
         let rows = console.count(extract.rows, ["row", "rows", "行"]);
         console.note(format_args!("{}: {rows}", query.name()));
+        for loss in &losses {
+            console.warn(loss.note().in_language(console.language()));
+        }
         extracts.push((query.name(), extract.file));
     }
     if let Some(kept) = kept {

@@ -13,10 +13,13 @@ use medveil_platform::private::{RESTRICT_COMMAND, is_private};
 use odbc_api::escape_attribute_value;
 use zeroize::Zeroizing;
 
+use crate::loss::AcceptedLoss;
+
 /// A connection string without a secret in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     attributes: Vec<(String, Value)>,
+    pub(crate) accepted_loss: AcceptedLoss,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,6 +96,7 @@ impl Address {
         let mut opened = Opened { text: Zeroizing::new(String::new()), secrets: Vec::new() };
         for (name, value) in &self.attributes {
             let secret = match value {
+                _ if name.eq_ignore_ascii_case(AcceptedLoss::ATTRIBUTE) => continue,
                 Value::Text(text) if self.is_sqlite_file(name) && !text.is_ascii() => {
                     opened.add(name, &file_uri(text));
                     continue;
@@ -132,7 +136,7 @@ impl FromStr for Address {
 
     fn from_str(text: &str) -> Result<Self, AddressError> {
         let text = text.strip_prefix(Self::SCHEME).ok_or(AddressError::NotOdbc)?;
-        let mut attributes = Vec::new();
+        let (mut attributes, mut accepted_loss) = (Vec::new(), AcceptedLoss::default());
         for (at, part) in parts(text).enumerate().filter(|(_, part)| !part.trim().is_empty()) {
             let malformed = AddressError::Malformed { number: at + 1 };
             let Some((name, value)) = part.split_once('=') else { return Err(malformed) };
@@ -142,11 +146,14 @@ impl FromStr for Address {
             }
             let bare = value.strip_prefix('{').and_then(|value| value.strip_suffix('}'));
             let value = bare.map_or_else(|| value.to_owned(), |bare| bare.replace("}}", "}"));
+            if name.eq_ignore_ascii_case(AcceptedLoss::ATTRIBUTE) {
+                accepted_loss.add(&value).ok_or(malformed)?;
+            }
             attributes.push((name.to_owned(), Value::new(name, value)?));
         }
         match attributes.is_empty() {
             true => Err(AddressError::NotOdbc),
-            false => Ok(Address { attributes }),
+            false => Ok(Address { attributes, accepted_loss }),
         }
     }
 }

@@ -54,18 +54,13 @@ pub(crate) enum Form {
     },
 }
 
-/// The reason for which a batch cannot be stored as it came.
+/// A batch cannot be stored as it came: its column has to be fetched in this form.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Misfit {
-    /// The column has to be fetched in another form.
-    Form(Form),
-    /// Invalid text, in this row of the batch.
-    Text(usize),
-}
+pub(crate) struct Misfit(pub(crate) Form);
 
 /// A value that does not fit its type makes the column text: some databases have a day 0, or
 /// decimals without end.
-const OTHER: Misfit = Misfit::Form(Form::Text { room: 64 });
+const OTHER: Misfit = Misfit(Form::Text { room: 64 });
 
 /// Room for a text of which the driver does not say how long it may be, or says that it has no end.
 const ROOM: usize = 1024;
@@ -180,8 +175,12 @@ impl Form {
         Field::new(name, kept, true)
     }
 
-    /// The values of a batch.
-    pub(crate) fn to_array(self, values: AnyColumnBufferSlice<'_>) -> Result<ArrayRef, Misfit> {
+    /// The values of a batch. Invalid text becomes null, and its row is added to `invalid`.
+    pub(crate) fn to_array(
+        self,
+        values: AnyColumnBufferSlice<'_>,
+        invalid: &mut Vec<usize>,
+    ) -> Result<ArrayRef, Misfit> {
         /// Appends each value, changed by a function that may find that it does not fit.
         macro_rules! each {
             ($builder:expr, $values:expr, $change:expr) => {{
@@ -213,9 +212,9 @@ impl Form {
                 each!(BooleanBuilder::new(), values.iter(), boolean)
             }
             Form::Declared(declared) => {
-                let texts = Form::Text { room: 64 }.to_array(values)?;
+                let texts = Form::Text { room: 64 }.to_array(values, invalid)?;
                 let wider = declared.wider().map(Form::Declared);
-                declared.parse(texts.as_string()).ok_or(wider.map_or(OTHER, Misfit::Form))
+                declared.parse(texts.as_string()).ok_or(wider.map_or(OTHER, Misfit))
             }
             Form::Date => fixed!(Date32Builder, Date, day),
             Form::Timestamp => fixed!(TimestampMicrosecondBuilder, Timestamp, time),
@@ -223,7 +222,7 @@ impl Form {
                 let values = values.as_binary().expect("it was bound so");
                 if let Some(found) = values.has_truncated_values() {
                     let needed = found.length().unwrap_or(0);
-                    return Err(Misfit::Form(Form::Binary { room: needed.max(room * 4) }));
+                    return Err(Misfit(Form::Binary { room: needed.max(room * 4) }));
                 }
                 each!(BinaryBuilder::new(), values.iter(), Some)
             }
@@ -235,7 +234,7 @@ impl Form {
                 let builder = Decimal128Builder::with_capacity(texts.len());
                 let mut builder =
                     builder.with_precision_and_scale(precision, scale).map_err(|_| OTHER)?;
-                texts.each(|text| {
+                texts.each(invalid, |text| {
                     builder.append_option(match text {
                         None => None,
                         Some(text) => Some(decimal(text, precision, scale).ok_or(OTHER)?),
@@ -247,10 +246,10 @@ impl Form {
             Form::Text { room } => {
                 let texts = Texts::of(values);
                 if let Some(needed) = texts.cut_off() {
-                    return Err(Misfit::Form(Form::Text { room: needed.max(room * 4) }));
+                    return Err(Misfit(Form::Text { room: needed.max(room * 4) }));
                 }
                 let mut builder = StringBuilder::with_capacity(texts.len(), texts.len() * 8);
-                texts.each(|text| {
+                texts.each(invalid, |text| {
                     builder.append_option(text);
                     Ok(())
                 })?;
@@ -300,35 +299,31 @@ impl Texts<'_> {
         Some(found.length().unwrap_or(0).div_ceil(unit))
     }
 
-    /// Calls `take` with each text, or none where it is null.
-    fn each(&self, mut take: impl FnMut(Option<&str>) -> Result<(), Misfit>) -> Result<(), Misfit> {
-        match self {
-            Texts::Utf16(texts) => {
-                let mut bytes = Vec::new();
-                // The iterator takes for granted that nothing is damaged.
-                for row in 0..texts.len() {
-                    let text = match texts.get(row) {
-                        None => None,
-                        Some(units) => Some(decode(units, &mut bytes).ok_or(Misfit::Text(row))?),
-                    };
-                    take(text)?;
-                }
+    /// Calls `take` with each text, or none where it is null or `invalid`.
+    fn each(
+        &self,
+        invalid: &mut Vec<usize>,
+        mut take: impl FnMut(Option<&str>) -> Result<(), Misfit>,
+    ) -> Result<(), Misfit> {
+        let mut bytes = Vec::new();
+        // The iterator takes for granted that nothing is damaged.
+        for row in 0..self.len() {
+            let buffer = &mut bytes;
+            let text = match self {
+                Texts::Utf16(texts) => texts.get(row).map(move |units| decode(units, buffer)),
+                Texts::Utf8(texts) => texts.get(row).map(decode_utf8),
+            };
+            if text == Some(None) {
+                invalid.push(row);
             }
-            Texts::Utf8(texts) => {
-                for (row, bytes) in texts.iter().enumerate() {
-                    let text = bytes
-                        .map(std::str::from_utf8)
-                        .transpose()
-                        .map_err(|_| Misfit::Text(row))?;
-                    if text.is_some_and(|text| text.contains(char::REPLACEMENT_CHARACTER)) {
-                        return Err(Misfit::Text(row));
-                    }
-                    take(text)?;
-                }
-            }
+            take(text.flatten())?;
         }
         Ok(())
     }
+}
+
+fn decode_utf8(bytes: &[u8]) -> Option<&str> {
+    std::str::from_utf8(bytes).ok().filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))
 }
 
 /// A text in UTF-16, written into `bytes`; none where it is damaged.

@@ -11,6 +11,7 @@ use crate::address::{Address, Ask};
 use crate::dialect::Dialect;
 use crate::echo::Echo;
 use crate::error::{DatabaseError, Known};
+use crate::loss::AcceptedLoss;
 
 /// A database that let us in. All that is done is in one transaction, which is undone unless it
 /// is committed.
@@ -18,6 +19,7 @@ pub struct Database {
     pub(crate) connection: Connection<'static>,
     pub(crate) dialect: Dialect,
     pub(crate) echo: Echo,
+    pub(crate) accepted_loss: AcceptedLoss,
     address: String,
     secrets: Vec<Zeroizing<String>>,
 }
@@ -56,7 +58,14 @@ impl Database {
         let echo = echo.ok_or_else(|| DatabaseError::Connect { said: changes_text().into() })?;
         // That query began a transaction.
         connection.rollback().map_err(|error| failed(error, &opened.secrets))?;
-        Ok(Database { connection, dialect, echo, address: shown, secrets: opened.secrets })
+        Ok(Database {
+            connection,
+            dialect,
+            echo,
+            accepted_loss: address.accepted_loss.clone(),
+            address: shown,
+            secrets: opened.secrets,
+        })
     }
 
     /// Begins a transaction in which queries change nothing and see one state of the data.
@@ -107,9 +116,9 @@ impl Database {
 fn changes_text() -> Message {
     phrase!(
         "the driver changes Chinese text; set its character set to UTF-8 (CHARSET=utf8mb4 for \
-         MySQL), and install the locale C.UTF-8",
-        "驱动会改变中文文本；请将其字符集设为 UTF-8（MySQL 为 CHARSET=utf8mb4），\
-         并安装 C.UTF-8 区域设置"
+         MySQL, the variable NLS_LANG=.AL32UTF8 for Oracle), and install the locale C.UTF-8",
+        "驱动会改变中文文本；请将其字符集设为 UTF-8（MySQL 为 CHARSET=utf8mb4，\
+         Oracle 为环境变量 NLS_LANG=.AL32UTF8），并安装 C.UTF-8 区域设置"
     )
 }
 

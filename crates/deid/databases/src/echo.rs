@@ -22,13 +22,9 @@ impl Echo {
     /// None where the driver changes text.
     pub(crate) fn of(connection: &Connection<'_>, dialect: Dialect) -> Option<Echo> {
         let comes_back = |text: &str, encoding: Encoding| {
-            let mut cursor = connection.execute(&dialect.echo(text, NAME)?, (), None).ok()??;
-            let named = !dialect.holds_any_text() || cursor.col_name(1).ok()? == NAME;
-            let form = Form::Text { room: 64 };
-            let buffer = ColumnarDynBuffer::from_descs(1, [form.buffer(encoding)]);
-            let mut rows = cursor.bind_buffer(buffer).ok()?;
-            let texts = form.to_array(rows.fetch().ok()??.column(0)).ok()?;
-            (named && texts.as_string_opt::<i32>()?.value(0) == text).then_some(encoding)
+            let name = dialect.holds_any_text().then_some(NAME);
+            let found = ask(connection, &dialect.echo(text, NAME)?, name, encoding)?;
+            (found == text).then_some(encoding)
         };
         let order = match dialect {
             // SQLite stores any bytes as text. Those in another encoding are noticed only if they
@@ -37,9 +33,8 @@ impl Echo {
             _ => [Encoding::Utf16, Encoding::Utf8],
         };
         let Some(encoding) = order.into_iter().find_map(|one| comes_back(COMMON, one)) else {
-            // A database that has no Chinese gives none back, and has none that could be lost.
             let echo = Echo { encoding: Encoding::Utf16, loses_rare_letters: false };
-            return (!dialect.holds_any_text()).then_some(echo);
+            return has_nothing_to_lose(connection, dialect).then_some(echo);
         };
         let loses_rare_letters = comes_back(RARE, encoding).is_none();
         // MySQL sends `?` for a letter that the character set of the connection does not have.
@@ -58,6 +53,47 @@ impl Echo {
         }
         Ok(())
     }
+}
+
+/// Whether Chinese has failed to come back because the database cannot store it. The questions are
+/// in ASCII, which a client with a wrong character set does not change.
+fn has_nothing_to_lose(connection: &Connection<'_>, dialect: Dialect) -> bool {
+    // PostgreSQL answers nothing in a transaction that has failed.
+    let _ = connection.rollback();
+    let answer = |query| ask(connection, query, None, Encoding::Utf16);
+    match dialect {
+        Dialect::Postgres => answer("SELECT current_setting('server_encoding')")
+            .is_some_and(|name| !["UTF8", "GBK", "GB18030"].contains(&name.as_str())),
+        // Columns of NCHAR hold Unicode, whatever the database's own character set is.
+        Dialect::Oracle => {
+            let stored = answer(r"SELECT ASCIISTR(TO_CHAR(UNISTR('\538B'))) FROM DUAL");
+            stored.is_some_and(|text| text != r"\538B")
+                && answer(r"SELECT UNISTR('\538B') FROM DUAL").is_some_and(|text| text == "压")
+        }
+        Dialect::MySql | Dialect::Sqlite | Dialect::SqlServer => false,
+        // No way to ask is known.
+        Dialect::Other => true,
+    }
+}
+
+/// The first text that a query gives, unless its column lacks the expected `name`.
+fn ask(
+    connection: &Connection<'_>,
+    query: &str,
+    name: Option<&str>,
+    encoding: Encoding,
+) -> Option<String> {
+    let mut cursor = connection.execute(query, (), None).ok()??;
+    if let Some(name) = name
+        && cursor.col_name(1).ok()? != name
+    {
+        return None;
+    }
+    let form = Form::Text { room: 64 };
+    let buffer = ColumnarDynBuffer::from_descs(1, [form.buffer(encoding)]);
+    let mut rows = cursor.bind_buffer(buffer).ok()?;
+    let texts = form.to_array(rows.fetch().ok()??.column(0), &mut Vec::new()).ok()?;
+    Some(texts.as_string_opt::<i32>()?.value(0).to_owned())
 }
 
 /// Letters of one, two and three bytes in UTF-8. MariaDB's driver miscounts 高 and 痛.

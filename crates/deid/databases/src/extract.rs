@@ -7,15 +7,16 @@
 //! are. So room is given as most texts need it; where a value is cut off, or does not fit its type,
 //! the query is asked again for wider columns. The transaction sees the same data.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Seek as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, sync_channel};
 
-use arrow_array::RecordBatch;
+use arrow_array::{ArrayRef, RecordBatch};
 use arrow_schema::{Schema, SchemaRef};
-use medveil_errors::{phrase, term};
+use medveil_errors::{Coded as _, Message, phrase, term};
 use odbc_api::buffers::{BufferDesc, ColumnarDynBuffer};
 use odbc_api::{Cursor, DataType, ResultSetMetadata};
 use parquet::arrow::ArrowWriter;
@@ -27,6 +28,7 @@ use crate::column::{Column, Form, Misfit};
 use crate::database::Database;
 use crate::dialect::Dialect;
 use crate::error::DatabaseError;
+use crate::loss::Loss;
 use crate::query::{Query, backticked};
 
 /// Limits of a query.
@@ -55,6 +57,35 @@ impl Database {
     /// The error of the database, with the row after which it stopped; an answer without a row;
     /// text in a wrong encoding.
     pub fn extract(&self, query: &Query, limits: &Limits<'_>) -> Result<Extract, DatabaseError> {
+        let (extract, losses) = self.read(query, limits)?;
+        match losses.into_iter().find(|loss| !self.accepted_loss.covers(loss)) {
+            Some(Loss { table, column, first_row, .. }) => {
+                Err(DatabaseError::Text { place: table, row: first_row, column })
+            }
+            None => Ok(extract),
+        }
+    }
+
+    /// Like [`Database::extract`], with the losses that the address accepts.
+    ///
+    /// # Errors
+    /// The same. One about invalid text counts the cells, and says how to accept them.
+    #[doc(hidden)]
+    pub fn extract_with_losses(
+        &self,
+        query: &Query,
+        limits: &Limits<'_>,
+    ) -> Result<(Extract, Vec<Loss>), Message> {
+        let (extract, losses) = self.read(query, limits).map_err(|error| error.to_message())?;
+        self.accepted_loss.check(&losses, extract.rows)?;
+        Ok((extract, losses))
+    }
+
+    fn read(
+        &self,
+        query: &Query,
+        limits: &Limits<'_>,
+    ) -> Result<(Extract, Vec<Loss>), DatabaseError> {
         let refused = |said| DatabaseError::Query { place: query.name().to_owned(), said };
         self.echo.check(query.text()).map_err(refused)?;
         let mut forms = Vec::new();
@@ -71,7 +102,7 @@ impl Database {
         query: &Query,
         forms: &mut Vec<Form>,
         limits: &Limits<'_>,
-    ) -> Result<Option<Extract>, DatabaseError> {
+    ) -> Result<Option<(Extract, Vec<Loss>)>, DatabaseError> {
         let place = || query.name().to_owned();
         let fault = |error, place: &str| self.fault(&error, place, query.text());
         let cursor = self.connection.execute(&query.statement(self.dialect), (), None);
@@ -91,12 +122,13 @@ impl Database {
         let schema = Arc::new(Schema::new(fields));
         let mut file = tempfile::tempfile()?;
         let (to_writer, batches) = sync_channel(2);
-        let mut done = 0u64;
+        let mut reading = Reading { table: query.name(), rows: 0, losses: BTreeMap::new() };
         let fits = std::thread::scope(|scope| {
             let (target, kept) = (file.try_clone()?, schema.clone());
             // Another thread compresses while the driver reads on.
             let writer = scope.spawn(move || write(target, kept, &batches));
             while let Some(rowset) = rowsets.fetch().map_err(|error| {
+                let done = reading.rows;
                 fault(
                     error,
                     &String::from(phrase!("{}, after row {done}", "{} 第 {done} 行之后", place())),
@@ -105,30 +137,9 @@ impl Database {
                 if limits.cancelled.load(Ordering::Relaxed) {
                     return Err(DatabaseError::Interrupted);
                 }
-                let mut arrays = Vec::with_capacity(columns.len());
-                let mut fits = true;
-                for (at, column) in columns.iter().enumerate() {
-                    match column.form.to_array(rowset.column(at)) {
-                        Ok(array) => arrays.push(array),
-                        Err(Misfit::Text(row)) => {
-                            let (row, column) = (done + row as u64 + 1, column.name.clone());
-                            return Err(DatabaseError::Text { place: place(), row, column });
-                        }
-                        Err(Misfit::Form(form)) => {
-                            if column.form.room() >= limits.longest {
-                                let (column, limit) = (column.name.clone(), limits.longest);
-                                return Err(DatabaseError::Long { place: place(), column, limit });
-                            }
-                            // The others are looked at, too: each new query may take long.
-                            forms[at] = form.within(limits.longest);
-                            fits = false;
-                        }
-                    }
-                }
-                if !fits {
+                let Some(arrays) = reading.arrays(rowset, &columns, forms, limits.longest)? else {
                     return Ok(false);
-                }
-                done += rowset.num_rows() as u64;
+                };
                 let batch =
                     RecordBatch::try_new(schema.clone(), arrays).map_err(ParquetError::from)?;
                 if to_writer.send(batch).is_err() {
@@ -144,12 +155,12 @@ impl Database {
             return Ok(None);
         }
         drop(rowsets);
-        self.check_end(query, done)?;
-        if done == 0 {
+        self.check_end(query, reading.rows)?;
+        if reading.rows == 0 {
             return Err(DatabaseError::Nothing { place: place() });
         }
         file.rewind()?;
-        Ok(Some(Extract { file, rows: done }))
+        Ok(Some((Extract { file, rows: reading.rows }, reading.losses.into_values().collect())))
     }
 
     /// Asks MySQL whether an answer ended by an error. MariaDB's driver tells an error in the
@@ -226,6 +237,50 @@ impl Database {
             columns.push(Column { name, form });
         }
         Ok(columns)
+    }
+}
+
+/// What has come of an answer so far.
+struct Reading<'a> {
+    table: &'a str,
+    rows: u64,
+    /// By the position of the column.
+    losses: BTreeMap<usize, Loss>,
+}
+
+impl Reading<'_> {
+    /// The values of the next rows. None where a column needs another form, which is in `forms`.
+    fn arrays(
+        &mut self,
+        rowset: &ColumnarDynBuffer,
+        columns: &[Column],
+        forms: &mut [Form],
+        longest: usize,
+    ) -> Result<Option<Vec<ArrayRef>>, DatabaseError> {
+        let mut arrays = Vec::with_capacity(columns.len());
+        for (at, column) in columns.iter().enumerate() {
+            let mut invalid = Vec::new();
+            match column.form.to_array(rowset.column(at), &mut invalid) {
+                Ok(array) => arrays.push(array),
+                Err(_) if column.form.room() >= longest => {
+                    let (place, column) = (self.table.to_owned(), column.name.clone());
+                    return Err(DatabaseError::Long { place, column, limit: longest });
+                }
+                // The others are looked at, too: each new query may take long.
+                Err(Misfit(form)) => forms[at] = form.within(longest),
+            }
+            if let Some(first) = invalid.first() {
+                let loss = self.losses.entry(at).or_insert_with(|| Loss {
+                    table: self.table.to_owned(),
+                    column: column.name.clone(),
+                    cells: 0,
+                    first_row: self.rows + *first as u64 + 1,
+                });
+                loss.cells += invalid.len() as u64;
+            }
+        }
+        self.rows += rowset.num_rows() as u64;
+        Ok((arrays.len() == columns.len()).then_some(arrays))
     }
 }
 

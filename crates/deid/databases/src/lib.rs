@@ -33,6 +33,7 @@
 //! | `echo` | the test whether a driver keeps Chinese text whole |
 //! | `query`, `extract` | queries in files, or whole tables; their answers as Parquet |
 //! | `column`, `declared` | the types in which values are fetched and stored; those of SQLite |
+//! | `loss` | unreadable cells, and how many the steward accepts |
 //! | `constraints` | the primary and foreign keys of whole tables |
 //! | `load` | writes the tables of a release into a database, all or none |
 //! | `error`, `driver_message` | errors; a driver's messages without values |
@@ -48,6 +49,7 @@ mod echo;
 mod error;
 mod extract;
 mod load;
+mod loss;
 mod query;
 mod statements;
 
@@ -56,4 +58,6 @@ pub use database::Database;
 pub use error::DatabaseError;
 pub use extract::{Extract, Limits};
 pub use load::Table;
+#[doc(hidden)]
+pub use loss::Loss;
 pub use query::Query;

@@ -47,7 +47,12 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<(), JobE
     database.begin_reading().map_err(fault)?;
     let limits = Limits { memory: MEMORY, longest: MAX_RECORD, cancelled: &AtomicBool::new(false) };
     for query in queries(source)? {
-        let mut extract = database.extract(&query, &limits).map_err(fault)?;
+        let (mut extract, losses) = database
+            .extract_with_losses(&query, &limits)
+            .map_err(|error| Reason::Source { fault: format!("{}: {error}", source.address) })?;
+        for loss in &losses {
+            tracing::warn!("{}", loss.note());
+        }
         let path = folder.join(format!("{}.parquet", query.name()));
         let written =
             File::create_new(&path).and_then(|mut file| io::copy(&mut extract.file, &mut file));

@@ -226,6 +226,26 @@ fn text_in_another_encoding_is_refused_with_its_row_and_column() {
 
 #[test]
 #[ignore = "needs ODBC databases"]
+fn unreadable_cells_are_counted_and_emptied_only_as_far_as_accepted() {
+    let his = Place::sqlite();
+    his.run("CREATE TABLE a (ward text)");
+    his.run("INSERT INTO a VALUES ('内科'), (char(65533)), (NULL), (CAST(x'c4dabfc6' AS text))");
+    let accepting = |list: &str| {
+        let address = format!("{};accept-loss={list}", his.address).parse().unwrap();
+        connect(&address).unwrap().extract_with_losses(&Query::table("a"), &LIMITS)
+    };
+    for list in ["a.ward:1", "a.other:9"] {
+        let error = accepting(list).unwrap_err().to_string();
+        assert!(error.contains("2 of 4 rows") && error.contains("accept-loss=a.ward:2"), "{error}");
+    }
+    let (extract, losses) = accepting("a.ward:2").unwrap();
+    assert_eq!((extract.rows, losses[0].cells, losses[0].first_row), (4, 2, 2));
+    let wards = read(extract).remove(0).2;
+    assert!(wards[0] == "内科" && wards[1] == wards[2] && wards[3] == wards[2]);
+}
+
+#[test]
+#[ignore = "needs ODBC databases"]
 fn a_database_that_goes_away_is_told_with_the_row() {
     let his = Place::postgres("away");
     his.run("CREATE TABLE a (x integer)");

@@ -17,7 +17,7 @@ use crate::settings::DAY;
 const SCHEME: &str = "fhir:";
 
 /// The names of the parts after the URL.
-const NAMES: [&str; 12] = [
+const NAMES: [&str; 13] = [
     "types",
     "group",
     "mode",
@@ -30,6 +30,7 @@ const NAMES: [&str; 12] = [
     "token-url",
     "files",
     "files-sas",
+    "accept-loss",
 ];
 
 /// A FHIR server, what is read from it, and the place of the credentials.
@@ -49,6 +50,8 @@ pub(crate) struct Address {
     pub(super) files: Option<String>,
     /// The shared access signature for those files. Azure exports into a private storage account.
     pub(super) files_sas: Option<Secret>,
+    /// The most errors and unreadable resources that the steward accepts in one reading.
+    pub(super) accepted_loss: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -193,6 +196,7 @@ impl FromStr for Address {
             _ => return Err(AddressError::Value("mode")),
         };
         let hours = values.get("hours").map_or(Ok(DAY), |hours| hours.parse());
+        let accepted_loss = values.get("accept-loss").map_or(Ok(0), |count| count.parse());
         let token_url = checked("token-url", &|url| origin(url).is_some())?;
         let files_sas = secret(&values, "files-sas")?;
         if files_sas.is_some() && !values.contains_key("files") {
@@ -212,6 +216,7 @@ impl FromStr for Address {
             credentials: credentials(&values, token_url)?,
             files: checked("files", &|url| origin(url).is_some())?.as_deref().and_then(origin),
             files_sas,
+            accepted_loss: accepted_loss.map_err(|_| AddressError::Value("accept-loss"))?,
         })
     }
 }
@@ -253,6 +258,7 @@ mod tests {
             (";password=hunter2", AddressError::Part(2)),
             (";types=Patient,../x", AddressError::Value("types")),
             (";group=7;mode=search", AddressError::Value("mode")),
+            (";accept-loss=3%", AddressError::Value("accept-loss")),
             (";hours=0", AddressError::Value("hours")),
             (";client=medveil;key=file:key.pem", AddressError::Credentials),
         ] {

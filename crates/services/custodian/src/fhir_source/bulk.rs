@@ -60,7 +60,12 @@ pub(super) fn export(
     };
     let result = manifest.and_then(|manifest| {
         manifest.error.iter().flatten().chain(&manifest.output).try_for_each(|item| {
-            client.retrying(|client| download(client, item, manifest.requires_token(), files))
+            let before = files.loss.clone();
+            client.retrying(|client| {
+                // A file that is read again must not count twice.
+                files.loss.clone_from(&before);
+                download(client, item, manifest.requires_token(), files)
+            })
         })
     });
     if pending.is_none() || !client.is_cancelled() {
@@ -165,6 +170,9 @@ fn download(
         let read = body.by_ref().take(MAX_RECORD as u64).read_until(b'\n', &mut line);
         if read.map_err(|error| broken(address, error))? == 0 {
             break;
+        }
+        if line.len() == MAX_RECORD && !line.ends_with(b"\n") {
+            body.skip_until(b'\n').map_err(|error| broken(address, error))?;
         }
         let resource = line.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&line).trim_ascii();
         if !resource.is_empty() {

@@ -4,6 +4,7 @@
 //! - It contacts only the hosts that the address names, and follows no link elsewhere.
 //! - The same resources give the same files, in whatever order and pages they come.
 //! - An answer with fewer resources than the server counts is an error, not a smaller dataset.
+//! - Reported errors and unreadable resources are counted, and only the steward can accept them.
 //! - No message has a secret or the URL of a page. The server's words go only to the steward.
 
 mod address;

@@ -19,9 +19,14 @@ impl Outcome {
         Self(serde_json::from_slice(body).unwrap_or_default())
     }
 
-    /// Whether it reports that something is missing.
-    pub(super) fn is_failure(&self) -> bool {
-        self.failure().is_some()
+    /// The number of its issues that report something as missing.
+    pub(super) fn count_failures(&self) -> u64 {
+        self.failures().count() as u64
+    }
+
+    /// Whether the server has given up, so that nobody can count what is missing.
+    pub(super) fn is_fatal(&self) -> bool {
+        self.failures().any(|issue| issue["severity"] == "fatal" || issue["code"] == "too-costly")
     }
 
     pub(super) fn is_transient(&self) -> bool {
@@ -46,11 +51,11 @@ impl Outcome {
     }
 
     fn issue(&self) -> &Value {
-        self.failure().unwrap_or(&self.0["issue"][0])
+        self.failures().next().unwrap_or(&self.0["issue"][0])
     }
 
-    fn failure(&self) -> Option<&Value> {
-        items(&self.0, "issue").find(|issue| {
+    fn failures(&self) -> impl Iterator<Item = &Value> {
+        items(&self.0, "issue").filter(|issue| {
             matches!(issue["severity"].as_str(), Some("error" | "fatal"))
                 || matches!(issue["code"].as_str(), Some("too-costly" | "incomplete"))
         })

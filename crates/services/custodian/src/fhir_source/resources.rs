@@ -21,6 +21,18 @@ pub(super) struct Files<'a> {
     /// The start and the length of each resource in the spool, by type and id.
     places: BTreeMap<String, BTreeMap<String, (u64, u64)>>,
     referenced: BTreeSet<Reference>,
+    pub(super) loss: Loss,
+}
+
+/// What a reading lacks.
+#[derive(Clone, Default)]
+pub(super) struct Loss {
+    /// The errors that the server reports.
+    reported: u64,
+    /// The resources that are damaged, too long, or have no id.
+    unreadable: u64,
+    /// The server's code for the last error, as the end of a message.
+    quotation: String,
 }
 
 #[derive(Deserialize)]
@@ -39,27 +51,48 @@ impl<'a> Files<'a> {
         let spool = BufWriter::new(tempfile::tempfile_in(folder).map_err(file_fault(folder))?);
         let places =
             types.iter().chain(&DRUGS).map(|name| ((*name).to_owned(), BTreeMap::new())).collect();
-        Ok(Files { address, folder, spool, size: 0, places, referenced: BTreeSet::new() })
+        Ok(Files {
+            address,
+            folder,
+            spool,
+            size: 0,
+            places,
+            referenced: BTreeSet::new(),
+            loss: Loss::default(),
+        })
     }
 
     /// Adds a resource of a wanted type. One that comes again replaces the earlier one.
     pub(super) fn add(&mut self, json: &[u8]) -> Result<(), JobError> {
-        let invalid = |fault: &str| JobError::from(self.address.invalid(fault));
-        let head: Head = serde_json::from_slice(json)
-            .map_err(|_| invalid("a resource is damaged or too long"))?;
-        if head.resource_type == "OperationOutcome"
-            && let Some(outcome) = Some(Outcome::parse(json)).filter(Outcome::is_failure)
-        {
-            let fault = "it reports that resources are missing; see its own log";
-            return Err(invalid(&format!("{fault}{}", outcome.quote_code())));
+        let Ok(head) = serde_json::from_slice::<Head>(json) else {
+            self.loss.unreadable += 1;
+            return Ok(());
+        };
+        if head.resource_type == "OperationOutcome" {
+            return self.note(&Outcome::parse(json));
         }
         let Some(places) = self.places.get_mut(&head.resource_type) else { return Ok(()) };
-        let id = head.id.ok_or_else(|| invalid("a resource has no id"))?;
+        let Some(id) = head.id else {
+            self.loss.unreadable += 1;
+            return Ok(());
+        };
         let line = one_line(json);
         self.spool.write_all(&line).map_err(file_fault(self.folder))?;
         places.insert(id, (self.size, line.len() as u64));
         self.size += line.len() as u64;
         self.referenced.extend(references::find(json, &self.address.base));
+        Ok(())
+    }
+
+    fn note(&mut self, outcome: &Outcome) -> Result<(), JobError> {
+        if outcome.is_fatal() {
+            let fault = format!("it has given up; see its own log{}", outcome.quote_code());
+            return Err(self.address.invalid(&fault).into());
+        }
+        if let count @ 1.. = outcome.count_failures() {
+            self.loss.reported += count;
+            self.loss.quotation = outcome.quote_code();
+        }
         Ok(())
     }
 
@@ -76,7 +109,8 @@ impl<'a> Files<'a> {
 
     /// Writes the files of the types that have resources.
     pub(super) fn finish(self) -> Result<(), JobError> {
-        let Files { address, folder, spool, size, places, .. } = self;
+        let Files { address, folder, spool, size, places, loss, .. } = self;
+        loss.check(address)?;
         if size == 0 {
             return Err(address.invalid("it has no resources of these types").into());
         }
@@ -95,6 +129,29 @@ impl<'a> Files<'a> {
             Ok(())
         };
         Ok(write().map_err(file_fault(folder))?)
+    }
+}
+
+impl Loss {
+    pub(super) fn total(&self) -> u64 {
+        self.reported + self.unreadable
+    }
+
+    /// Refuses more than the steward has accepted.
+    fn check(&self, address: &Address) -> Result<(), JobError> {
+        let (Loss { reported, unreadable, quotation }, total) = (self, self.total());
+        if total > address.accepted_loss {
+            let fault = format!(
+                "resources are missing (errors in the server's log: {reported}; damaged, too long \
+                 or without an id: {unreadable}); to go on without them, add \
+                 `;accept-loss={total}` to the address{quotation}"
+            );
+            return Err(address.invalid(&fault).into());
+        }
+        if total > 0 {
+            tracing::warn!(reported, unreadable, "a FHIR server was read with an accepted loss");
+        }
+        Ok(())
     }
 }
 

@@ -42,6 +42,7 @@ pub(super) fn read_all(
     let address = client.address;
     let mut next = Some(format!("{}/{name}?_count={PAGE}", address.base));
     let (mut visited, mut total) = (BTreeSet::new(), None);
+    let lost_before = files.loss.total();
     while let Some(url) = next {
         let page: Bundle = client.json(&url)?;
         if page.resource_type != "Bundle" || !visited.insert(url) {
@@ -56,7 +57,7 @@ pub(super) fn read_all(
         next = link.map(|link| client.resolve(&link.url));
     }
     match (total, files.count(name)) {
-        (Some(total), found) if found < total => {
+        (Some(total), found) if found + (files.loss.total() - lost_before) < total => {
             let fault = format!("it counts {total} of `{name}`, but gave {found}");
             Err(address.unreachable(fault).into())
         }

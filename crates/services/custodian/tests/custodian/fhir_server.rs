@@ -325,6 +325,28 @@ fn an_export_survives_transient_errors_and_a_broken_download() {
 }
 
 #[test]
+fn a_partial_export_is_counted_and_used_as_far_as_the_steward_accepts() {
+    let (world, server) = (hospital(), Server::start(10, true));
+    let outcome = format!(r#""error":[{{"url":"{}"}}]"#, server.state().url("outcome"));
+    server.state().fault = Some((r#""error":[]"#.into(), outcome));
+    server.state().patients.insert(3, "damaged");
+    assert!(read_with(&world, &server, 0, "accept-loss=1").is_some());
+    let source = world.keeper().store().source(LABEL.parse().unwrap()).unwrap();
+    assert!(source.unwrap().1.unwrap().contains("`;accept-loss=2`"));
+
+    // A download that breaks off after a damaged line does not count it twice.
+    let cut = "HTTP/1.1 200 X\r\ncontent-length: 99\r\n\r\n{\n";
+    server.state().script = vec![("GET /files/Observation", cut.into())];
+    assert_eq!(
+        (read_with(&world, &server, 1, "accept-loss=2"), registered(&world)),
+        (None, (1, 19))
+    );
+
+    server.state().script = vec![("GET /outcome", failure(200, "too-costly", ""))];
+    assert!(read_with(&world, &server, 2, "accept-loss=99").is_some());
+}
+
+#[test]
 fn a_restarted_node_resumes_an_export_unless_the_server_has_lost_it() {
     for (script, exports) in
         [(vec![], 1), (vec![("GET /status", failure(404, "not-found", ""))], 2)]
