@@ -8,7 +8,7 @@ use crate::cell_key::{Meaning, Seed, flatten};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::implied::codes::Codes;
-use crate::implied::{Entries, Implied};
+use crate::implied::{Entries, Implied, Source};
 use crate::influence;
 use crate::nearness::noisy_model;
 use crate::observations::{Names, Observations};
@@ -139,6 +139,7 @@ impl Census {
         let people: Vec<&People> = entries.iter().map(|(_, people)| people).collect();
         census.check(query, &people, rules)?;
         if let Some(seed) = census.seed {
+            census.screen_tail(&query.question, Spread::of(data.outcomes.iter().copied()))?;
             entries = vec![noisy_model(query, people[0], seed.id())];
         }
         Ok((census, entries))
@@ -160,6 +161,7 @@ impl Census {
             implied = Implied::of_model(question, names, codes, lives, rules);
             cells = implied.plan.model_cells(question, names, data);
             implied.count(cells.iter().map(|(_, people)| people), rules);
+            implied.plan.mark_reserved(&mut cells);
             self.screen_cells(question, &implied)?;
         }
 
@@ -184,8 +186,9 @@ impl Census {
         question: &Question,
         implied: &Implied,
     ) -> Result<(), JobError> {
-        let has_small = implied.small().next().is_some();
-        self.review.raise(Doubt::SmallCell, has_small && question.kind != Kind::Survival)
+        let has_small = implied.small().any(|source| source != Source::Crossing);
+        self.review.raise(Doubt::SmallCell, has_small && question.kind != Kind::Survival)?;
+        self.review.raise(Doubt::Leverage, implied.small().any(|source| source == Source::Crossing))
     }
 
     /// Applies the rules that need neither the history nor the fit, and seeds the noise. `figures`

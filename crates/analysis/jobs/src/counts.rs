@@ -128,11 +128,13 @@ pub(crate) struct Amounts {
     pub(crate) noisy: Option<[f64; 3]>,
     pub(crate) rank_noise: Option<RankNoise>,
     pub(crate) precision: Option<MeanPrecision>,
-    /// With cell-key noise: that of `values`, and whether capping has materially moved the mean.
+    /// With cell-key noise: that of `values`, and whether the mean is sensitive to capping.
     pub(crate) values_noise_sd: f64,
     pub(crate) is_distorted: bool,
     /// Whether the figures would give the count of a value that too few patients have.
     pub(crate) has_rare_value: bool,
+    /// The mean, standard deviation and sum, if they are rounded so that no count follows.
+    pub(crate) rounded: Option<[f64; 3]>,
 }
 
 impl Amounts {

@@ -29,7 +29,7 @@ pub enum Doubt {
     Unperturbed,
     /// An exact answer uses derived variables, which the guards cannot see through.
     Derived,
-    /// Capping or clipping has changed the result materially.
+    /// Capping or clipping may have changed the result materially.
     Distorted,
     /// An analysis of a study was refused, and the answer says why.
     Partial,
@@ -124,9 +124,9 @@ impl Doubt {
             Doubt::Distorted => (
                 "distorted",
                 Text::new(
-                    "capping or clipping changes the result materially; give skewed values a \
+                    "capping or clipping may change the result materially; give skewed values a \
                      `range` or a logarithm, or with `privacy` raise `records`, `range` or `clip`",
-                    "缩尾或裁剪明显改变了结果；请为偏态变量设置 `range` 或取对数，\
+                    "缩尾或裁剪可能明显改变结果；请为偏态变量设置 `range` 或取对数，\
                      使用 `privacy` 时请放宽 `records`、`range` 或 `clip`",
                 ),
             ),

@@ -80,7 +80,31 @@ impl<'a> Estimate<'a> {
             }
         }
         times.sort_by(f64::total_cmp);
+        if self.rules.is_noisy() {
+            return times;
+        }
+
+        // A single step gives the patients at risk, and so those who have left since the last one.
+        let mut previous = f64::NEG_INFINITY;
+        times.retain(|time| {
+            let before = self.until(previous).map_or(0, |step| self.censored_before(step.time));
+            let left = self
+                .single_step(previous, *time)
+                .map_or(0, |step| self.censored_before(step) - before);
+            let is_safe = !(1..self.rules.fewest).contains(&left);
+            if is_safe {
+                previous = *time;
+            }
+            is_safe
+        });
         times
+    }
+
+    /// The time of the events between two points, if they all happen at once.
+    pub(crate) fn single_step(&self, previous: f64, time: f64) -> Option<f64> {
+        let [first, end] =
+            [previous, time].map(|limit| self.steps.partition_point(|step| step.time <= limit));
+        (end == first + 1).then(|| self.steps[first].time)
     }
 
     /// The curve at some of its [`times`](Estimate::times).
@@ -93,10 +117,8 @@ impl<'a> Estimate<'a> {
         let Estimate { lives, rules, .. } = *self;
         let (mut points, mut intervals) = (Vec::new(), Vec::new());
         for time in times {
-            // Two exact numbers would reveal how many patients left in between.
-            let at_risk = (lives.len() - lives.partition_point(|life| life.time <= time)) as u64;
             let [survival, lower, upper] = self.shares(time, census);
-            points.push(Point { time, survival, at_risk: at_risk / rules.fewest * rules.fewest });
+            points.push(Point { time, survival, at_risk: self.at_risk(time) });
             intervals.push(PointInterval { time, lower, upper });
         }
         let [median, median_lower, median_upper] = [0, 1, 2].map(|at| self.median(at, census));
@@ -106,6 +128,20 @@ impl<'a> Estimate<'a> {
             Curve { group: group.clone(), patients, events, points },
             CurveIntervals { group, median, median_lower, median_upper, points: intervals },
         )
+    }
+
+    /// About how many are followed beyond a time. It is the same whether a few have left or none.
+    fn at_risk(&self, time: f64) -> u64 {
+        let (gone, fewest) =
+            (self.lives.partition_point(|life| life.time <= time), self.rules.fewest);
+        let censored = gone as u64 - self.events(time);
+        let uncounted = if self.rules.is_noisy() { 0 } else { censored % fewest };
+        ((self.lives.len() - gone) as u64 + uncounted) / fewest * fewest
+    }
+
+    fn censored_before(&self, time: f64) -> u64 {
+        let earlier = self.lives.iter().take_while(|life| life.time < time);
+        earlier.filter(|life| !life.event).count() as u64
     }
 
     /// Whether a point may be shown beside those at the `others` times.
@@ -192,7 +228,7 @@ fn steps(lives: &[Lifetime], rules: Rules) -> Vec<Step> {
 }
 
 /// The next 1, 2 or 5 with zeros.
-fn round_step(least: f64) -> f64 {
+pub(crate) fn round_step(least: f64) -> f64 {
     if least <= 0.0 {
         return 1.0;
     }

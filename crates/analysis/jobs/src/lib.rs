@@ -21,7 +21,7 @@
 //! | `prepared`, `selection` | its conditions and groups; the records that count |
 //! | `counts`, `quantiles`, `tabulation`, `table` | a table of counts, means and quantiles |
 //! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
-//! | `implied` | the cells that an answer implies, for the history |
+//! | `implied`, `reserved` | the cells that an answer implies; those that must stay unknown |
 //! | `study` | several analyses in one query |
 //! | `notes`, `precision`, `answer_json` | warnings; the noise of each figure; their layout |
 //! | `model_options`, `variables`, `fit` | a model's options and variables; its estimation |
@@ -73,6 +73,7 @@ mod query;
 mod question;
 mod regression;
 mod report;
+mod reserved;
 mod rules;
 mod selection;
 mod sheet;

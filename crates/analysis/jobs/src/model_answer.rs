@@ -79,9 +79,11 @@ impl ModelResults<'_> {
         let ModelResults { variables, names, census, estimation, .. } = *self;
         let question = &variables.question;
         let coefficients = estimation.map(|fit| fit.coefficients(variables)).unwrap_or_default();
+        let mut is_rounded = false;
         let (found, curves) = if question.kind == Kind::Survival {
-            let (survival, curves) =
+            let (mut survival, curves) =
                 Survival::new(question, names, &self.lives, &self.withheld, census, rules);
+            is_rounded = !rules.is_noisy() && survival.protect_test(&self.lives);
             (Found::Survival(Survival { hazards: coefficients, ..survival }), curves)
         } else {
             let regression = Regression {
@@ -98,7 +100,8 @@ impl ModelResults<'_> {
             .map(|exact| Weights::new(exact, census, rules));
         let mut inference = Inference::new(variables, &found, curves, weights, &self.hospitals);
         inference.has_model_section = query.model.is_some();
-        let (inference, notes) = (Some(inference), self.notes(&found, rules));
+        let (inference, mut notes) = (Some(inference), self.notes(&found, rules));
+        notes.extend(is_rounded.then(Note::rounded_test));
         Answer { inference, notes, ..Answer::of(query, rules, found) }.with_doubts(&census.review)
     }
 

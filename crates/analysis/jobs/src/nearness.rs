@@ -5,10 +5,10 @@ use std::sync::OnceLock;
 
 use crate::people::People;
 use crate::query::Query;
+use crate::reserved::{Exposure, RESERVED};
 use crate::rules::Rules;
 use crate::sketch::Sketch;
-use crate::span::{self, Basis, Origin, Span};
-use crate::study::MOST_ANALYSES;
+use crate::span::{self, Basis, Diagonal, Origin, Span};
 use crate::told::Told;
 
 /// The marks of a group in the history. Every one has the first; see [`Nearness`] for the next two.
@@ -20,10 +20,7 @@ pub(crate) const HELD: u8 = 8;
 
 /// How many versions of a figure, each with its own cell-key noise, a recipient can average.
 const MAX_VERSIONS: usize = 24;
-/// The models of studies are approved as a list, and counted apart: enough for a paper and its
-/// revision.
-const MAX_STUDY_MODELS: usize = 2 * MOST_ANALYSES;
-/// The name under which they are counted. No column has it.
+/// The name under which the models of studies are counted. No column has it.
 const STUDY: &str = "\u{1}study";
 
 /// The earlier groups in which one thing was counted or measured.
@@ -70,6 +67,7 @@ pub(crate) struct Nearness {
     pub(crate) adds_to_answer: bool,
     /// Whether the groups and cells before it already single out a few of this hospital's patients.
     pub(crate) follows_small: bool,
+    pub(crate) exposure: Exposure,
 }
 
 impl Nearness {
@@ -77,7 +75,8 @@ impl Nearness {
     pub(crate) fn tells(&self, fewest: u64) -> bool {
         let isolates = self.uses_history && (1..fewest).contains(&self.remainder);
         let is_new = !self.is_repeat || self.has_other_shares;
-        is_new && (self.is_near || isolates) || self.is_fragile && self.is_foreign
+        let exposes = self.exposure == Exposure::New;
+        is_new && (self.is_near || isolates || exposes) || self.is_fragile && self.is_foreign
     }
 }
 
@@ -86,9 +85,13 @@ pub(crate) fn noisy_entry(measured: &str, people: &People, id: u64) -> (String, 
     (format!("\0noisy {measured}\0{id:016x}"), People { shares: None, ..people.clone() })
 }
 
-/// The [`noisy_entry`] of a model with these patients.
+/// The [`noisy_entry`] of a model with these patients. The models of a study are approved as a
+/// list, so together they are one version.
 pub(crate) fn noisy_model(query: &Query, people: &People, id: u64) -> (String, People) {
-    noisy_entry(if query.is_in_study { STUDY } else { "" }, people, id)
+    match query.study {
+        Some(study) => noisy_entry(STUDY, people, study),
+        None => noisy_entry("", people, id),
+    }
 }
 
 impl Told {
@@ -131,17 +134,28 @@ impl Told {
         let (mut spans, mut all) = (BTreeMap::new(), Vec::new());
         let no_groups =
             figures.iter().any(|(_, people)| people.cuts_own_answer).then(Groups::default);
-        for (measured, people) in figures {
+        for ((measured, people), exposure) in figures.iter().zip(self.exposures(figures)) {
             let mut near = self.nearness(measured, people, rules.fewest);
+            if rules.round == 1 {
+                near.exposure = exposure;
+            }
             // A sum of many rounded counts gives no exact one.
             let is_exact = rules.round == 1 || !measured.is_empty();
             let groups =
                 self.groups.get(measured).or(no_groups.as_ref().filter(|_| measured.is_empty()));
-            if let Some(groups) = groups.filter(|_| is_exact) {
-                let (span, own) = spans
-                    .entry(measured)
-                    .or_insert_with(|| (groups.span().clone(), Basis::default()));
-                let (remainder, origin) = span.nearest(&people.sketch, Sketch::persons);
+            if let Some(groups) = groups.filter(|_| is_exact && measured != RESERVED) {
+                let (span, own, diagonal) = spans.entry(measured).or_insert_with(|| {
+                    (groups.span().clone(), Basis::default(), Diagonal::default())
+                });
+                let (mut remainder, mut origin) = span.nearest(&people.sketch, Sketch::persons);
+                // In a joint job, each hospital would find some other few of its own patients.
+                if ids.is_empty()
+                    && remainder >= rules.fewest
+                    && let Some(found) =
+                        diagonal.small_remainder(span, &people.sketch, rules.fewest)
+                {
+                    (remainder, origin.marks) = found;
+                }
                 near.remainder = remainder.min(people.count);
                 near.uses_history =
                     (origin.marks != 0 || people.cuts_own_answer) && remainder < people.count;
@@ -165,6 +179,12 @@ impl Told {
         let count = people.count;
         let mut found = Nearness::default();
         (found.distance, found.direct_distance, found.remainder) = (count, count, count);
+        if measured == RESERVED {
+            // Its count is not told, so it may be small or near another.
+            found.distance = fewest;
+            found.is_repeat = self.delivered(RESERVED).any(|cell| cell.sketch == people.sketch);
+            return found;
+        }
         let shares = people.shares.iter().map(|(name, sketch)| (name.as_str(), sketch, true));
         for (name, sketch, is_shares) in shares.chain([(measured, &people.sketch, false)]) {
             let Some(groups) = self.groups.get(name) else { continue };
@@ -203,7 +223,6 @@ impl Told {
     /// alike, so that the verdict does not tell them apart.
     fn is_exhausted(&self, (name, people): &(String, People), rules: Rules) -> bool {
         let prefix = name.trim_end_matches(|digit: char| digit.is_ascii_hexdigit());
-        let most = if prefix.contains(STUDY) { MAX_STUDY_MODELS } else { MAX_VERSIONS };
         let reach = (people.count / 4).min(rules.fewest);
         let is_near = |earlier: &&Earlier| {
             earlier.patients.abs_diff(people.count) <= reach
@@ -211,8 +230,13 @@ impl Told {
         };
         let versions = self.groups.range(prefix.to_owned()..);
         let versions = versions.take_while(|(name, _)| name.starts_with(prefix));
+        if prefix.contains(STUDY) {
+            let near =
+                versions.filter(|(_, groups)| groups.all.iter().any(|group| is_near(&group)));
+            return near.count() >= MAX_VERSIONS && !self.delivered(name).any(|own| is_near(&own));
+        }
         self.delivered(name).next().is_none()
-            && versions.flat_map(|(_, groups)| &groups.all).filter(is_near).count() >= most
+            && versions.flat_map(|(_, groups)| &groups.all).filter(is_near).count() >= MAX_VERSIONS
     }
 
     fn delivered(&self, name: &str) -> impl Iterator<Item = &Earlier> {
@@ -235,7 +259,7 @@ impl Groups {
     }
 
     /// The sums of the largest groups.
-    fn span(&self) -> &Span {
+    pub(crate) fn span(&self) -> &Span {
         self.span.get_or_init(|| {
             let mut all: Vec<_> = self
                 .all

@@ -1,7 +1,7 @@
 //! What a reader who cannot see the rows must know: about the design, and about protection.
 //!
 //! A note follows from the query and the published figures, or from a statistic that has the same
-//! noise as the answer. The one exception is [`Note::distorted`], which needs the owners' review.
+//! noise as the answer.
 
 use medveil_words::{Words, words};
 use serde::Serialize;
@@ -90,12 +90,35 @@ impl Note {
         Note { code: "points-withheld", text }
     }
 
+    pub(crate) fn rounded_means(columns: &[&str], uncounted: u64) -> Option<Note> {
+        let text = words!(
+            "Exact means of these columns could give a small count, such as that of the missing \
+             values: {}. Means and standard deviations are rounded, and in a sum up to \
+             {uncounted} missing values count as the mean.",
+            "以下各列的精确均值可能泄露缺失人数等较小的计数：{}。\
+             其均值和标准差已作舍入，总和中至多有 {uncounted} 个缺失值按均值计入。",
+            columns.join(", ")
+        );
+        (!columns.is_empty()).then_some(Note { code: "rounded", text })
+    }
+
+    pub(crate) fn rounded_test() -> Note {
+        let text = words(
+            "The log-rank statistic is rounded down, because its exact value could give the \
+             events at times that the curves leave out.",
+            "对数秩检验的统计量已向下舍入，以免由精确值推算出曲线未公开的时间点上的事件数。",
+        );
+        Note { code: "rounded", text }
+    }
+
     /// It names every column that could be capped, because one patient can decide whether it is.
     pub(crate) fn capped(columns: &[&str]) -> Option<Note> {
         let text = words!(
             "In these columns, any far outliers are capped, for up to four patients at each end: \
-             {}. A mean also limits the weight of the patients with the most records.",
+             {}. The figures describe the capped values, and do not show whether any was \
+             extreme. A mean also limits the weight of the patients with the most records.",
             "以下各列如有极端值，已作缩尾处理，每端至多四名患者：{}。\
+             结果反映的是缩尾后的取值，不表明是否存在极端值。\
              计算均值时，记录最多的几名患者的权重也受到限制。",
             columns.join(", ")
         );
@@ -104,9 +127,9 @@ impl Note {
 
     pub(crate) fn distorted() -> Note {
         let text = words(
-            "Capping or clipping changed this result materially, and its intervals do not allow \
-             for that. It does not describe the original values.",
-            "缩尾或裁剪明显改变了本结果，置信区间未计入这一影响。本结果不能代表原始取值。",
+            "Capping or clipping may have changed this result materially, and its intervals do \
+             not allow for that. It does not describe the original values.",
+            "缩尾或裁剪可能已明显改变本结果，置信区间未计入这一影响。本结果不能代表原始取值。",
         );
         Note { code: "distorted", text }
     }

@@ -40,8 +40,6 @@ pub(crate) struct Observations {
     pub(crate) risk_sets: OnceLock<RiskSets>,
     /// The cluster of each observation, if the query names a column for it.
     pub(crate) clusters: Option<Vec<u32>>,
-    /// The observations before capping, if that changed a value.
-    pub(crate) uncapped: Option<Box<Observations>>,
     crossings: Vec<Vec<usize>>,
     /// Whether the first of `grouped` is that of `by`.
     has_by: bool,
@@ -192,7 +190,6 @@ impl Observations {
             outcomes: rows().map(|row| amount(&outcome, row)).collect(),
             times: if times.is_empty() { Vec::new() } else { rows().map(time).collect() },
             risk_sets: OnceLock::new(),
-            uncapped: None,
             clusters: clusters.map(of_groups).map(|(_, of_record)| of_record),
             crossings: variables.crossings(amounts),
             has_by: !question.by.is_empty(),

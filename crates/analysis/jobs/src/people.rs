@@ -12,6 +12,7 @@
 use medveil_deid_core::study::Prf;
 use siphasher::sip::SipHasher13;
 
+use crate::reserved::Role;
 use crate::sketch::Sketch;
 
 /// The number of amounts that a recipient can guess: 0, 1 and the limits of a range.
@@ -36,6 +37,8 @@ pub(crate) struct People {
     /// Whether it is an implied cell that cuts across the cells of its own table. It is then
     /// compared with these as if they were earlier answers.
     pub(crate) cuts_own_answer: bool,
+    /// Its role, if it is the implied cell of one value of a score.
+    pub(crate) role: Option<Role>,
 }
 
 /// The part of some records of one patient in a figure.

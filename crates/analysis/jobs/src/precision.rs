@@ -59,12 +59,9 @@ impl Interval {
     }
 
     /// Widens the interval of a capped mean by the size of its noise. That allows for four patients
-    /// who are about twice as far out as the cap, as in ordinary skewed data. Returns whether the
-    /// actual `shift` exceeds this allowance by more than a standard error.
-    pub(crate) fn allow_for_capping(&mut self, shift: f64) -> bool {
-        let standard_error = (self.upper - self.lower) / (2.0 * NOISE_95);
-        (self.lower, self.upper) = (self.lower - self.noise_sd, self.upper + self.noise_sd);
-        shift.abs() > self.noise_sd + standard_error
+    /// who are about twice as far out as the cap, as in ordinary skewed data.
+    pub(crate) fn with_allowance(self) -> Interval {
+        Interval { lower: self.lower - self.noise_sd, upper: self.upper + self.noise_sd, ..self }
     }
 
     fn in_words(self, format: fn(f64) -> String) -> Words {

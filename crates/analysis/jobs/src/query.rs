@@ -39,9 +39,9 @@ pub struct Query {
     /// The further analyses, if the query is a study.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) analysis: Vec<Keys>,
-    /// Whether the query is one of the analyses of a study.
+    /// Identifies the study of which the query is one analysis.
     #[serde(skip)]
-    pub(crate) is_in_study: bool,
+    pub(crate) study: Option<u64>,
 }
 
 /// A query file, split into the added sections and the keys of the question.
@@ -107,15 +107,7 @@ impl Query {
         let analysis_set = analysis_set.map(resolve).transpose();
         let analysis_set = analysis_set.map_err(|why| JobError::question("analysis-set", why))?;
         let question = Question::deserialize(question).map_err(syntax)?;
-        Ok(Query {
-            question,
-            analysis_set,
-            columns,
-            model,
-            table_one,
-            analysis,
-            is_in_study: false,
-        })
+        Ok(Query { question, analysis_set, columns, model, table_one, analysis, study: None })
     }
 
     /// The canonical, self-contained form, which is submitted to the hospitals.
@@ -188,7 +180,7 @@ impl From<Question> for Query {
             model: None,
             table_one: None,
             analysis: Vec::new(),
-            is_in_study: false,
+            study: None,
         }
     }
 }

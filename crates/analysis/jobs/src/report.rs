@@ -101,10 +101,16 @@ impl Answer {
         let mut sheets = self.sheets();
         sheets.extend(self.attrition.used.map(|_| self.attrition.sheet()));
         for (number, analysis) in (2..).zip(&self.analyses) {
-            sheets.push(analysis.heading(number));
-            if let Analysis::Answered { answer, .. } = analysis {
-                sheets.extend(answer.sheets());
+            let mut heading = analysis.heading(number);
+            let Analysis::Answered { answer, .. } = analysis else {
+                sheets.push(heading);
+                continue;
+            };
+            if answer.inference.is_none() && answer.table_one.is_none() {
+                heading.notes.push(words("The table is in answer.html.", "统计表见 answer.html。"));
             }
+            sheets.push(heading);
+            sheets.extend(answer.sheets());
         }
         Vec::from_iter(sheets.iter().map(|sheet| sheet.to_text(language))).join("\n")
     }

@@ -47,6 +47,12 @@ impl Sketch {
         self.0.iter().zip(other.0.iter()).filter(|(a, b)| a != b).count()
     }
 
+    /// Whether the [`difference`](Sketch::difference) is below a limit. It stops counting there.
+    pub(crate) fn is_within(&self, other: &Sketch, limit: u64) -> bool {
+        let differing = (0..BUCKETS).filter(|bucket| self.0[*bucket] != other.0[*bucket]);
+        differing.take(limit as usize).count() < limit as usize
+    }
+
     /// A lower bound on the persons in a set. The low byte of a bucket is its index if it has an
     /// odd number of them.
     pub(crate) fn persons(&self) -> u64 {

@@ -16,12 +16,19 @@ const PASSES: usize = 16;
 /// The most earlier groups that are combined. As many groups of a new answer can be added.
 pub(crate) const MOST: usize = 512;
 
+/// The most rows for which a [`Diagonal`] is searched. Its cost grows with their square.
+const MOST_DIAGONAL: usize = 128;
+
 /// All sums of some sketches.
 #[derive(Clone, Default)]
 pub(crate) struct Span([Vec<Row>; PASSES]);
 
-/// Like a [`Span`], but it finds only exact sums, for which one elimination is enough.
+/// A [`Span`] in which each pivot is in one row only, for a more thorough search.
 #[derive(Default)]
+pub(crate) struct Diagonal([Vec<Row>; PASSES]);
+
+/// Like a [`Span`], but it finds only exact sums, for which one elimination is enough.
+#[derive(Clone, Default)]
 pub(crate) struct Basis(Vec<Row>);
 
 /// The groups that went into a sum.
@@ -53,6 +60,10 @@ impl Span {
         }
     }
 
+    pub(crate) fn basis(&self) -> Basis {
+        Basis(self.0[0].clone())
+    }
+
     /// Whether some sum was found to have fewer than `fewest` persons, but not none.
     pub(crate) fn has_small(&self, fewest: u64) -> bool {
         self.0.iter().flatten().any(|row| row.persons < fewest)
@@ -69,6 +80,41 @@ impl Span {
             }
         }
         nearest
+    }
+}
+
+impl Diagonal {
+    /// A remainder of fewer than `fewest` persons, one of whom is at a pivot, and the marks of the
+    /// groups that leave it. In a small cohort, most persons are at one. `span` may only have grown
+    /// since the last call.
+    pub(crate) fn small_remainder(
+        &mut self,
+        span: &Span,
+        sketch: &Sketch,
+        fewest: u64,
+    ) -> Option<(u64, u8)> {
+        if span.0[0].len() > MOST_DIAGONAL {
+            return None;
+        }
+        for (rows, all) in self.0.iter_mut().zip(&span.0) {
+            for new in &all[rows.len()..] {
+                for row in rows.iter_mut().filter(|row| row.sketch.0[new.bucket] & new.bit != 0) {
+                    row.sketch.toggle(&new.sketch);
+                    row.origin.marks |= new.origin.marks;
+                }
+                rows.push(new.clone());
+            }
+
+            let (rest, origin) = reduce(all, sketch, Origin::default());
+            for row in rows.iter().filter(|row| row.sketch.is_within(&rest, fewest)) {
+                let mut left = rest.clone();
+                left.toggle(&row.sketch);
+                if left.persons() < fewest {
+                    return Some((left.persons(), origin.marks | row.origin.marks));
+                }
+            }
+        }
+        None
     }
 }
 

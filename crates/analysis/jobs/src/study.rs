@@ -48,8 +48,9 @@ impl Query {
         if self.analysis.is_empty() {
             return Ok(vec![self.clone()]);
         }
-        let mut all = vec![Query { analysis: Vec::new(), is_in_study: true, ..self.clone() }];
-        let mut base: Keys = serde_json::from_str(&all[0].to_json()).expect("a query is an object");
+        let study = self.digest().first_chunk().copied().map(u64::from_be_bytes);
+        let mut all = vec![Query { analysis: Vec::new(), study, ..self.clone() }];
+        let mut base = all[0].keys();
         let mut population = base.clone();
         population.retain(|key, _| POPULATION.contains(&&**key));
 
@@ -73,9 +74,37 @@ impl Query {
             if !own.contains_key("columns") {
                 query.drop_unused_columns();
             }
-            all.push(Query { is_in_study: true, ..query });
+            all.push(Query { study, ..query });
         }
         Ok(all)
+    }
+
+    /// The study of this query and `further` ones, each of which keeps its own patients.
+    ///
+    /// # Errors
+    /// They are too many, or one cannot be part of a study.
+    #[doc(hidden)]
+    pub fn followed_by(mut self, further: &[Query]) -> Result<Query, JobError> {
+        let first = self.keys();
+        for mut own in further.iter().map(Query::keys) {
+            for key in POPULATION {
+                if own.get(key) == first.get(key) {
+                    own.remove(key);
+                } else {
+                    own.entry(key.to_owned()).or_insert_with(|| match first.get(key) {
+                        Some(Value::Array(_)) => serde_json::json!([]),
+                        Some(Value::Object(_)) => serde_json::json!({}),
+                        _ => Value::Null,
+                    });
+                }
+            }
+            self.analysis.push(own);
+        }
+        self.check().map(|()| self)
+    }
+
+    fn keys(&self) -> Keys {
+        serde_json::from_str(&self.to_json()).expect("a query is an object")
     }
 
     pub(crate) fn check_study(&self) -> Result<(), JobError> {

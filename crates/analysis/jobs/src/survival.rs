@@ -2,7 +2,7 @@
 //!
 //! Each patient counts once: with the first event, or else with the longest time without one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::utility::{Lifetime, log_rank};
 use medveil_errors::term;
@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use crate::census::{Census, small_group};
 use crate::error::JobError;
+use crate::implied::{codes::MOST_VALUES, rounding};
 use crate::kaplan_meier::{self, CurveIntervals, Estimate};
 use crate::question::Question;
 use crate::regression::Coefficient;
@@ -104,16 +105,36 @@ impl Survival {
         };
         (survival, intervals)
     }
+
+    /// Rounds the exact log-rank test if it is an equation in a small life table that the curves do
+    /// not show in full. Returns whether it did.
+    pub(crate) fn protect_test(&mut self, lives: &[Lifetime]) -> bool {
+        let Some(test) = &mut self.log_rank else { return false };
+        let events = lives.iter().filter(|life| life.event);
+        let steps = BTreeSet::from_iter(events.map(|life| (life.group, life.time.to_bits())));
+        let times = BTreeSet::from_iter(steps.iter().map(|(_, time)| time));
+        let points: usize = self.curves.iter().map(|curve| curve.points.len()).sum();
+        let is_solvable = times.len() <= MOST_VALUES && points < steps.len();
+        if is_solvable {
+            test.chi_square = rounding::statistic(test.chi_square);
+        }
+        is_solvable
+    }
 }
 
-/// The group and the time of each point of the exact curves.
-pub(crate) fn points(lives: &[Lifetime], rules: Rules) -> Vec<(usize, f64)> {
+/// The group and the time of each point of the exact curves, and the time of its events if they
+/// all happen at once.
+pub(crate) fn points(lives: &[Lifetime], rules: Rules) -> Vec<((usize, f64), Option<f64>)> {
     let mut parts = by_group(lives);
     parts.values_mut().for_each(|part| Lifetime::sort(part));
     let estimates = Vec::from_iter(parts.values().map(|part| Estimate::new(part, rules)));
     let (shared, mut points) = (kaplan_meier::shared_times(&estimates), Vec::new());
     for (group, estimate) in parts.keys().zip(&estimates) {
-        points.extend(estimate.times(&shared).into_iter().map(|time| (*group, time)));
+        let mut previous = f64::NEG_INFINITY;
+        for time in estimate.times(&shared) {
+            points.push(((*group, time), estimate.single_step(previous, time)));
+            previous = time;
+        }
     }
     points
 }

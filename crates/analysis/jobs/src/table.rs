@@ -345,7 +345,7 @@ impl Shown {
 
 impl Measured {
     pub(crate) fn of(amounts: &Amounts, rules: Rules) -> Measured {
-        if let Some([mean, sd, sum]) = amounts.noisy {
+        if let Some([mean, sd, sum]) = amounts.noisy.or(amounts.rounded) {
             return Measured::Shown { mean, sd, sum };
         }
         let values = amounts.values as f64;

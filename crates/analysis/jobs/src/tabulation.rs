@@ -19,7 +19,7 @@ use crate::counts::{Counts, Figure};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::implied::codes::Codes;
-use crate::implied::{Entries, Implied, Source};
+use crate::implied::{Entries, Implied, Source, rounding};
 use crate::nearness::noisy_entry;
 use crate::notes::Note;
 use crate::people::People;
@@ -109,8 +109,9 @@ impl<'a> Tabulation<'a> {
         (table, shown.iter().map(index).collect())
     }
 
-    /// Hides the measures that would give the count of a rare value.
-    pub(crate) fn hide_rare_values(&mut self, implied: &Implied) {
+    /// Hides the measures that would give the count of a rare value, and rounds those that would
+    /// count a few missing ones.
+    pub(crate) fn protect_measures(&mut self, implied: &Implied) {
         for source in implied.small() {
             if let Source::Value { figure, .. } = source
                 && let (key, Some(measure)) = &self.figures[figure]
@@ -119,9 +120,16 @@ impl<'a> Tabulation<'a> {
                 tally.measures[*measure].has_rare_value = true;
             }
         }
+        for tally in self.counts.cells.values_mut() {
+            for measure in &implied.rounded {
+                let amounts = &mut tally.measures[*measure];
+                amounts.rounded =
+                    Some(rounding::measure(amounts, tally.records, self.policy.rules));
+            }
+        }
     }
 
-    /// Adds what cell-key rules did to the last [draft](Tabulation::draft).
+    /// Adds what protection did to the last [draft](Tabulation::draft).
     pub(crate) fn finish(
         &self,
         findings: &Findings,
@@ -129,7 +137,10 @@ impl<'a> Tabulation<'a> {
     ) -> Tabulated {
         let mut done =
             Tabulated { table, precision: Vec::new(), notes: Vec::new(), is_distorted: false };
-        let Some(noise) = &self.noise else { return done };
+        let Some(noise) = &self.noise else {
+            done.notes.extend(self.rounding_note(&shown));
+            return done;
+        };
         let counts = noise.apply(&self.counts, &findings.flattened);
         let mut by_cell =
             shown.chunk_by(|one, other| self.figures[*one].0 == self.figures[*other].0);
@@ -155,6 +166,15 @@ impl<'a> Tabulation<'a> {
         }
         done.notes.extend(Note::capped(&Vec::from_iter(done.table.measures())));
         done
+    }
+
+    fn rounding_note(&self, shown: &[usize]) -> Option<Note> {
+        let columns = BTreeSet::from_iter(shown.iter().filter_map(|figure| {
+            let (key, Some(measure)) = &self.figures[*figure] else { return None };
+            let rounded = self.counts.cells.get(key)?.measures[*measure].rounded;
+            rounded.map(|_| self.counts.measures[*measure].column.as_str())
+        }));
+        Note::rounded_means(&Vec::from_iter(columns), rounding::block(self.policy.rules) - 1)
     }
 
     /// The entry of the history for a shown figure.
@@ -191,10 +211,11 @@ impl Table {
                 &selection,
             )?);
             implied.count(cells.iter().map(|(_, people)| people), rules);
+            implied.plan.mark_reserved(&mut cells);
         }
 
         let mut tabulation = Tabulation::new(query, counts, rules, &told.review);
-        tabulation.hide_rare_values(&implied);
+        tabulation.protect_measures(&implied);
         let Tabulation { counts, figures, noise, .. } = &tabulation;
         let mut quantile = |index: usize, rank| {
             counts.ranked(&figures[index]).expect("a shown figure has patients").value(rank)

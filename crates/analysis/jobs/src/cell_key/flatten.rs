@@ -154,14 +154,6 @@ impl Observations {
     /// limits are wide, so that ordinary data keep their estimates.
     pub(crate) fn flatten(&mut self, found: &[f64]) {
         let limits = found.as_chunks::<2>().0;
-        let columns = self.measured.iter().map(|(amounts, _)| amounts).chain([&self.outcomes]);
-        if !columns
-            .zip(limits)
-            .any(|(values, limits)| values.iter().any(|value| cap(*value, *limits).is_some()))
-        {
-            return;
-        }
-        self.uncapped = Some(Box::new(self.clone()));
         let predictors = self.measured.iter_mut().map(|(amounts, _)| amounts);
         for (values, limits) in predictors.chain([&mut self.outcomes]).zip(limits) {
             values.iter_mut().for_each(|value| *value = cap(*value, *limits).unwrap_or(*value));

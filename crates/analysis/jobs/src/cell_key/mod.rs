@@ -14,6 +14,7 @@ pub(crate) mod flatten;
 pub(crate) mod levels;
 pub(crate) mod model;
 pub(crate) mod table;
+mod tail;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;

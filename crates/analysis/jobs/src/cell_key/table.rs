@@ -1,6 +1,7 @@
 //! Noise for the counts, means and quantiles of a table.
 
 use super::flatten::{HIGH, LOW, Limits, Moments, RANKS, RECORDS, SIDES};
+use super::tail::{MATERIAL_IN_TABLE, Tail};
 use super::{Meaning, SD, Seed, round_to, sort_distinct};
 use crate::counts::{Amounts, Counts, Figure, Tally};
 use crate::precision::{Interval, MeanPrecision};
@@ -18,8 +19,8 @@ struct Passed {
     patients: u64,
     noisy_patients: u64,
     records: u64,
-    /// The mean before capping, and whether quantiles are asked for. A count has neither.
-    measure: Option<(f64, bool)>,
+    has_quantiles: bool,
+    has_range: bool,
 }
 
 /// Turns a rank among the noisy number of patients into a noisy rank among the true ones.
@@ -50,14 +51,13 @@ impl TableNoise {
             }
             sort_distinct(&mut groups);
             let measure = figure.1.map(|index| &question.measure[index]);
+            let has_quantiles = measure.is_some_and(|measure| !measure.quantiles.is_empty());
+            let has_range = measure.is_some_and(|measure| measure.range.is_some());
             let measure = measure.map(|measure| (&measure.column, measure.range));
             let seed = Seed::new(people.keys(), &total.narrowed(&(&groups, measure)));
             let cell_seed = Seed::new(tally.people.keys(), &total.narrowed(&(&groups, None::<()>)));
             let noisy_patients = seed.patients(people.count, rules)?;
             let records = figure.1.map_or(tally.records, |index| tally.measures[index].values);
-            let measure = figure.1.map(|index| {
-                (tally.measures[index].mean, !question.measure[index].quantiles.is_empty())
-            });
             Some(Passed {
                 figure,
                 seed,
@@ -65,7 +65,8 @@ impl TableNoise {
                 patients: people.count,
                 noisy_patients,
                 records,
-                measure,
+                has_quantiles,
+                has_range,
             })
         };
         TableNoise(counts.figures().into_iter().map(pass).collect())
@@ -96,7 +97,9 @@ impl TableNoise {
             let mut values = [0.0, 0.0, -1.0];
             passed.sides().zip(&mut found).for_each(|(side, value)| values[side] = value);
             let (low, high) = (values[LOW], -values[HIGH]);
-            let radius = (high - low).max(0.0) / 2.0 * passed.widening();
+            // The sign of a zero goes into the call, and `max` leaves it to the optimiser.
+            let width = if high < low { 0.0 } else { high - low };
+            let radius = width / 2.0 * passed.widening();
             let center = low.midpoint(high);
             limits[index] = Some(Limits { center, radius, records: -values[RECORDS] });
         }
@@ -194,7 +197,6 @@ impl Passed {
         let on_variance = reach * on_mean / 2.0;
         let variance = (variance + on_variance * noise("variance")).max(on_variance);
         let precision = limits.radius * on_mean;
-        let capped_mean = limits.center + limits.radius * mean;
         let mean = limits.center + limits.radius * (mean + on_mean * noise("mean"));
         let values = self.summands(weight, limits);
         let published = [
@@ -205,9 +207,16 @@ impl Passed {
         amounts.noisy = Some(published);
 
         // Without a radius, the values of all but a few patients are equal, and get no noise.
-        if let Some((exact_mean, has_quantiles)) = self.measure.filter(|_| limits.radius > 0.0) {
-            let mut stated = self.precision(published, values, limits, has_quantiles);
-            amounts.is_distorted = stated.mean_interval.allow_for_capping(exact_mean - capped_mean);
+        if limits.radius > 0.0 {
+            let [mean, sd, _] = published;
+            let reach = limits.radius / self.widening() + (mean - limits.center).abs();
+            // Everything in the tail is published, or follows from the stated noise.
+            let tail = Tail { reach: coarse(reach.max(2.0 * sd)), sd, values };
+            let stated = self.precision(mean, &tail, coarse(limits.records));
+            // Noise that happens to shrink the spread must not pass for a long tail.
+            let tail = Tail { sd: (sd * sd + stated.variance_noise_sd).sqrt(), ..tail };
+            let is_flag = tail.reach < 1.5 && mean.abs() <= 1.0;
+            amounts.is_distorted = !is_flag && !self.has_range && tail.is_long(MATERIAL_IN_TABLE);
             amounts.precision = Some(stated);
         }
         amounts
@@ -215,22 +224,16 @@ impl Passed {
 
     /// The noise as it is stated. Its exact size would give away the exact mean and count, so it is
     /// worked out again from the published figures, and rounded up.
-    fn precision(
-        &self,
-        [mean, sd, _]: [f64; 3],
-        values: f64,
-        limits: Limits,
-        has_quantiles: bool,
-    ) -> MeanPrecision {
-        let reach = (limits.radius / self.widening() + (mean - limits.center).abs()).max(2.0 * sd);
-        let (reach, records) = (coarse(reach), coarse(limits.records));
+    fn precision(&self, mean: f64, tail: &Tail, records: f64) -> MeanPrecision {
+        let Tail { reach, sd, values } = *tail;
         let on_mean = SD * reach * records / values;
         let on_values = SD * (records - 1.0).hypot(1.0).hypot(records);
         MeanPrecision {
-            mean_interval: Interval::of_mean(mean, sd * sd, self.noisy_patients as f64, on_mean),
+            mean_interval: Interval::of_mean(mean, sd * sd, self.noisy_patients as f64, on_mean)
+                .with_allowance(),
             variance_noise_sd: reach * on_mean / 2.0,
             sum_noise_sd: (values * on_mean).hypot(mean * on_values),
-            rank_noise_sd: has_quantiles.then_some(SD),
+            rank_noise_sd: self.has_quantiles.then_some(SD),
         }
     }
 }

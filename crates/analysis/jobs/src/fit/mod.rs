@@ -8,7 +8,6 @@
 //! 3. fit the outcome model;
 //! 4. add up the patients' scores for the standard errors, and apply disclosure control.
 
-mod capping;
 mod cox;
 mod intercept;
 mod newton;
@@ -31,7 +30,6 @@ use weights::{Totals, Treatment, Weighting};
 
 use crate::census::Census;
 use crate::design::{Design, Label, dot};
-use crate::doubt::Doubt;
 use crate::error::JobError;
 use crate::influence;
 use crate::model_options::{Family, StandardErrors};
@@ -100,18 +98,9 @@ impl Estimation {
         rules: Rules,
     ) -> Result<Estimation, JobError> {
         let mut estimation = Estimation::new(variables, &data.amounts, names, census)?;
-        let mut uncapped = Vec::new();
         while let Some(request) = estimation.request() {
-            if data.uncapped.is_some()
-                && let Some(request) = estimation.at_maximum()
-            {
-                uncapped = request.sums_twice(variables, data, rules)?;
-            }
             estimation.advance(variables, census, rules, &request.sums(variables, data, rules)?)?;
         }
-        census
-            .review
-            .raise(Doubt::Distorted, estimation.is_distorted(variables.family, &uncapped))?;
         Ok(estimation)
     }
 

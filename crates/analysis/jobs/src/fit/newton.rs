@@ -69,7 +69,7 @@ impl Likelihood {
     }
 
     /// Newton's step, and the inverse of the information.
-    pub(super) fn step(&self) -> Result<(Vec<f64>, Vec<f64>), JobError> {
+    fn step(&self) -> Result<(Vec<f64>, Vec<f64>), JobError> {
         let covariance =
             invert_symmetric(&self.information, self.slope.len()).ok_or(JobError::Singular)?;
         let rows = covariance.chunks(self.slope.len().max(1));

@@ -1,18 +1,20 @@
-//! Numeric columns that are really codes, such as 0 and 1, or grades 1 to 3.
+//! Numeric columns that are really codes, such as 0 and 1, or a [score](super::score) up to 10.
 //!
-//! The number of values, their mean and their spread are three equations, so they give the counts
-//! of up to three values. Hospitals find such a column by marking a slot for each of their values.
+//! The number of values, their mean and their spread are three equations in the counts of the
+//! values. Hospitals find such a column by marking a slot for each of their values.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// A prime, so that round numbers get different slots.
 pub(crate) const SLOTS: usize = 61;
-const MOST_VALUES: usize = 3;
+pub(crate) const MOST_VALUES: usize = 12;
+/// The counts that a mean and a spread give, once all others are known.
+pub(super) const SOLVED: usize = 3;
 
 /// For each slot, the number of hospitals with a value in it.
 pub(crate) type Marks = [f64; SLOTS];
 
-/// The slots of a column's two or three values. It is empty for any other column.
+/// The slots of a column's few values. It is empty for any other column.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Codes(Vec<u8>);
 

@@ -4,9 +4,10 @@
 //! |---|---|
 //! | a model of a yes or no | the patients with and without the outcome, in each group |
 //! | a model of an amount | its sum in each group |
-//! | a point of a survival curve | the events until then |
-//! | a mean and a sum | the records without a value |
-//! | the mean and spread of [two or three values](codes) | the records with each value |
+//! | a point of a survival curve | the events until then; after a single step, those at risk |
+//! | the standard errors of two categorical predictors | their cross table |
+//! | a mean and a sum | the records without a value, unless they are [rounded](rounding) |
+//! | the mean and spread of [a few values](codes) | the records with each value |
 //!
 //! These cells are compared with the history, and enter it, under the same names as those of a
 //! table. So no kind of answer shows what another has hidden. As a last step, the [`gate`] refuses
@@ -15,15 +16,18 @@
 pub(crate) mod codes;
 mod gate;
 mod model;
+pub(crate) mod rounding;
+mod score;
 mod table;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::people::{People, UNRELEASED};
+use crate::reserved::{RESERVED, Role};
 use crate::rules::Rules;
 use codes::Codes;
 
@@ -39,12 +43,18 @@ pub(crate) struct Plan {
     measures: Vec<u8>,
     /// The group and the time of each point of a survival curve, in rising order.
     points: Vec<(usize, f64)>,
+    /// Each point whose events all happen at one time: its index, and that time.
+    steps: Vec<(usize, f64)>,
+    /// The roles of the cells of scores, once all are counted.
+    roles: BTreeMap<usize, Role>,
 }
 
 /// The part of an answer from which a cell follows.
 #[derive(Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Source {
     Model,
+    /// The standard errors of a model, by the cross table of its predictors.
+    Crossing,
     /// The point with this index in the plan.
     Point(usize),
     /// A table's figure, by its records without a value.
@@ -65,9 +75,15 @@ pub(crate) struct Implied {
     sizes: Vec<Size>,
     /// The points that the history forbids.
     withheld: BTreeSet<usize>,
+    /// The cells of scores, until they are counted.
+    scores: Vec<score::Family>,
+    /// The scores of a table whose quantiles are asked for.
+    ranked: BTreeSet<usize>,
+    /// The measures of a table that are published with [`rounding`].
+    pub(crate) rounded: BTreeSet<usize>,
 }
 
-#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
 struct Size {
     patients: u64,
     is_small: bool,
@@ -94,6 +110,15 @@ impl Implied {
                 is_nearly_released: few.contains(&people.apart[UNRELEASED]),
             })
             .collect();
+
+        let missing = self.small().filter(|source| matches!(source, Source::Missing(_)));
+        let incomplete = Vec::from_iter(missing.filter_map(|source| self.measure(source)));
+        self.rounded.extend(incomplete);
+
+        // Quantiles and an exact mean together can bound a rare value from both sides.
+        let rare = BTreeSet::from_iter(self.small().filter_map(|source| self.measure(source)));
+        self.reserve_scores();
+        self.rounded.extend(rare.intersection(&self.ranked));
     }
 
     /// The sources of the cells with too few patients.
@@ -104,19 +129,16 @@ impl Implied {
 
     /// The indices of the cells that go to the history, given which figures of a table are shown.
     pub(crate) fn published(&self, is_shown: impl Fn(usize) -> bool) -> Vec<usize> {
-        // A few missing values do not hide a mean. All values together would count them.
-        let incomplete = BTreeSet::from_iter(self.small().filter_map(|source| match source {
-            Source::Missing(figure) => Some(figure),
-            _ => None,
-        }));
         (0..self.sizes.len())
             .filter(|cell| self.sizes[*cell].patients > 0 && !self.sizes[*cell].is_small)
             .filter(|cell| match self.sources[*cell] {
-                Source::Model => true,
+                Source::Model | Source::Crossing => true,
                 Source::Point(point) => !self.withheld.contains(&point),
-                Source::Missing(figure) => is_shown(figure),
-                Source::Value { figure, is_last } => {
-                    is_shown(figure) && !(is_last && incomplete.contains(&figure))
+                source @ Source::Missing(figure) => is_shown(figure) && !self.is_rounded(source),
+                // All values together would count the missing ones.
+                source @ Source::Value { figure, is_last } => {
+                    let completes = is_last && !self.plan.roles.contains_key(cell);
+                    is_shown(figure) && !(completes && self.is_rounded(source))
                 }
             })
             .collect()
@@ -137,7 +159,10 @@ impl Implied {
         forbidden: &[Source],
         review: &mut Review,
     ) -> Result<bool, JobError> {
-        review.raise(Doubt::Earlier, forbidden.contains(&Source::Model))?;
+        review.raise(
+            Doubt::Earlier,
+            forbidden.iter().any(|source| !matches!(source, Source::Point(_))),
+        )?;
         if review.raised.contains(&Doubt::Earlier) || review.releases(Doubt::Earlier) {
             return Ok(true);
         }
@@ -158,6 +183,29 @@ impl Implied {
     pub(crate) fn patients(&self) -> impl Iterator<Item = u64> {
         self.published(|_| true).into_iter().map(|cell| self.sizes[cell].patients)
     }
+
+    fn is_rounded(&self, source: Source) -> bool {
+        self.measure(source).is_some_and(|measure| self.rounded.contains(&measure))
+    }
+
+    /// Each cell of a table has its counts, and then a figure for each measure.
+    fn measure(&self, source: Source) -> Option<usize> {
+        (source.figure()? % (1 + self.plan.codes.len())).checked_sub(1)
+    }
+}
+
+impl Plan {
+    /// Gives the reserved ones among a hospital's cells their name in the history.
+    pub(crate) fn mark_reserved(&self, cells: &mut Entries) {
+        for (cell, role) in &self.roles {
+            let Some((name, people)) = cells.get_mut(*cell) else { continue };
+            people.role = Some(*role);
+            if *role != Role::Known {
+                RESERVED.clone_into(name);
+                people.shares = None;
+            }
+        }
+    }
 }
 
 impl Source {
@@ -165,7 +213,7 @@ impl Source {
     pub(crate) fn figure(self) -> Option<usize> {
         match self {
             Source::Missing(figure) | Source::Value { figure, .. } => Some(figure),
-            Source::Model | Source::Point(_) => None,
+            Source::Model | Source::Crossing | Source::Point(_) => None,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use medveil_deid_core::utility::Lifetime;
 
-use super::codes::{self, Codes, Marks};
+use super::codes::{self, Codes, Marks, SOLVED};
 use super::{Entries, Implied, Plan, Source};
 use crate::observations::{Names, Observations};
 use crate::people::{People, Share};
@@ -13,6 +13,8 @@ use crate::survival;
 /// A division of the observations into groups, and what the model tells about each.
 struct Margin {
     by: Grouping,
+    /// A second division within each group, and the number of its groups.
+    within: Option<(Grouping, usize)>,
     groups: usize,
     tells: Figure,
 }
@@ -43,17 +45,36 @@ impl Implied {
         lives: &[Lifetime],
         rules: Rules,
     ) -> Implied {
-        let plan = Plan { codes, points: survival::points(lives, rules), ..Plan::default() };
-        let mut sources =
-            vec![Source::Model; plan.model_length(question, names) - plan.points.len()];
+        let points = survival::points(lives, rules);
+        let steps = points.iter().enumerate().filter_map(|(at, (_, step))| Some((at, (*step)?)));
+        let plan = Plan {
+            codes,
+            points: points.iter().map(|(point, _)| *point).collect(),
+            steps: steps.collect(),
+            ..Plan::default()
+        };
+
+        let (mut sources, mut scores) = (Vec::new(), Vec::new());
+        for margin in plan.margins(question, names) {
+            let cells = Vec::from_iter(sources.len()..sources.len() + margin.length());
+            let source = if margin.within.is_some() { Source::Crossing } else { Source::Model };
+            sources.extend(cells.iter().map(|_| source));
+            if let Figure::Counts(outcomes) = margin.tells
+                && outcomes > SOLVED
+            {
+                scores.push(cells.chunks(outcomes).map(<[usize]>::to_vec).collect());
+            }
+        }
         sources.extend((0..plan.points.len()).map(Source::Point));
-        Implied { plan, sources, ..Implied::default() }
+        sources.extend(plan.steps.iter().map(|(point, _)| Source::Point(*point)));
+        Implied { plan, sources, scores, ..Implied::default() }
     }
 }
 
 impl Plan {
     pub(crate) fn model_length(&self, question: &Question, names: &Names) -> usize {
-        self.margins(question, names).iter().map(Margin::length).sum::<usize>() + self.points.len()
+        let margins: usize = self.margins(question, names).iter().map(Margin::length).sum();
+        margins + self.points.len() + self.steps.len()
     }
 
     /// One hospital's patients in each cell of a model.
@@ -65,7 +86,13 @@ impl Plan {
     ) -> Entries {
         let mut entries = Entries::new();
         for margin in self.margins(question, names) {
-            let observations = self.groups(margin.by, names, data).into_iter().zip(&data.outcomes);
+            let mut groups = self.groups(margin.by, names, data);
+            if let Some((by, parts)) = margin.within {
+                for (group, part) in groups.iter_mut().zip(self.groups(by, names, data)) {
+                    *group = *group * parts + part;
+                }
+            }
+            let observations = groups.into_iter().zip(&data.outcomes);
             let (name, cells) = match margin.tells {
                 Figure::Counts(outcomes) => {
                     let places = observations.map(|(group, outcome)| {
@@ -83,7 +110,8 @@ impl Plan {
             };
             entries.extend(cells.into_iter().map(|people| (name.to_owned(), people)));
         }
-        entries.extend(self.events(names, data).into_iter().map(|people| (String::new(), people)));
+        let curves = self.events(names, data).into_iter().chain(self.at_risk(names, data));
+        entries.extend(curves.map(|people| (String::new(), people)));
         entries
     }
 
@@ -104,7 +132,7 @@ impl Plan {
         let is_amount = !question.is_yes_or_no();
         let outcomes = if is_amount { self.codes.first().map_or(0, Codes::count) } else { 2 };
         let mut margins = Vec::new();
-        for (by, groups) in groupings {
+        for &(by, groups) in &groupings {
             // The census has the sizes of the columns' groups, and the sum over all. A group's mean
             // alone does not count three outcomes, but it does once a table has shown one of them.
             let figures = [
@@ -113,7 +141,18 @@ impl Plan {
                 (Figure::Sum, is_amount && by != Grouping::All),
             ];
             let told = figures.into_iter().filter(|(_, is_told)| *is_told);
-            margins.extend(told.map(|(tells, _)| Margin { by, groups, tells }));
+            margins.extend(told.map(|(tells, _)| Margin { by, within: None, groups, tells }));
+        }
+
+        // With just two predictors, each standard error is an equation in their cross table.
+        if let [_, (by, rows), (other, columns)] = groupings[..]
+            && question.kind == Kind::Regression
+            && question.predictors.len() == 2
+            && !question.has_hospital_intercepts()
+            && rows.saturating_sub(1) * columns.saturating_sub(1) < rows + columns
+        {
+            let within = Some((other, columns));
+            margins.push(Margin { by, within, groups: rows * columns, tells: Figure::Counts(1) });
         }
         margins
     }
@@ -138,6 +177,22 @@ impl Plan {
             Some(codes) if !question.is_yes_or_no() => codes.index(outcome),
             _ => usize::from(outcome == 1.0),
         }
+    }
+
+    /// For each single step of a curve, the patients at risk. Its height and variance count them.
+    fn at_risk(&self, names: &Names, data: &Observations) -> Vec<People> {
+        let (lives, mut cells) = (data.lives(names), Vec::new());
+        for (point, time) in &self.steps {
+            let group = self.points.get(*point).map(|(group, _)| *group);
+            let mut people = People { cuts_own_answer: true, ..data.empty_cell() };
+            for (life, (patient, _)) in lives.iter().zip(&data.selection.records) {
+                if Some(life.group) == group && life.time >= *time {
+                    data.selection.add(&mut people, *patient, Share::RECORD);
+                }
+            }
+            cells.push(people);
+        }
+        cells
     }
 
     /// For each point of a curve, the patients of its group who have had the event by then.

@@ -1,26 +1,46 @@
 //! The cells that the means of a table imply.
 
-use super::codes::Codes;
+use super::codes::{Codes, SOLVED};
 use super::{Entries, Implied, Plan, Source};
 use crate::cell_key::flatten::Contributions;
 use crate::counts::Counts;
 use crate::people::{People, Share};
 use crate::rules::Rules;
 
+/// With more cells than this for one score, its means are rounded instead.
+const MOST_SCORE_CELLS: usize = 4096;
+
 impl Implied {
     /// The cells of a table, still uncounted. `codes` has those of each measure.
-    pub(crate) fn of_table(counts: &Counts, codes: Vec<Codes>, rules: Rules) -> Implied {
+    pub(crate) fn of_table(counts: &Counts, mut codes: Vec<Codes>, rules: Rules) -> Implied {
         let mut implied = Implied::default();
-        let Some((_, total)) = counts.cells.first_key_value() else { return implied };
-        let (cells, stride) =
+        // A further round would tell a small selection from an empty one.
+        let total = counts.cells.values().next().filter(|total| total.people.count >= rules.fewest);
+        let Some(total) = total else { return implied };
+        let (cells, stride): (usize, _) =
             (counts.sizes().iter().map(|size| size + 1).product(), 1 + codes.len());
-        for (at, (amounts, codes)) in total.measures.iter().zip(&codes).enumerate() {
-            if codes.count() == 0 && total.records.saturating_sub(amounts.values) < rules.fewest {
+        for (at, (amounts, codes)) in total.measures.iter().zip(&mut codes).enumerate() {
+            if codes.count() > SOLVED && cells * codes.count() > MOST_SCORE_CELLS {
+                *codes = Codes::default();
+                implied.rounded.insert(at);
+            }
+            if codes.count() == 0 && total.records == amounts.values {
                 continue;
             }
             implied.plan.measures.push(at as u8);
-            let figures = (0..cells).map(|cell: usize| cell * stride + 1 + at);
+            let figures = (0..cells).map(|cell| cell * stride + 1 + at);
             implied.sources.extend(figures.clone().map(Source::Missing));
+            if codes.count() > SOLVED {
+                let first = implied.length();
+                let mut values = (first..first + cells)
+                    .map(|start| Vec::from_iter((start..).step_by(cells).take(codes.count())));
+                // The grand total may have no rare value although its parts do.
+                implied.scores.push(Vec::from_iter(values.next()));
+                implied.scores.push(values.collect());
+                if !counts.measures[at].quantiles.is_empty() {
+                    implied.ranked.insert(at);
+                }
+            }
             for is_last in (1..=codes.count()).map(|number| number == codes.count()) {
                 implied
                     .sources

@@ -100,8 +100,6 @@ pub(super) enum Ask {
     Codes,
     /// The patients of the cells that the answer implies.
     Implied,
-    /// The sums of a fit with and without capping.
-    Uncapped(Box<Request>),
 }
 
 impl Call {
@@ -181,7 +179,7 @@ impl Call {
                 Ask::Screen(round) => kind == Kind::Learning && round.belongs_to(question),
                 Ask::Census | Ask::Survey(_) => kind != Kind::Table,
                 Ask::Lives(_) => kind == Kind::Survival,
-                Ask::Fit(_) | Ask::Uncapped(_) => matches!(kind, Kind::Regression | Kind::Survival),
+                Ask::Fit(_) => matches!(kind, Kind::Regression | Kind::Survival),
                 Ask::PerHospital(_, design) => {
                     variables.options.per_hospital && design.is_valid(question)
                 }
@@ -262,12 +260,12 @@ impl Call {
             ),
             Ask::Guard(figures) => (guard::length(figures, self.is_protocol_3()), simplify),
             Ask::Record { .. } | Ask::Testify(_) => (1, ""),
-            Ask::Survey(hospitals) => {
-                ((survey::SUMS + usize::from(*hospitals)) * REAL.numbers, simplify)
-            }
+            Ask::Survey(hospitals) => (
+                numbers::SPREAD + (survey::SUMS + usize::from(*hospitals)) * REAL.numbers,
+                simplify,
+            ),
             Ask::Codes => (self.numeric_columns(question) * codes::SLOTS, simplify),
             Ask::Implied => (self.implied_cells(question) * numbers::PEOPLE, simplify),
-            Ask::Uncapped(request) => (2 * request.length(variables) * REAL.numbers, simplify),
         }
     }
 

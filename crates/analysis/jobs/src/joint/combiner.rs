@@ -20,7 +20,6 @@ use super::numbers::{Sums, impossible_sum};
 use super::protocol_1::{self, OldState};
 use super::ranks::Search;
 use super::screening::Screening;
-use super::survey::Survey;
 use super::tabulating::Tabulating;
 use super::training::Training;
 use super::{Member, Terms, cells, clipping, last_round, lives, names, per_hospital, training};
@@ -491,8 +490,7 @@ impl Combiner {
                 }
                 (known.census, known.figures) = (Some(census), figures);
             }
-            Ask::Survey(_) => known.checks.survey = Survey::read(question.kind, &Sums(&sum).rest()),
-            Ask::Uncapped(_) => known.checks.uncapped = Sums(&sum).rest(),
+            Ask::Survey(_) => self.learn_survey(&sum)?,
             Ask::Codes => self.learn_codes(&sum),
             Ask::Implied => self.learn_implied(&sum)?,
             Ask::Guard(ids) => self.learn_verdicts(&ids, &sum)?,
@@ -520,9 +518,6 @@ impl Combiner {
                     .zip(known.census.as_mut())
                     .ok_or_else(impossible_sum)?;
                 estimation.advance(variables, census, *rules, &sums)?;
-                let is_distorted =
-                    estimation.is_distorted(variables.family, &known.checks.uncapped);
-                census.review.raise(Doubt::Distorted, is_distorted)?;
             }
             Ask::PerHospital(_, design) => {
                 let parts = Sums(&sum).amounts(state.roster.len() * per_hospital::length(&design));
@@ -633,7 +628,7 @@ impl State {
         let (counts, _) =
             cells::read(&query.question, groups, rules.fewest, sum.ok_or_else(impossible_sum)?)?;
         let mut tabulation = Tabulation::new(query, counts, rules, &self.review);
-        tabulation.hide_rare_values(&self.known.checks.implied);
+        tabulation.protect_measures(&self.known.checks.implied);
         Ok(tabulation)
     }
 

@@ -29,13 +29,14 @@ use rand_core::Rng;
 
 use super::numbers::Sums;
 use crate::people::{People, UNRELEASED};
+use crate::reserved::Exposure;
 use crate::rules::Rules;
 use crate::told::Told;
 
 /// The numbers of one figure.
 pub(super) const FINDINGS: usize = 11;
 /// Those that protocol 3 adds.
-const AGREEMENT: usize = 4;
+const AGREEMENT: usize = 6;
 
 /// The guard's verdict on a figure.
 #[derive(Clone, Copy, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -96,6 +97,8 @@ pub(super) fn write(
                 subtracted * subtracted,
                 yes(near.adds_to_answer),
                 yes(near.follows_small),
+                yes(near.exposure == Exposure::New),
+                yes(near.exposure == Exposure::Safe),
             ]);
         }
     }
@@ -124,11 +127,15 @@ pub(super) fn read(
             |at: usize| found[at].wrapping_pow(2) == found[at + 1].wrapping_mul(hospitals as i128);
         let follows = !is_independent && all_agree(9) && direct_distance >= fewest;
         let is_close = distance < fewest || is_foreign;
+        let [adds_to_answer, follows_small, exposes_somewhere, is_safe_somewhere] =
+            std::array::from_fn(|at| is_protocol_3 && found[FINDINGS + 2 + at] != 0);
+        // Parts that are all empty or repeats need no subtraction.
         let may_conceal =
-            is_protocol_3 && !all_agree(FINDINGS) && !found[FINDINGS + 2..].contains(&0);
+            adds_to_answer && follows_small && direct_distance != 0 && !all_agree(FINDINGS);
         let isolates = uses_history && (i128::from(!may_conceal)..fewest).contains(&remainder);
         let tells = is_new && !follows && (isolates || is_close && (is_near || is_fragile));
-        Verdict { tells, is_fragile }
+        let exposes = is_new && exposes_somewhere && !is_safe_somewhere;
+        Verdict { tells: tells || exposes, is_fragile }
     };
     figures.iter().map(|figure| figure.map(|_| verdict()).unwrap_or_default()).collect()
 }

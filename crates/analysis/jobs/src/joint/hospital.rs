@@ -356,12 +356,6 @@ impl Hospital {
                 self.implied(call)?.iter().for_each(|(_, people)| numbers.people(people, &key));
                 Ok(numbers.0)
             }
-            Ask::Uncapped(request) => {
-                let variables = self.variables.clone();
-                let sums =
-                    request.sums_twice(&variables, self.observations(&call.amounts)?, rules)?;
-                numbers.amounts(&sums).map(|()| numbers.0)
-            }
             Ask::Lives(bag) => lives::fill(*bag, &self.named(call)?.lives(&call.names)),
             Ask::Fit(request) => {
                 let variables = self.variables.clone();

@@ -191,7 +191,7 @@ impl Terms {
 
 /// The last round that an analysis may use. The ledger allows 1200, and a review needs one.
 fn last_round(analysis: &Query) -> u32 {
-    if analysis.is_in_study { 1199 } else { MOST_ROUNDS }
+    if analysis.study.is_some() { 1199 } else { MOST_ROUNDS }
 }
 
 /// Refuses noise that cannot be drawn.

@@ -14,7 +14,7 @@ use crate::question::{Baseline, Kind, Question};
 use crate::rules::Rules;
 
 /// The sums that come before each hospital's own flag.
-pub(super) const SUMS: usize = 7;
+pub(super) const SUMS: usize = 6;
 /// The p-value below which hospitals are said to differ.
 const SIGNIFICANT: f64 = 0.05;
 /// With cell-key noise, the root of the statistic is counted in these steps. So its noise is 0.5.
@@ -25,7 +25,6 @@ pub(super) struct Survey {
     /// For each hospital, whether it has too few patients to be listed.
     is_sparse: Vec<bool>,
     has_few_events: bool,
-    pub(super) was_capped: bool,
     /// The statistic of a test that all hospitals have the same mean outcome, or rate of events.
     chi_square: f64,
     degrees: usize,
@@ -50,7 +49,6 @@ pub(super) fn write(data: &Observations, seed: Option<Seed>, rules: Rules) -> ([
     let sums = [
         f64::from(patients > 0),
         f64::from(!is_sparse && events < rules.fewest),
-        f64::from(data.uncapped.is_some()),
         exposure,
         sum,
         squares,
@@ -65,14 +63,13 @@ impl Survey {
         let Some((sums, flags)) = sums.split_first_chunk::<SUMS>() else {
             return Survey::default();
         };
-        let [hospitals, few_events, capped, exposure, sum, squares, within] = *sums;
+        let [hospitals, few_events, exposure, sum, squares, within] = *sums;
         let mean = sum / exposure;
         let variance = if kind == Kind::Survival { mean } else { squares / exposure - mean * mean };
         let chi_square = (within - sum * mean) / variance;
         Survey {
             is_sparse: flags.iter().map(|flag| *flag != 0.0).collect(),
             has_few_events: few_events > 0.0,
-            was_capped: capped > 0.0,
             chi_square: if chi_square.is_finite() { chi_square.max(0.0) } else { 0.0 },
             degrees: (hospitals as usize).saturating_sub(1),
         }

@@ -192,25 +192,31 @@ task("11-elsewhere", "a third member's node refuses to decrypt", async ({ actAs 
   await u.see(["Sign in at your organisation's node", "请登录本机构或数据提供方"]);
 });
 
-task(12, "a researcher builds a query and reads its answer", async ({ actAs, say, unique }) => {
+task(12, "a researcher builds a study and reads its answer", async ({ actAs, say, unique }) => {
   const [u, title] = [await actAs("researcher"), `Glucose <${unique}>`];
   await u.menu(["Queries", "统计查询"]);
   await u.within(DEMO.answerContract).click(["New query", "新建统计查询"]);
   await describeStudy(u, title);
   await u.select(["Group by", "分组变量"], "sex");
   await u.check("glucose");
+  await u.click(["Add another analysis", "添加下一项分析"]);
+  await u.see(["Added to this study", "本研究已添加的分析"]);
+  await u.select(["Analysis", "分析方法"], ["Baseline characteristics", "基线特征表"]);
   await u.click(REVIEW);
+  await u.see(["Analysis 2", "分析 2"]);
   await u.see(["with the mean of glucose", "并计算 glucose"]);
   await u.sign();
   await u.see(["awaiting approval", "待审批"]);
   const committee = await actAs("committee");
   await approve(committee, title);
   await watch(u, say("Download CSV", "下载 CSV"));
-  const [total, ...groups] = rows(await u.download(["Download CSV", "下载 CSV"]));
+  const lines = rows(await u.download(["Download CSV", "下载 CSV"]));
+  const [total, ...groups] = lines.slice(0, lines.findIndex((line) => !line.sex));
+  assert.ok(lines.some((line) => line.sex.includes("Table 1")));
   assert.ok(Number(total.patients) > 600 && groups.length === 2, JSON.stringify(total));
   const report = u.scope.getByTitle(say("Answer", "查询结果")).contentFrame();
   await report.getByRole("cell", { name: total.patients, exact: true }).first().waitFor();
-  await report.getByRole("img", { name: say("Patients by sex", "各组患者数") }).waitFor();
+  await report.getByRole("img", { name: say("Patients by sex", "各组患者数") }).first().waitFor();
   assert.equal(await statusFor(committee, `/api/v1${new URL(u.page.url()).pathname}/result`), 403);
 });
 

@@ -11,7 +11,7 @@ use crate::error::JobError;
 use crate::implied::codes::{Codes, SLOTS};
 use crate::implied::{Implied, Source};
 use crate::joint::call::Ask;
-use crate::joint::numbers::Sums;
+use crate::joint::numbers::{Sums, impossible_sum};
 use crate::joint::survey::Survey;
 use crate::joint::{guard, lives};
 use crate::people::People;
@@ -26,8 +26,6 @@ pub(super) struct Checks {
     pub(super) implied: Implied,
     /// For each implied cell, a value that stands for its patients.
     ids: Vec<Option<u64>>,
-    /// The likelihood with and without capping, if any value was capped.
-    pub(super) uncapped: Vec<f64>,
     /// The patients whose gradients were clipped, in each round.
     pub(super) clipped: Vec<f64>,
 }
@@ -60,13 +58,18 @@ impl Combiner {
             Ask::Guard(_) | Ask::Implied => vec![first],
             _ => return Ok(vec![first]),
         };
-        let Known { estimation, checks, .. } = &self.state.known;
-        if let Some(estimation) = estimation {
-            let uncapped = estimation.at_maximum().filter(|_| checks.survey.was_capped);
-            asks.extend(uncapped.map(|request| Ask::Uncapped(request.into())));
+        if let Some(estimation) = &self.state.known.estimation {
             asks.extend(estimation.request().map(|request| Ask::Fit(request.into())));
         }
         Ok(asks)
+    }
+
+    pub(super) fn learn_survey(&mut self, sum: &[i128]) -> Result<(), JobError> {
+        let (question, known, mut sums) = (&self.terms.question, &mut self.state.known, Sums(sum));
+        let census = known.census.as_mut().ok_or_else(impossible_sum)?;
+        let outcome = sums.spread(census.records);
+        known.checks.survey = Survey::read(question.kind, &sums.rest());
+        census.screen_tail(question, outcome)
     }
 
     pub(super) fn learn_codes(&mut self, sum: &[i128]) {
@@ -90,7 +93,8 @@ impl Combiner {
     pub(super) fn learn_implied(&mut self, sum: &[i128]) -> Result<(), JobError> {
         let (rules, state, mut sums) = (self.terms.rules, &mut self.state, Sums(sum));
         let checks = &mut state.known.checks;
-        let cells = (0..checks.implied.length()).map(|_| sums.people(rules.fewest));
+        // Small cells need an identifier too, since they can be reserved.
+        let cells = (0..checks.implied.length()).map(|_| sums.people(1));
         let (people, ids): (Vec<People>, _) = cells.collect::<Result<_, _>>()?;
         checks.implied.count(people.iter(), rules);
         checks.ids = ids;

@@ -4,6 +4,7 @@ use borsh::BorshSerialize;
 
 use super::{Hospital, foreign_call};
 use crate::cell_key::{Meaning, Seed};
+use crate::census::Spread;
 use crate::error::JobError;
 use crate::implied::Entries;
 use crate::joint::call::Call;
@@ -31,9 +32,14 @@ impl Hospital {
     pub(super) fn survey(&mut self, call: &Call, roster: &[Member]) -> Result<Vec<i128>, JobError> {
         let (rules, keys) = (self.terms.rules, self.printed(call)?[0].1.keys());
         let seed = rules.is_noisy().then(|| Seed::new(keys, &Meaning::whole(&self.query)));
-        let (sums, is_sparse) = survey::write(self.observations(&call.amounts)?, seed, rules);
+        let data = self.observations(&call.amounts)?;
+        let (sums, is_sparse) = survey::write(data, seed, rules);
+        // Only capped outcomes are tested for a long tail.
+        let capped = if rules.is_noisy() { &data.outcomes[..] } else { &[] };
+        let (records, outcome) = (capped.len() as u64, Spread::of(capped.iter().copied()));
         let flags = roster.iter().map(|member| f64::from(is_sparse && member.name == self.name));
         let mut numbers = Numbers::default();
+        numbers.spread(records, outcome)?;
         numbers.amounts(&Vec::from_iter(sums.into_iter().chain(flags)))?;
         Ok(numbers.0)
     }
@@ -70,7 +76,7 @@ impl Hospital {
         let plan = &call.annex.as_ref().ok_or_else(foreign_call)?.plan;
         let (key, question) = (cache_key(call, plan), self.terms.question.clone());
         if self.implied.key != key {
-            let entries = if question.kind == Kind::Table {
+            let mut entries = if question.kind == Kind::Table {
                 self.counts(&call.names)?;
                 let (_, counts) = self.counts.as_ref().ok_or_else(foreign_call)?;
                 let mut selection = Selection::new(&question, &self.tables, &self.key)?;
@@ -79,6 +85,7 @@ impl Hospital {
             } else {
                 plan.model_cells(&question, &call.names, self.named(call)?)
             };
+            plan.mark_reserved(&mut entries);
             self.implied = Cached { key, entries };
         }
         Ok(self.implied.entries.clone())

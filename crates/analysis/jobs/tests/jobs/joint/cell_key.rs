@@ -110,27 +110,44 @@ fn rewording_ends_after_24_versions_and_each_can_be_repeated() {
 }
 
 #[test]
-fn a_wild_value_is_held_and_like_a_level_of_one_patient_is_in_no_figure() {
+fn a_wild_value_and_a_level_of_one_patient_leave_no_trace() {
     let table = question("table", &["measure = [{ column = 'cost' }]"]);
     let model = ["outcome = { column = 'cost' }", "predictors = [{ column = 'ward' }]"];
     let model = question("regression", &model);
     in_both_ways(|ask| {
-        for question in [&table, &model] {
-            assert_eq!(Doubt::from_error(&ask(question).err().unwrap()), Some(Doubt::Distorted));
-        }
-    });
-    for count in [1, 3] {
-        let hospitals = Hospitals { released: &[Doubt::Distorted], ..trial(count, CELL_KEY) };
         for (question, pointer) in
             [(&table, "/cells/0/measures/cost/mean"), (&model, "/coefficients/0/estimate")]
         {
-            let answer =
-                if count == 1 { hospitals.ask_alone(0, question) } else { hospitals.ask(question) };
-            let answer = answer.unwrap();
+            let answer = ask(question).unwrap();
             assert!((40.0..60.0).contains(&figure(&answer, pointer).unwrap()));
-            assert_eq!(notes(&answer), "capped distorted");
+            assert_eq!(notes(&answer), "capped");
             assert!(!answer.to_json().contains("\"Z\""));
         }
+    });
+}
+
+#[test]
+fn a_long_tail_is_held_whatever_its_largest_value() {
+    let table = question("table", &["measure = [{ column = 'cost' }]"]);
+    let model =
+        question("regression", &["outcome.column = 'cost'", "predictors = [{ column = 'age' }]"]);
+    for (count, largest) in [(1, 6000), (1, 9_000_000), (3, 6000)] {
+        let rows = (0..900).map(|n| {
+            let cost = match n {
+                0 => largest,
+                1..5 => 6000,
+                _ => n % 97,
+            };
+            (n % count, format!("P{n:07},{},{cost}", n % 61))
+        });
+        let hospitals =
+            Hospitals { rules: CELL_KEY, ..Hospitals::new("patient_id,age,cost", rows) };
+        for question in [&table, &model] {
+            let error = implied::ask(&hospitals, question).err().unwrap();
+            assert_eq!(Doubt::from_error(&error), Some(Doubt::Distorted));
+        }
+        let hospitals = Hospitals { released: &[Doubt::Distorted], ..hospitals };
+        assert_eq!(notes(&implied::ask(&hospitals, &model).unwrap()), "capped distorted");
     }
 }
 
@@ -138,11 +155,7 @@ fn a_wild_value_is_held_and_like_a_level_of_one_patient_is_in_no_figure() {
 fn one_patient_with_many_records_counts_like_the_others() {
     let usual = (0..600).map(|n| (n % 3, format!("P{:07},{}", n % 300, n % 11)));
     let rows = usual.chain(std::iter::repeat_n((0, "P0000000,10".to_owned()), 900));
-    let hospitals = Hospitals {
-        rules: CELL_KEY,
-        released: &[Doubt::Distorted],
-        ..Hospitals::new("patient_id,cost", rows)
-    };
+    let hospitals = Hospitals { rules: CELL_KEY, ..Hospitals::new("patient_id,cost", rows) };
     let answer = hospitals.ask(&question("table", &["measure = [{ column = 'cost' }]"])).unwrap();
     assert!((figure(&answer, "/cells/0/records").unwrap() - 600.0).abs() < 25.0);
     assert!((figure(&answer, "/cells/0/measures/cost/mean").unwrap() - 5.0).abs() < 0.4);

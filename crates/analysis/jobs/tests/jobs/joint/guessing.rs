@@ -73,7 +73,7 @@ const FAMILIES: [Family; 12] = [
 ];
 
 /// The limits that the manual states. They are measured, but not part of the bound.
-const LIMITS: [Family; 4] = [
+const LIMITS: [Family; 3] = [
     ("two regressions on 40 patients", |trial| {
         let model = "outcome = { column = 'load' }\npredictors = [{ column = 'sex' }]";
         let few = "{ column = 'dose', below = 41 }";
@@ -92,11 +92,6 @@ const LIMITS: [Family; 4] = [
             predictors = [{ column = 'days' }, { column = 'twin' }]";
         trial.pair("regression", model, |answer| number(answer, "/patients"))
     }),
-    ("a provoked hold for capping", |trial| {
-        let table = question("table", &["measure = [{ column = 'magnified' }]"]);
-        let answer = Answer::new(&table, trial.tables, &trial.key, trial.rules, &Told::default());
-        vec![f64::from(answer.is_err())]
-    }),
 ];
 
 struct Trial<'a> {
@@ -114,8 +109,6 @@ impl Trial<'_> {
         let told =
             self.history.as_ref().map(|folder| Told::read(folder.path(), &self.key).unwrap());
         let (question, told) = (question(kind, &[parts, &conditions]), told.unwrap_or_default());
-        // The families measure what capped figures tell. What the hold tells is one of the limits.
-        let told = told.releasing(&[Doubt::Distorted]);
         match Answer::new(&question, self.tables, &self.key, self.rules, &told) {
             Ok(answer) => {
                 self.history.iter().for_each(|_| told.add(&answer).unwrap());

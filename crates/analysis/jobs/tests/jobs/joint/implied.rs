@@ -20,7 +20,7 @@ fn wards(count: usize, transplants: u64, first_risk: f64) -> Hospitals {
     Hospitals::new("patient_id,ward,status,days", (0..600).map(row)).remembering()
 }
 
-fn ask(hospitals: &Hospitals, question: &Question) -> Result<Answer, JobError> {
+pub(super) fn ask(hospitals: &Hospitals, question: &Question) -> Result<Answer, JobError> {
     if hospitals.count == 1 { hospitals.ask_alone(0, question) } else { hospitals.ask(question) }
 }
 
@@ -168,5 +168,84 @@ fn the_group_means_of_a_model_are_compared_with_those_of_a_table() {
             Doubt::from_error(&ask(&hospitals, &model).err().unwrap()),
             Some(Doubt::Earlier)
         );
+    }
+}
+
+/// So many patients with each of these rows.
+fn cohort(count: usize, columns: &str, rows: &[(usize, &str)]) -> Hospitals {
+    let rows = rows.iter().flat_map(|(patients, row)| std::iter::repeat_n(row, *patients));
+    let rows = rows.enumerate().map(|(n, row)| (n % count, format!("P{n:07},{},{row}", n % 61)));
+    Hospitals::new(&format!("patient_id,age,{columns}"), rows).remembering()
+}
+
+#[test]
+fn a_mean_is_the_same_whether_one_value_is_missing_or_three() {
+    let mean = question("table", &["measure = [{ column = 'dose' }]"]);
+    for (count, missing) in [(1, 1), (1, 3), (3, 2)] {
+        let rows = [(missing, ""), (50 - missing, "5"), (25, "1"), (25, "8.9")];
+        let answer = ask(&cohort(count, "dose", &rows), &mean).unwrap();
+        let expected = serde_json::json!({ "mean": 5.0, "sd": 2.8, "sum": 500.0 });
+        assert_eq!(json(&answer)["cells"][0]["measures"]["dose"], expected);
+        assert_eq!(notes(&answer), "rounded");
+    }
+}
+
+#[test]
+fn the_mean_of_a_score_with_a_rare_value_and_its_counts_are_not_both_shown() {
+    let counts = question("table", &["by = [{ column = 'score' }]"]);
+    let mean = question("table", &["measure = [{ column = 'score' }]"]);
+    let model =
+        question("regression", &["outcome.column = 'score'", "predictors = [{ column = 'age' }]"]);
+    for (count, rarest) in [(1, 2), (3, 2), (3, 15)] {
+        let rows = [(90, "0"), (60, "1"), (50, "2"), (40, "3"), (rarest, "4")];
+        for (other, pointer) in [(&mean, "/cells/0/measures/score/mean"), (&model, "/patients")] {
+            let is_shown = |hospitals: &Hospitals| {
+                ask(hospitals, other).is_ok_and(|answer| figure(&answer, pointer).is_some())
+            };
+            let hospitals = cohort(count, "score", &rows);
+            assert!(is_shown(&hospitals));
+            let (shown, _) = ask(&hospitals, &counts).unwrap().count_figures();
+            assert_eq!(shown, if rarest == 2 { 1 } else { 6 });
+            assert!(is_shown(&hospitals), "it can be repeated");
+
+            let hospitals = cohort(count, "score", &rows);
+            ask(&hospitals, &counts).unwrap();
+            assert_eq!(is_shown(&hospitals), rarest == 15);
+        }
+    }
+}
+
+#[test]
+fn standard_errors_do_not_give_a_small_cell_of_two_predictors() {
+    let model = question(
+        "regression",
+        &["outcome.column = 'age'", "predictors = [{ column = 'sex' }, { column = 'ward' }]"],
+    );
+    for (count, rarest, doubt) in
+        [(1, 2, Some(Doubt::Leverage)), (3, 2, Some(Doubt::Leverage)), (3, 20, None)]
+    {
+        let rows = [(60, "F,A"), (60, "F,B"), (60, "M,A"), (rarest, "M,B")];
+        let error = ask(&cohort(count, "sex,ward", &rows), &model).err();
+        assert_eq!(error.map(|error| Doubt::from_error(&error).unwrap()), doubt);
+    }
+}
+
+#[test]
+fn a_curve_and_its_test_do_not_count_a_few_who_left() {
+    for (count, left) in [(1, 1), (3, 3)] {
+        let rows = [
+            (left, "A,alive,50"),
+            (40, "A,died,100"),
+            (40, "A,died,200"),
+            (90 - left, "A,alive,400"),
+            (40, "B,died,100"),
+            (90, "B,alive,400"),
+        ];
+        let answer = ask(&cohort(count, "ward,status,days", &rows), &models()[0]).unwrap();
+        assert_eq!(figure(&answer, "/curves/0/points/0/time"), Some(200.0));
+        assert_eq!(figure(&answer, "/curves/0/points/0/at-risk"), Some(88.0));
+        assert_eq!(notes(&answer), "rounded");
+        let steps = figure(&answer, "/log-rank/chi-square").unwrap().sqrt() / 0.14;
+        assert!((steps - steps.round()).abs() < 1e-9);
     }
 }

@@ -99,3 +99,31 @@ fn an_invalid_analysis_is_named_by_its_number() {
     }
     assert!(parse(&study(&[FIRST; 65])).unwrap_err().to_string().contains("at most 64"));
 }
+
+#[test]
+fn a_study_is_one_of_24_versions_however_many_models_it_has() {
+    let rows = (0..90).map(|n| (0, format!("P{n:07},{},{}", 20 + n % 61, n % 17)));
+    let (hospitals, key) = (Hospitals::new("patient_id,age,glucose", rows), key(0));
+    let ask = |number: usize| {
+        let models = Vec::from_iter((0..6).map(|model| {
+            let limit = 100 + 6 * number + model;
+            format!("{MODEL}{BY_AGE}where = [{{ column = 'age', below = {limit} }}]\n")
+        }));
+        let query = parse(&study(&Vec::from_iter(models.iter().map(String::as_str))))?;
+        let (told, records) =
+            (Told::read(&hospitals.path("told", 0), &key)?, hospitals.records_for(0, &query)?);
+        let answer = Answer::for_query(&query, records, &key, medveil_jobs::CELL_KEY, &told)?;
+        told.add(&answer).map(|()| answer.count_figures())
+    };
+    assert!((0..24).chain([0]).all(|number| ask(number).unwrap() == (12, 0)));
+    assert_eq!(Doubt::from_error(&ask(24).unwrap_err()), Some(Doubt::Earlier));
+}
+
+#[test]
+fn a_query_that_joins_a_study_keeps_its_own_patients() {
+    let [first, second] =
+        [FIRST.to_owned() + NOBODY, MODEL.to_owned() + BY_AGE].map(|text| parse(&text).unwrap());
+    let alone = second.in_words().en;
+    let study = first.followed_by(&[second]).unwrap();
+    assert!(Query::parse(&study.to_json()).unwrap().in_words().en.ends_with(&alone));
+}

@@ -146,6 +146,37 @@ fn the_checks_of_protocol_3_cost_a_regression_no_round() {
     }
 }
 
+#[test]
+#[ignore = "a benchmark"]
+fn time_of_a_regression_in_protocols_2_and_3() {
+    let (header, rows) = REFERENCE.split_once('\n').unwrap();
+    let rows = (0..150_000).zip(rows.lines().cycle());
+    let mut hospitals = Hospitals::new(
+        header,
+        rows.map(|(n, row)| (n % 3, format!("P{n:07},{}", row.split_once(',').unwrap().1))),
+    )
+    .remembering();
+    for rules in [cms(), medveil_jobs::CELL_KEY] {
+        hospitals.rules = rules;
+        for (name, question) in ["linear", "logistic"].into_iter().zip(&of_each_kind()[1..]) {
+            let mut best = [f64::MAX; 2];
+            for protocol in [2, 3].repeat(9) {
+                let start = std::time::Instant::now();
+                if protocol == 2 {
+                    hospitals.ask_in_protocol_2(question);
+                } else {
+                    hospitals.play(question).finish();
+                }
+                best[protocol - 2] = best[protocol - 2].min(start.elapsed().as_secs_f64());
+                for at in 0..3 {
+                    std::fs::remove_dir_all(hospitals.path("told", at)).unwrap();
+                }
+            }
+            eprintln!("{name}, {}: {best:.3?} s, ratio {:.2}", rules.name, best[1] / best[0]);
+        }
+    }
+}
+
 /// A digest of the state, the call and the replies of each round.
 fn transcript(mut play: Play, rounds: usize) -> String {
     let mut digest = Sha256::new();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use medveil_identifiers::{find_spans, kind::Class};
-use medveil_jobs::{Group, Period, Query};
+use medveil_jobs::{Group, JobError, Period, Query};
 use medveil_ledger::state::job::MAX_QUESTION;
 use serde_json::{Value, json};
 
@@ -13,11 +13,12 @@ use super::{
 };
 use crate::{fields::Checked, visit::Look};
 
-/// Reads the query. `needs_noise` adds differential privacy with the form's epsilon.
+/// Reads the current analysis. `needs_noise` adds differential privacy with the form's epsilon.
 pub(super) fn read(
     look: &Look,
     variables: &Variables,
     checked: &mut Checked<'_>,
+    title: &str,
     needs_noise: bool,
 ) -> Option<Query> {
     let form = checked.form;
@@ -25,15 +26,26 @@ pub(super) fn read(
         "custom" => form.get("source").to_owned(),
         analysis => {
             let tables = BTreeSet::new();
-            Builder { look, variables, checked, needs_noise, tables }.build(analysis).to_string()
+            Builder { look, variables, checked, needs_noise, tables }
+                .build(analysis, title)
+                .to_string()
         }
     };
     if checked.is_wrong() {
         return None;
     }
+    accept(look, checked, Query::parse(&text))
+}
+
+/// The query if it is valid and may go on the ledger. Otherwise the form gets the reason.
+pub(super) fn accept(
+    look: &Look,
+    checked: &mut Checked<'_>,
+    query: Result<Query, JobError>,
+) -> Option<Query> {
     let invalid = |error| format!("{}{error}", look.say("Invalid query: ", "查询无效："));
-    let query = Query::parse(&text).map_err(invalid);
-    let is_joint = form.all("dataset").count() > 1;
+    let query = query.map_err(invalid);
+    let is_joint = checked.form.all("dataset").count() > 1;
     let query = query.and_then(|query| check(look, &query, is_joint).map(|()| query));
     query.map_err(|why| checked.refuse("analysis", why)).ok()
 }
@@ -67,7 +79,7 @@ struct Builder<'a, 'form> {
 }
 
 impl Builder<'_, '_> {
-    fn build(mut self, analysis: &str) -> Value {
+    fn build(mut self, analysis: &str, title: &str) -> Value {
         let mut query = match analysis {
             "regression" => self.regression(),
             "survival" => self.survival(),
@@ -95,7 +107,7 @@ impl Builder<'_, '_> {
                 "请从同一张表中选择分析变量；其他表可用于纳入或排除患者。",
             );
         }
-        query["title"] = self.checked.form.get("title").into();
+        query["title"] = title.into();
         query["from"] = json!(self.tables.first());
         query["where"] = json!(records);
         (query["patients-with"], query["patients-without"]) = (with.into(), without.into());
@@ -208,8 +220,8 @@ mod tests {
     use crate::form::Form;
 
     fn query(fields: &str) -> Option<Query> {
-        let form = Form::read(&format!("title=t&dataset=1&dataset=2&{fields}"));
-        read(&Look::default(), &variables(), &mut Checked::new(&form), form.has("epsilon"))
+        let form = Form::read(&format!("dataset=1&dataset=2&{fields}"));
+        read(&Look::default(), &variables(), &mut Checked::new(&form), "t", form.has("epsilon"))
     }
 
     #[test]

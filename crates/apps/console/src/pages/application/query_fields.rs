@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use medveil_words::Text;
 
 use super::{
-    Offer,
+    Offer, analyses,
     criteria::{self, Choice, select},
     text_area, variables,
 };
@@ -17,9 +17,12 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
     let is_offered = |(name, ..): &Choice| {
         *name == "custom" || offer.has_variables() && (*name == "summary" || !offer.needs_noise())
     };
-    let analyses = Vec::from_iter(ANALYSES.into_iter().filter(is_offered));
+    let mut choices = Vec::from_iter(ANALYSES.into_iter().filter(is_offered));
+    if checked.form.has(analyses::ADDED) {
+        choices.insert(0, (analyses::NONE, Text::new("No further analysis", "不再添加")));
+    }
     html! {
-        section .panel {
+        section #add .panel {
             h2 { (look.say("Query", "查询内容")) }
             p .note { (look.say(
                 "You receive statistics; the records stay in the hospitals. All members can read \
@@ -27,7 +30,8 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
                 "您将获得统计结果，原始记录不出院。\
                  查询内容及研究名称对全体成员可见，请勿写入个人信息。"
             )) }
-            (select(look, checked, "analysis", look.say("Analysis", "分析方法"), &analyses))
+            (analyses::fields(look, checked))
+            (select(look, checked, "analysis", look.say("Analysis", "分析方法"), &choices))
             @if offer.has_variables() { (variable_fields(look, offer, checked)) }
             @else { (variables::missing(look)) }
             (offer.variables.unavailable(look))
@@ -36,6 +40,12 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
             }
         }
     }
+}
+
+/// The name of a choice of `analysis`.
+pub(super) fn method(look: &Look, analysis: &str) -> String {
+    let (_, name) = ANALYSES.into_iter().find(|(key, _)| *key == analysis).unwrap_or(ANALYSES[0]);
+    look.text(&name).to_owned()
 }
 
 fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {

@@ -15,11 +15,11 @@ use medveil_protocol::{
 };
 
 use super::{
-    Offer,
+    Offer, analyses,
     cohort::{self, Selection},
     draft, feasibility,
     outlook::Outlook,
-    query, size, study, usage,
+    size, study, usage,
 };
 use crate::{
     actor::Actor,
@@ -44,7 +44,8 @@ pub(super) async fn application(
     let is_full = offer.takes_documents && (form.has(draft::MARK) || offer.answers.is_some());
     let study = is_full.then(|| study::read(look, checked)).flatten();
     let ask = usage::read(look, offer, checked);
-    let query = offer.answers.and_then(|rules| query::read(look, variables, checked, rules.noise));
+    let query =
+        offer.answers.and_then(|rules| analyses::read(look, variables, checked, rules.noise));
     let selects = offer.answers.is_none() && offer.takes_selections;
     let selection = selects.then(|| Selection::read(look, variables, checked));
     let (Some(actor), Some(mut ask), false) = (&offer.actor, ask, checked.is_wrong()) else {
