@@ -2,7 +2,7 @@
 //!
 //! The patients are of 36 types. The figures in `answer.json` become equations or bounds on the
 //! numbers of these types, and a linear program bounds each hidden cell. It shares no code with the
-//! checks that it tests. `MEDVEIL_RUNS=20` gives the figures in the manual.
+//! checks that it tests. `MEDVEIL_RUNS=10` gives the figures in the manual.
 
 use std::collections::BTreeSet;
 
