@@ -49,7 +49,7 @@ refused 'no package called' as institute script submit "$project" missing.R --ti
 
 # A script reaches neither its node nor a key. Copies, links and quoted rows are blocked, and each
 # code in the dummy tables has ten patients.
-codes=$(tail -n +2 kit/data/condition_occurrence.csv | cut -d, -f14 | grep -v ^dummy | sort -u | xargs)
+codes=$(tail -n +2 kit/data/condition_occurrence.csv | cut -d, -f14 | sed /^dummy/d | sort -u | xargs)
 submit "assert socket.socket().connect_ex(('127.0.0.1', 7511)) != 0
 assert not os.path.exists('$PWD/runner.key') and os.system('echo >>data/person.csv') != 0
 cells = [line.split(',') for line in open('data/condition_occurrence.csv')]

@@ -26,9 +26,11 @@ done >>members.toml
 "$medveil" network new --members members.toml --out net
 for member in a b c board; do "$medveil" node run --dir net/$member 2>$member.log & done
 
+printf '["*"]\n"*" = ["conditions"]\n' >classes.toml
 for hospital in a b c; do
   eventually "$medveil" node status --dir net/$hospital
-  as $hospital dataset add data/hospital_$hospital.csv --label registry --dir net/$hospital
+  as $hospital dataset add data/hospital_$hospital.csv --label registry --dir net/$hospital \
+    --classes classes.toml
   "$medveil" account new --out $hospital.key --public-out $hospital.pub
   as $hospital account add --public-key $hospital.pub
 done
