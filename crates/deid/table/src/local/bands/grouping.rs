@@ -86,12 +86,9 @@ impl Grouper<'_> {
         let problem = self.problem;
         let mut units = Units::new(self.persons.to_vec(), problem.sensitive_by_patient());
         let age_weight = self.bounded().first().map(|age| age.weight);
-        // These splits do not ask what they cost the other attributes, so the plan must have put
-        // them above the visits, and above the default weight.
-        let of_visits = problem.attributes.iter().filter(|own| !own.of_patient);
-        let to_beat = of_visits.map(|own| own.stated_weight).fold(1.0, f64::max);
         for (number, own) in self.all().enumerate() {
-            let is_heavy = own.weight > to_beat && age_weight.is_some_and(|age| own.weight >= age);
+            // These splits ignore their cost to other attributes, so the default weight is too low.
+            let is_heavy = own.weight > 1.0 && age_weight.is_some_and(|age| own.weight >= age);
             let is_category = own.banding.is_none() && !own.is_bounded();
             if own.of_patient && is_category && (own.is_needed || is_heavy) {
                 units.add(&own.scale.domain, own.weight, self.units.values(number).to_vec());
