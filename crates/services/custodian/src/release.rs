@@ -309,7 +309,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
         let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
-        let handover = crate::statement::handover(&grant.request);
+        let handover = crate::statement::handover(&self.ledger, &grant.request)?;
         let purpose = Purpose {
             release: id,
             version,

@@ -10,6 +10,7 @@ use medveil_deid_core::plan::{Plan, ReleaseModel};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Handover;
 use medveil_ledger::ReleaseId;
+use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::{ReleaseStatement, build};
 use medveil_report::{ManifestColumn, ManifestEntry, NextStep, Statement, Treatment};
@@ -19,6 +20,7 @@ use crate::amendments::action;
 use crate::classes::scope::Scope;
 use crate::custodian::releases_folder;
 use crate::layout::{Layout, SchemaFile};
+use crate::ledger::{LedgerError, Reader, latest};
 
 /// A committee's figures are rounded up to so many percentage points.
 pub(crate) const RISK_STEP: u32 = 5;
@@ -33,10 +35,13 @@ pub fn release_statement(
     read(&releases_folder(folder, release).join(version.to_string())).map(to_message)
 }
 
-/// The recipient and the purposes of a request, by their names on the ledger.
-pub(crate) fn handover(request: &Request) -> Handover {
+/// The recipient and the purposes of a request, by their names on the ledger. Under a hosted
+/// contract, only the host receives records.
+pub(crate) fn handover(ledger: &dyn Reader, request: &Request) -> Result<Handover, LedgerError> {
+    let hosting = latest::<Hosting>(ledger, &request.ask.contract)?;
+    let recipient = hosting.map_or(request.organisation, |found| found.value.host);
     let purposes = Vec::from_iter(request.ask.purposes.iter().map(|purpose| purpose.name()));
-    Handover::new(Some(request.organisation.to_string()), Some(purposes.join(", ")))
+    Ok(Handover::new(Some(recipient.to_string()), Some(purposes.join(", "))))
 }
 
 pub(crate) fn read(release: &Path) -> Option<Statement> {
