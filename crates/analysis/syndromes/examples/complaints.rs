@@ -1,5 +1,7 @@
 //! Prints the syndromes of each reason for a visit on standard input, one a line.
 
+#![expect(clippy::print_stdout, reason = "an example for the terminal")]
+
 use medveil_syndromes::syndrome::Presentation;
 
 fn main() -> std::io::Result<()> {

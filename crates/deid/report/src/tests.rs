@@ -449,8 +449,7 @@ fn the_first_page_stays_short_with_many_tables_and_lists_no_notes() {
 #[test]
 fn the_columns_of_a_wide_release_move_to_the_appendix() {
     let mut document = measured(&run(&plan(ASKED), &small()), 0.1);
-    let column =
-        |at| crate::ManifestColumn::new(format!("marker_{at}"), crate::Treatment::Unchanged, false);
+    let column = |at| ManifestColumn::new(format!("marker_{at}"), Treatment::Unchanged, false);
     document.manifest.contents[0].columns = (0..2000).filter_map(column).collect();
     let page = first_page(&document);
     assert!(page.contains("Read all 2000 columns") && !page.contains("marker_1999"));
