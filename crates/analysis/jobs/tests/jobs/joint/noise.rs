@@ -80,8 +80,8 @@ fn with_noise_a_hospital_gives_no_exact_sum_and_no_second_look() {
     let mut call = play.combiner.call();
     play.replies();
     call[0] = 2;
-    // The last weight ends before an empty annex of 17 bytes.
-    *call.iter_mut().nth_back(17).unwrap() = 0x40;
+    // The last weight ends before an empty annex of 25 bytes.
+    *call.iter_mut().nth_back(25).unwrap() = 0x40;
     assert!(refusal(&mut play, &call).contains("noise of this round has been used"));
 }
 
