@@ -9,21 +9,22 @@ struct ColumnList {
     names: Vec<String>,
 }
 
-/// Takes at least three lines: for the removed, the changed and the unchanged columns.
+/// Takes at least a line each for the removed, generalised, other changed and unchanged columns.
 pub(super) fn print(document: &Document, room: usize, console: &Console) {
     let (language, groups) = (console.language(), document.treated_columns());
-    let (is_tight, mut lists) = (groups.len() > room.max(3), Vec::<ColumnList>::new());
+    let (is_tight, mut lists) = (groups.len() > room.max(4), Vec::<ColumnList>::new());
     for (title, names) in groups {
-        let stands_alone =
-            [Treatment::Removed, Treatment::Unchanged].map(Treatment::title).contains(&title);
+        let stands_alone = [Treatment::Removed, Treatment::Generalised, Treatment::Unchanged]
+            .map(Treatment::title)
+            .contains(&title);
         let title = if is_tight && !stands_alone {
             console.text("Changed", "已改动")
         } else {
             title.into_language(language)
         };
         let names = names.into_iter().map(|name| name.into_language(language));
-        match lists.last_mut().filter(|last| last.title == title) {
-            Some(last) => last.names.extend(names),
+        match lists.iter_mut().find(|list| list.title == title) {
+            Some(list) => list.names.extend(names),
             None => lists.push(ColumnList { title, names: names.collect() }),
         }
     }
@@ -31,7 +32,9 @@ pub(super) fn print(document: &Document, room: usize, console: &Console) {
     // A column that should not leave would be in the last list, so spare lines go there first.
     let (mut spare, mut texts) = (room.saturating_sub(lists.len()), Vec::new());
     for ColumnList { title, names } in lists.iter().rev() {
-        let text = fitted(title, names, spare + 1, console);
+        // These decide what a study can still find, so they always get a second line.
+        let is_generalised = *title == Treatment::Generalised.title().into_language(language);
+        let text = fitted(title, names, spare.max(is_generalised.into()) + 1, console);
         spare = spare.saturating_sub(text.lines().count() - 1);
         texts.push(text);
     }

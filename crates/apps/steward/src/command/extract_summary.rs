@@ -41,16 +41,31 @@ pub(super) fn notes(report: &Report, console: &Console) {
 pub(super) fn records(released: &Released, is_verbose: bool, console: &Console) {
     let line = |name: &str, read: u64, written: u64| {
         let written = console.count(written, ["record", "records", "条记录"]);
-        console.warn(format_args!("{name}  {read} -> {written}"));
+        format!("{name}  {read} -> {written}")
     };
     let files = &released.figures.files;
-    let is_complete = files.iter().all(|file| file.input.records == file.output.records);
-    if files.len() > FEW_FILES || files.len() > 2 && is_complete && !is_verbose {
+    if files.len() > FEW_FILES {
         let name = console.count(files.len(), ["file", "files", "个文件"]);
         let read = files.iter().map(|file| file.input.records).sum();
-        return line(&name, read, files.iter().map(|file| file.output.records).sum());
+        let written = files.iter().map(|file| file.output.records).sum();
+        return console.warn(line(&name, read, written));
     }
-    files.iter().for_each(|file| line(&file.path, file.input.records, file.output.records));
+
+    // Several files share lines, to leave the screen to the verdict.
+    let room = if is_verbose || files.len() <= 2 { 0 } else { width() };
+    let mut lines = Vec::<String>::new();
+    for file in files {
+        let own = line(&file.path, file.input.records, file.output.records);
+        let joined = lines.last().map(|last| format!("{last}; {own}"));
+        match joined.filter(|text| console::measure_text_width(text) <= room) {
+            Some(joined) => {
+                lines.pop();
+                lines.push(joined);
+            }
+            None => lines.push(own),
+        }
+    }
+    lines.iter().for_each(|text| console.warn(text));
 }
 
 /// Prints how many joins hold.
@@ -173,7 +188,8 @@ pub(super) fn losses(document: &Document, is_verbose: bool, console: &Console) {
     let lost = Vec::from_iter(lost_columns(&document.lost_columns));
     if !lost.is_empty() {
         let title = console.text("Lost most of their information", "丢失大部分信息的列");
-        console.note(fitted(title, &lost, if is_verbose { usize::MAX } else { 1 }, console));
+        let title = format!("{title} ({})", lost.len());
+        console.note(fitted(&title, &lost, if is_verbose { usize::MAX } else { 1 }, console));
     }
     for (file, result) in &document.workload {
         for line in result.lines() {
