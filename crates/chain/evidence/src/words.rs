@@ -3,6 +3,7 @@
 use medveil_ledger::event;
 use medveil_ledger::refusal::CATALOGUE;
 use medveil_ledger::state::proposal::Outcome as ProposalOutcome;
+use medveil_ledger::state::voting_period::NO_LAST_HEIGHT;
 use medveil_ledger::{Event, Outcome, Refusal};
 use medveil_words::{Text, words};
 
@@ -221,6 +222,9 @@ impl Value {
                 let for_it = proposal.votes.iter().filter(|ballot| ballot.approve).count();
                 let against = proposal.votes.len() - for_it;
                 let outcome = match &proposal.outcome {
+                    ProposalOutcome::Open if proposal.expires == NO_LAST_HEIGHT => {
+                        words("open", "表决中")
+                    }
                     ProposalOutcome::Open => words(
                         format!("open until height {}", proposal.expires),
                         format!("表决截至高度 {}", proposal.expires),

@@ -101,6 +101,9 @@ kinds! {
         "已声明合同接收方的背景知识与安全控制";
     "contract.published" "a contract was published or revised" "合同已发布";
     "contract.countersigned" "a data owner countersigned a contract" "数据方已会签合同";
+    "contract.extension-pending"
+        "an extension awaits the other data owners" "合同延期待其他数据方同意";
+    "contract.extended" "a contract was extended" "合同已延期";
     "contract.standing-set" "a contract was frozen, opened or closed" "合同状态已变更";
     "contract.classified" "the diseases of a contract were named" "已标明合同涉及的疾病类别";
     "budget.set" "the privacy budget of a dataset was set" "已设定隐私预算";

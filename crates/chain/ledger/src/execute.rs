@@ -33,6 +33,7 @@ use crate::state::key::{self, Key};
 use crate::state::organisation::{Organisation, Status};
 use crate::state::parameters::Parameters;
 use crate::state::validators::{Roster, ValidatorSet};
+use crate::state::voting_period::{self, VOTING_PERIOD_RULES};
 use crate::state::{Missing, Record, Snapshot, State, Versioned};
 use crate::transaction::{Body, Transaction, Verified};
 
@@ -292,6 +293,7 @@ pub fn block_reads() -> Vec<Key> {
         Parameters::head_key(&()),
         Roster::head_key(&()),
         ValidatorSet::head_key(&()),
+        voting_period::next_to_end_key(),
     ]
 }
 
@@ -467,6 +469,12 @@ impl<'a> Execution<'a> {
     }
 
     fn finish(mut self) -> Result<BlockOutcome, ExecuteError> {
+        if self.parameters.rules >= VOTING_PERIOD_RULES
+            && let Err(Missing(key)) = self.state.end_voting_periods()
+        {
+            self.missing.insert(key);
+            self.missing.extend(self.state.take_wanted());
+        }
         let next_validators =
             if self.state.block().epoch_end { self.end_epoch() } else { Ok(None) };
         let next_validators = next_validators.unwrap_or_else(|Missing(key)| {

@@ -118,6 +118,7 @@ extensions! {
     #[doc(hidden)] RunStart;
     #[doc(hidden)] RunApprove;
     #[doc(hidden)] RunRelease;
+    #[doc(hidden)] ContractExtend;
 }
 
 /// The registration of the action that an envelope names.

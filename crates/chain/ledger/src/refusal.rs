@@ -62,6 +62,7 @@ pub const CATALOGUE: &[&[Reason]] = &[
     crate::state::release::ReleaseRefusal::ALL,
     crate::state::access::AccessRefusal::ALL,
     crate::state::project::ProjectRefusal::ALL,
+    crate::state::term_extension::ExtensionRefusal::ALL,
     crate::state::care::CareRefusal::ALL,
     crate::state::tariff::TariffRefusal::ALL,
     crate::state::book::PaymentRefusal::ALL,

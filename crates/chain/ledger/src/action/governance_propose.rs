@@ -14,6 +14,7 @@ use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::key::{self, Key};
 use crate::state::proposal::{Outcome, Proposal};
+use crate::state::voting_period::{NO_LAST_HEIGHT, VOTING_PERIOD_RULES};
 use crate::transaction::Body;
 
 /// Proposes a measure. This counts as the approval of the caller's organisation.
@@ -22,7 +23,8 @@ use crate::transaction::Body;
 /// > GOV-1: what changes the consortium is a measure; it takes effect when enough voters approve,
 /// > in the same block.
 /// >
-/// > GOV-3: a proposal has a number; it can be voted on for `proposal-lifetime` heights.
+/// > GOV-3: a proposal has a number; it can be voted on for 14 days, or before rules 5 for
+/// > `proposal-lifetime` heights.
 /// >
 /// > GOV-4: proposing is approving; what cannot be carried out is not proposed.
 ///
@@ -61,20 +63,23 @@ impl Execute for GovernancePropose {
         self.measure.check(call)?;
         let number = call.state.proposal_count()? + 1;
         let height = call.height();
+        let (expires, until_ms) = if call.parameters.rules >= VOTING_PERIOD_RULES {
+            (NO_LAST_HEIGHT, Some(call.state.begin_voting_period(number)?))
+        } else {
+            (height.saturating_add(call.parameters.proposal_lifetime), None)
+        };
         let mut proposal = Proposal {
             measure: self.measure.clone(),
             organisation,
             account: call.caller.id,
             opened: height,
-            expires: height.saturating_add(call.parameters.proposal_lifetime),
+            expires,
             votes: Vec::new(),
             outcome: Outcome::Open,
         };
-        call.emit(
-            "governance.proposed",
-            ObjectRef::proposal(number),
-            vec![fact("measure", self.measure.name()), fact("expires", proposal.expires)],
-        );
+        let mut facts = vec![fact("measure", self.measure.name()), fact("expires", expires)];
+        facts.extend(until_ms.map(|until_ms| fact("until_ms", until_ms)));
+        call.emit("governance.proposed", ObjectRef::proposal(number), facts);
         governance::cast(call, number, &mut proposal, true, &voters)?;
         call.state.write(key::proposal_count(), number.encode());
         call.state.create(&number, proposal);

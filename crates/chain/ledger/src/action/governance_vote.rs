@@ -24,7 +24,7 @@ use crate::transaction::Body;
 /// >
 /// > GOV-6: the vote that decides a proposal carries it out or rejects it.
 /// >
-/// > GOV-7: after its last height a proposal has expired.
+/// > GOV-7: after its voting period a proposal has expired.
 ///
 /// See `docs/spec/governance.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -72,8 +72,8 @@ impl Execute for GovernanceVote {
             }
             .into());
         }
-        if height > proposal.expires {
-            let expires = proposal.expires;
+        let expires = call.state.last_height(number, &proposal)?;
+        if height > expires {
             return Err(GovernanceRefusal::Expired { proposal: number, expires, height }.into());
         }
         if let Some(ballot) = proposal.ballot(organisation) {

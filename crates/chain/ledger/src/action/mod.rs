@@ -29,6 +29,8 @@ pub mod contract_assume;
 pub mod contract_classify;
 pub mod contract_countersign;
 #[doc(hidden)]
+pub mod contract_extend;
+#[doc(hidden)]
 pub mod contract_host;
 pub mod contract_publish;
 pub mod contract_publish_with_policy;
@@ -130,6 +132,8 @@ pub use contract_allow_summaries::ContractAllowSummaries;
 pub use contract_assume::ContractAssume;
 pub use contract_classify::ContractClassify;
 pub use contract_countersign::ContractCountersign;
+#[doc(hidden)]
+pub use contract_extend::ContractExtend;
 #[doc(hidden)]
 pub use contract_host::ContractHost;
 pub use contract_publish::ContractPublish;

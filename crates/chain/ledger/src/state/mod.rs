@@ -53,8 +53,12 @@ pub mod sandbox;
 pub mod settlement;
 pub mod study;
 pub mod tariff;
+#[doc(hidden)]
+pub mod term_extension;
 pub mod trail;
 pub mod validators;
+#[doc(hidden)]
+pub mod voting_period;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -92,7 +92,7 @@ parameters! {
     expiry_window, ExpiryWindow = 3, "expiry-window", 1000, 1, 1_000_000,
         "The maximum lifetime of a transaction, in blocks.";
     proposal_lifetime, ProposalLifetime = 4, "proposal-lifetime", 100_000, 1, 10_000_000,
-        "The voting period of a proposal, in blocks.";
+        "The voting period of a proposal under rules 1 to 4, in blocks.";
     min_validators, MinValidators = 5, "min-validators", 4, 1, 128,
         "The minimum number of validators.";
     idle_interval_ms, IdleIntervalMs = 6, "idle-interval-ms", 1000, 100, 600_000,

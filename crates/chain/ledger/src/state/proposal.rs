@@ -21,7 +21,8 @@ pub struct Proposal {
     pub account: AccountId,
     /// The height at which it was made.
     pub opened: u64,
-    /// The last height at which it can be voted on.
+    /// The last height at which it can be voted on. From rules 5 on, a vote lasts for a time, and
+    /// this is 2^53 - 1 unless that has passed without a decision.
     pub expires: u64,
     /// The votes, in the order in which they were cast.
     pub votes: Vec<Ballot>,

@@ -11,10 +11,12 @@ use medveil_ledger::role::Role;
 use medveil_ledger::state::charter::{Threshold, Thresholds};
 use medveil_ledger::state::organisation::{Organisation, OrganisationName, Status};
 use medveil_ledger::state::parameters::{Parameter, Parameters};
+use medveil_ledger::state::voting_period::VotingPeriod;
 use medveil_ledger::*;
 use proptest::prelude::*;
 
 use crate::common::{Chain, genesis_of, grounds, key, organisation};
+use crate::scene::DAY_MS;
 
 fn longer_window() -> ChangeParameters {
     ChangeParameters { changes: BTreeMap::from([(Parameter::ExpiryWindow, 2000)]) }
@@ -314,5 +316,39 @@ proptest! {
         }
         let window = chain.latest::<Parameters>(&()).unwrap().value.expiry_window;
         prop_assert_eq!(window == 2000, decided == Some("enacted"));
+    }
+}
+
+#[test]
+fn a_vote_lasts_fourteen_days_however_many_blocks_they_have() {
+    let parameters = Parameters { proposal_lifetime: 1, ..Parameters::newest() };
+    let mut chain = Chain::of(genesis_of(parameters, Thresholds::default()));
+    let first = chain.propose(1, longer_window());
+    chain.wait_ms(14 * DAY_MS - 60_000);
+    let second = chain.propose(1, longer_window());
+    chain.apply_action(&key(2), vote(first, true));
+    assert_eq!(chain.proposal(first).status(chain.height), "open");
+
+    // This block is the first after the period.
+    let until_ms = chain.latest::<VotingPeriod>(&first).unwrap().value.until_ms;
+    let late = chain.transaction(&key(3), vote(first, true));
+    let block = chain.block_in(BlockContext { time_ms: until_ms, ..chain.next_block() }, &[late]);
+    let outcome = &block.receipts[0].outcome;
+    assert!(matches!(outcome, Outcome::Refused(reason) if reason.name == "governance.expired"));
+    assert_eq!(chain.proposal(first).expires, chain.height - 1);
+    assert_eq!(chain.proposal(second).status(chain.height), "open");
+}
+
+#[test]
+fn after_a_month_without_blocks_every_undecided_proposal_expires() {
+    let mut chain = Chain::newest();
+    for count in [70, 1] {
+        let numbers = Vec::from_iter((0..count).map(|_| chain.propose(1, longer_window())));
+        chain.wait_ms(30 * DAY_MS);
+        let last = vote(*numbers.last().unwrap(), true);
+        assert_eq!(chain.refused(&key(2), last).name, "governance.expired");
+        chain.block(&[]);
+        assert!(numbers.iter().all(|it| chain.proposal(*it).status(chain.height) == "expired"));
+        assert!(chain.block(&[]).writes.is_empty());
     }
 }

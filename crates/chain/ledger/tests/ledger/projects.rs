@@ -3,6 +3,7 @@
 use medveil_ledger::action::*;
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
+use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::incident::IncidentCause;
 use medveil_ledger::state::project::{Deliveries, PatientChanges, Project};
@@ -235,4 +236,53 @@ fn assuming_little_knowledge_needs_controls_and_is_never_public() {
     assert_eq!(controls(&chain), Controls::Medium);
     chain.apply_action(&key(1), publish(2, &terms));
     assert_eq!(controls(&chain), Controls::High);
+}
+
+#[test]
+fn an_extended_contract_keeps_its_project_and_lets_it_be_renewed() {
+    let mut scene = project_with(|terms| terms.term.access_ms = 2 * 365 * DAY_MS);
+    let (project, before) = (scene.request, scene.chain.decided(scene.request));
+    let until_ms = scene.chain.now_ms() + 1000 * DAY_MS;
+    let extend = ContractExtend { contract: before.ask.contract, revision: 1, until_ms };
+    scene.chain.apply_action(&key(1), extend.clone());
+    assert_eq!(scene.chain.refused(&key(1), extend).name, "contract.not_later");
+    assert_eq!(scene.chain.decided(project), before, "only a renewal prolongs a project");
+    scene.chain.apply_action(&key(RESEARCHER), scene.access(1));
+
+    scene.chain.wait_ms(100 * DAY_MS);
+    scene.chain.apply_action(&key(RESEARCHER), ProjectRenew { project, approve: false });
+    assert!(scene.chain.decided(project).is_open(until_ms - 200 * DAY_MS));
+}
+
+#[test]
+fn an_extension_needs_every_owner_s_signature_under_the_same_end() {
+    let mut chain = Chain::newest();
+    let datasets = [chain.dataset(1), chain.dataset(2)];
+    let terms = research(&chain, datasets);
+    let contract = chain.publish(1, "joint", terms.clone());
+    chain.apply_action(&key(2), ContractCountersign { contract, revision: 1 });
+    let end_ms = terms.term.until_ms;
+    let by = |ms: u64| ContractExtend { contract, revision: 1, until_ms: end_ms + ms };
+    let read = |chain: &Chain| chain.latest::<Contract>(&contract).unwrap().value;
+    let mut expected = read(&chain);
+
+    assert_eq!(chain.refused(&key(2), by(1)).name, "contract.not_offered");
+    chain.apply_action(&key(1), by(1));
+    chain.apply_action(&key(1), by(2));
+    assert_eq!(chain.refused(&key(1), by(2)).name, "contract.nothing_to_sign");
+    assert_eq!(chain.refused(&key(2), by(1)).name, "contract.not_offered");
+    assert_eq!(chain.refused(&key(RESEARCHER), by(2)).name, "contract.not_yours");
+    assert_eq!(read(&chain), expected);
+    chain.apply_action(&key(2), by(2));
+    expected.terms.term.until_ms += 2;
+    assert_eq!(read(&chain), expected);
+
+    // An offer does not carry over to other terms.
+    chain.apply_action(&key(1), by(3));
+    chain.apply_action(&key(1), ContractPublish { label: expected.label, revision: 2, terms });
+    let revised = ContractExtend { revision: 2, ..by(3) };
+    assert_eq!(chain.refused(&key(2), by(3)).name, "contract.revision");
+    assert_eq!(chain.refused(&key(2), revised.clone()).name, "contract.not_offered");
+    chain.apply_action(&key(1), ContractSetStanding { contract, standing: Standing::Closed });
+    assert_eq!(chain.refused(&key(1), revised).name, "contract.closed");
 }
