@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicBool;
 
 use chrono::Local;
 use medveil_databases::{Database, DatabaseError, Limits, Query};
+use medveil_errors::Message;
 use medveil_ledger::Digest;
 
 use crate::error::{JobError, file_fault};
@@ -33,8 +34,9 @@ pub(crate) fn period(hours: NonZeroU32) -> i64 {
     hour.div_euclid(i64::from(hours.get()))
 }
 
-/// Runs the queries, and writes their results into `folder`, which is private.
-pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<(), JobError> {
+/// Runs the queries, and writes their results into `folder`, which is private. Returns the
+/// accepted losses.
+pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<Vec<Message>, JobError> {
     let nobody =
         |_: &str| Err(io::Error::other("a node cannot prompt for it; use `env:` or `file:`"));
     let fault = |error: DatabaseError| match error {
@@ -46,19 +48,21 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<(), JobE
     let database = Database::open(&source.address, &nobody).map_err(fault)?;
     database.begin_reading().map_err(fault)?;
     let limits = Limits { memory: MEMORY, longest: MAX_RECORD, cancelled: &AtomicBool::new(false) };
+    let mut notes = Vec::new();
     for query in queries(source)? {
         let (mut extract, losses) = database
             .extract_with_losses(&query, &limits)
             .map_err(|error| Reason::Source { fault: format!("{}: {error}", source.address) })?;
         for loss in &losses {
             tracing::warn!("{}", loss.note());
+            notes.push(loss.note());
         }
         let path = folder.join(format!("{}.parquet", query.name()));
         let written =
             File::create_new(&path).and_then(|mut file| io::copy(&mut extract.file, &mut file));
         written.map_err(file_fault(&path))?;
     }
-    Ok(())
+    Ok(notes)
 }
 
 /// For rows in flight.

@@ -37,6 +37,7 @@
 //! | [`ledger`], `vault` | the interfaces to ledger and custody: [`Ledger`], [`Vault`] |
 //! | [`store`], `files` | the private database; private folders and files |
 //! | `live_source`, `source` | the present files of a dataset; a registered copy of them |
+//! | `losses` | what could not be read from a source |
 //! | `database_source` | the results of queries, as the present files of a dataset |
 //! | `fhir_source` | the resources of a FHIR server, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
@@ -128,6 +129,8 @@ pub mod ledger;
 mod linkage;
 mod linked_codes;
 mod live_source;
+mod losses;
+mod membership;
 mod models;
 mod omissions;
 pub mod openings;
@@ -157,6 +160,7 @@ mod release;
 mod release_patients;
 mod renewal;
 mod replaced;
+mod retry;
 mod run;
 pub mod selection;
 mod settings;

@@ -10,6 +10,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
 use medveil_run::{Source, is_data, is_named_as_image, table_of_part};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
@@ -173,7 +174,8 @@ impl LiveSources {
     }
 
     /// The files of a source. Those that are not on this machine are written to `folder`. `before`
-    /// is the copy of the latest version, if what it has need not be read again.
+    /// is the copy of the latest version, if what it has need not be read again. Also returns the
+    /// accepted losses.
     pub(crate) fn files(
         &mut self,
         settings: &DatasetSettings,
@@ -181,21 +183,22 @@ impl LiveSources {
         buckets: &Buckets,
         before: Option<&Path>,
         folder: &Path,
-    ) -> Result<Vec<Source>, JobError> {
-        match (listing, &settings.path) {
+    ) -> Result<(Vec<Source>, Vec<Message>), JobError> {
+        let mut losses = Vec::new();
+        let sources = match (listing, &settings.path) {
             (Listing::Bucket(objects), Place::Bucket(address)) => {
                 let copied = self.copy(settings.label, address, buckets, &objects, folder);
                 if copied.is_err() {
                     // Whatever it was, the next turn looks again.
                     self.listed.remove(&settings.label);
                 }
-                copied
+                copied?
             }
             (Listing::Database(_), Place::Database(source)) => {
                 remove(folder)?;
                 make_private(folder)?;
-                self.answered(settings.label, database_source::extract(source, folder))?;
-                Ok(live(folder)?)
+                losses = self.answered(settings.label, database_source::extract(source, folder))?;
+                live(folder)?
             }
             (Listing::Pacs(_), Place::Pacs(source)) => {
                 remove(folder)?;
@@ -205,22 +208,24 @@ impl LiveSources {
                     Err(error @ JobError::Reason(Reason::Source { .. })) => return Err(error),
                     answer => self.answered(settings.label, answer)?,
                 }
-                Ok(live(folder)?)
+                live(folder)?
             }
             (Listing::Fhir(address, _), _) => {
                 let download = self.downloads.remove(&settings.label);
-                match download.map_or_else(|| start(&address, folder, None), Ok)?.finish() {
+                losses = match download.map_or_else(|| start(&address, folder, None), Ok)?.finish()
+                {
                     // Another export would burden the server, and have the same fault.
                     Err(error @ JobError::Reason(Reason::Source { .. })) => return Err(error),
                     answer => self.answered(settings.label, answer)?,
-                }
-                Ok(live(folder)?)
+                };
+                live(folder)?
             }
-            (Listing::Folder(sources, _), _) => Ok(sources),
+            (Listing::Folder(sources, _), _) => sources,
             (Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_), _) => {
                 unreachable!("a place is listed in its own way")
             }
-        }
+        };
+        Ok((sources, losses))
     }
 
     /// Whether [`Self::files`] can give the files without waiting for a FHIR server. The first
@@ -247,7 +252,7 @@ impl LiveSources {
     }
 
     /// Notes a database or a server that failed, so that it is not asked again at once.
-    fn answered(&mut self, label: Slug, answer: Result<(), JobError>) -> Result<(), JobError> {
+    fn answered<T>(&mut self, label: Slug, answer: Result<T, JobError>) -> Result<T, JobError> {
         if let Err(JobError::Reason(reason)) = &answer {
             self.down.insert(label, (Instant::now(), reason.clone()));
         }

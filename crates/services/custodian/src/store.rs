@@ -9,10 +9,11 @@ use std::fs::OpenOptions;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, ChainId, Digest, OrganisationId, ReleaseId, Slug};
 use rusqlite::{Connection, OptionalExtension as _, params};
 use zeroize::Zeroizing;
+
+use crate::membership;
 
 /// The private file cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -214,6 +215,8 @@ impl Store {
         db.execute_batch(PAYROLL_TABLES)?;
         db.execute_batch(crate::care::TABLES)?;
         db.execute_batch(crate::exports::TABLES)?;
+        db.execute_batch(crate::losses::TABLE)?;
+        db.execute_batch(membership::TABLE)?;
         db.execute_batch(crate::persons::TABLES)?;
         db.execute_batch(crate::persons::NUMBER_TABLES)?;
         db.execute_batch(crate::project::register::TABLE)?;
@@ -520,10 +523,7 @@ impl Store {
     ) -> Result<(), StoreError> {
         let write = self.db.transaction()?;
         let (release, version) = (given.release.0, integer(given.version));
-        write.execute(
-            "DELETE FROM member WHERE release = ?1 AND version = ?2",
-            params![release, version],
-        )?;
+        membership::clear(&write, given.release, given.version)?;
         write.execute(
             "INSERT OR REPLACE INTO given VALUES (?1, ?2, ?3, ?4, 0)",
             params![release, version, dataset, recipient.as_str()],
@@ -560,12 +560,7 @@ impl Store {
         release: ReleaseId,
         version: u64,
     ) -> Result<BTreeSet<String>, StoreError> {
-        let mut statement =
-            self.db.prepare("SELECT patient FROM member WHERE release = ?1 AND version = ?2")?;
-        let rows = statement.query_map(params![release.0, integer(version)], |row| {
-            Ok(identity(&row.get::<_, String>(0)?).into_owned())
-        })?;
-        Ok(rows.collect::<Result<_, _>>()?)
+        Ok(membership::members(&self.db, release, version)?)
     }
 
     /// The patients that a recipient received in other releases of a dataset.
@@ -578,6 +573,20 @@ impl Store {
         recipient: OrganisationId,
         except: ReleaseId,
     ) -> Result<Vec<Given>, StoreError> {
+        self.given_versions(dataset, recipient, except)?
+            .into_iter()
+            .map(|(release, version)| {
+                Ok(Given { release, version, patients: self.members(release, version)? })
+            })
+            .collect()
+    }
+
+    pub(crate) fn given_versions(
+        &self,
+        dataset: [u8; 32],
+        recipient: OrganisationId,
+        except: ReleaseId,
+    ) -> Result<Vec<(ReleaseId, u64)>, StoreError> {
         let mut statement = self.db.prepare(
             "SELECT release, version FROM given WHERE dataset = ?1 AND recipient = ?2 AND release \
              <> ?3 AND posted = 1 ORDER BY release, version",
@@ -585,13 +594,7 @@ impl Store {
         let rows = statement.query_map(params![dataset, recipient.as_str(), except.0], |row| {
             Ok((ReleaseId(row.get(0)?), number(row, 1)?))
         })?;
-        let found: Vec<(ReleaseId, u64)> = rows.collect::<Result<_, _>>()?;
-        found
-            .into_iter()
-            .map(|(release, version)| {
-                Ok(Given { release, version, patients: self.members(release, version)? })
-            })
-            .collect()
+        Ok(rows.collect::<Result<_, _>>()?)
     }
 
     /// The latest version of each release that was posted.

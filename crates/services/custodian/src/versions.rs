@@ -180,7 +180,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
-        let mut sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
+        let (mut sources, losses) =
+            self.live_sources.files(settings, listing, buckets, before, &folder)?;
+        // This reading becomes the next version, or the copy of one that is already registered.
+        let latest = registered.as_ref().map_or(0, |registered| registered.version);
+        let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);
+        for version in [latest, latest + 1].into_iter().filter(|version| *version > copied) {
+            self.store.set_losses(settings.label, version, &losses)?;
+        }
+
         let mut input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
         let (tables, mapped);
@@ -281,6 +289,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         version: u64,
     ) -> Result<(), CustodianError> {
         remove(&self.copy(settings, version))?;
+        self.store.inherit_losses(settings.label, version)?;
         Ok(self.store.set_changes(settings.label, version, Some(Changes::default()))?)
     }
 

@@ -23,6 +23,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
+use medveil_errors::Message;
 use medveil_ledger::Digest;
 use serde_json::Value;
 
@@ -61,8 +62,8 @@ pub(crate) fn listing(address: &Address) -> String {
 /// A server that is being read. That can take hours, in which the custodian has other duties.
 #[derive(Debug)]
 pub(crate) struct Download {
-    results: Receiver<Result<(), JobError>>,
-    result: Option<Result<(), JobError>>,
+    results: Receiver<Result<Vec<Message>, JobError>>,
+    result: Option<Result<Vec<Message>, JobError>>,
     cancelled: Arc<AtomicBool>,
 }
 
@@ -90,8 +91,8 @@ impl Download {
         true
     }
 
-    /// Waits for the end.
-    pub(crate) fn finish(mut self) -> Result<(), JobError> {
+    /// Waits for the end. Returns the accepted losses.
+    pub(crate) fn finish(mut self) -> Result<Vec<Message>, JobError> {
         let result = self.result.take().or_else(|| self.results.recv().ok());
         result.unwrap_or_else(|| {
             Err(Reason::Source { fault: "the download broke off".into() }.into())
@@ -110,7 +111,7 @@ fn retrieve(
     folder: &Path,
     pending: Option<&Path>,
     cancelled: &AtomicBool,
-) -> Result<(), JobError> {
+) -> Result<Vec<Message>, JobError> {
     let mut client = Client::open(address, cancelled)?;
     let statement: Value = client.json(&format!("{}/metadata", address.base))?;
     if statement["resourceType"] != "CapabilityStatement" {

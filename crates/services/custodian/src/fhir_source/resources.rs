@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 
+use medveil_errors::{Message, phrase};
 use serde::Deserialize;
 
 use super::address::Address;
@@ -107,8 +108,8 @@ impl<'a> Files<'a> {
         self.places.get(name).map_or(0, |places| places.len() as u64)
     }
 
-    /// Writes the files of the types that have resources.
-    pub(super) fn finish(self) -> Result<(), JobError> {
+    /// Writes the files of the types that have resources. Returns the accepted losses.
+    pub(super) fn finish(self) -> Result<Vec<Message>, JobError> {
         let Files { address, folder, spool, size, places, loss, .. } = self;
         loss.check(address)?;
         if size == 0 {
@@ -128,13 +129,26 @@ impl<'a> Files<'a> {
             }
             Ok(())
         };
-        Ok(write().map_err(file_fault(folder))?)
+        write().map_err(file_fault(folder))?;
+        Ok(Vec::from_iter(loss.note()))
     }
 }
 
 impl Loss {
     pub(super) fn total(&self) -> u64 {
         self.reported + self.unreadable
+    }
+
+    /// The counts for recipients, without the server's words.
+    fn note(&self) -> Option<Message> {
+        let (reported, unreadable) = (self.reported, self.unreadable);
+        (self.total() > 0).then(|| {
+            phrase!(
+                "errors that the FHIR server reported: {reported}; unreadable resources: \
+                 {unreadable}",
+                "FHIR 服务器报告的错误：{reported}；无法读取的资源：{unreadable}"
+            )
+        })
     }
 
     /// Refuses more than the steward has accepted.

@@ -43,7 +43,9 @@ pub fn update(copy: &Path, delivery: &Path) -> io::Result<Updated> {
     if !deleted.is_empty() {
         write_list(&delivery.join(WITHDRAWN), &(&read_withdrawn(delivery) | &deleted))?;
     }
-    for name in std::iter::once(NOTE).chain(old.files.iter().map(|file| file.path.as_str())) {
+    for name in
+        [NOTE, super::LOSSES].into_iter().chain(old.files.iter().map(|file| file.path.as_str()))
+    {
         let path = copy.join(name);
         let removed = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
         if let Err(error) = removed

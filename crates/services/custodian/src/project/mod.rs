@@ -29,6 +29,8 @@ pub(crate) mod withdrawn;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+#[doc(hidden)]
+pub use crate::losses::LOSSES;
 pub use copy::{Updated, delivery_in, update};
 pub use deletions::{Deletion, DeletionScope, deletions};
 use medveil_ledger::action::DeliveryDescribe;
@@ -212,6 +214,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
         figures: &Figures,
     ) -> Result<Option<Noted>, JobError> {
+        // Also a first delivery says what its source lacks.
+        if grant.request.ask.subject == Subject::Cohort {
+            let (label, folder) =
+                (self.dataset(progress.dataset)?.0.label, self.release_folder(id, number));
+            self.store.write_losses(label, figures.dataset_version, &folder)?;
+        }
         if !self.is_project(grant)? {
             return Ok(None);
         }

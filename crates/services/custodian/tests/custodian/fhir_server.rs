@@ -8,9 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use medveil_custodian::Place;
+use medveil_custodian::project::LOSSES;
+use medveil_ledger::action::ProjectOrder;
 use medveil_ledger::state::dataset::Dataset;
+use medveil_ledger::terms::ConsentMode;
 use serde_json::{Value, json};
 
+use crate::common::key;
 use crate::exports::changes;
 use crate::world::*;
 
@@ -344,6 +348,17 @@ fn a_partial_export_is_counted_and_used_as_far_as_the_steward_accepts() {
 
     server.state().script = vec![("GET /outcome", failure(200, "too-costly", ""))];
     assert!(read_with(&world, &server, 2, "accept-loss=99").is_some());
+
+    // Recipients are told for as long as their data have the loss.
+    let project = world.request("research", |terms| terms.consent = ConsentMode::OptOut);
+    let told = |number| std::fs::read_to_string(world.release_folder(project, number).join(LOSSES));
+    read_with(&world, &server, 3, "accept-loss=2");
+    assert!(told(1).unwrap().contains("reported: 1; unreadable resources: 1"));
+    let repaired = Server::start(10, true);
+    assert_eq!((read(&world, &repaired, 4), registered(&world)), (None, (2, 20)));
+    world.chain().apply_action(&key(RESEARCHER), ProjectOrder { project });
+    read(&world, &repaired, 4);
+    assert!(world.posted(project).unwrap().version == 2 && told(2).is_err());
 }
 
 #[test]

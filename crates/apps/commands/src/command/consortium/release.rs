@@ -1,6 +1,7 @@
 //! `medveil release`: lists and downloads releases.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use medveil_custodian::project::{DeletionScope, Note, Updated, WITHDRAWN, delivery_in};
@@ -15,7 +16,7 @@ use medveil_protocol::care::{ViewedFile, ViewedRelease};
 use medveil_protocol::{Record, paths};
 use serde_json::{Value, json};
 
-use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs};
+use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, parse_span};
 use super::custody::custody_client;
 use super::evidence;
 use super::output::{self, get};
@@ -89,6 +90,9 @@ pub enum ReleaseCommand {
         /// A new folder, or one with an earlier delivery, whose files are replaced
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
+        /// Wait this long for a request's releases, also through temporary obstacles, such as 10m
+        #[arg(long, value_name = "SPAN", value_parser = parse_span)]
+        wait: Option<u64>,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
@@ -142,7 +146,9 @@ pub fn run(args: &ReleaseArgs, console: &Console) -> Result<(), Failure> {
             output::fetch_and_show(&paths::release(release), read, console)
         }
         ReleaseCommand::Access { release, common } => access(*release, common, console),
-        ReleaseCommand::Fetch { release, out, common } => fetch(*release, out, common, console),
+        ReleaseCommand::Fetch { release, out, wait, common } => {
+            fetch(*release, out, wait.map(Duration::from_millis), common, console)
+        }
         ReleaseCommand::Serve(args) => release_serve::run(args, console),
     }
 }
@@ -174,14 +180,15 @@ fn access(release: ReleaseId, common: &TransactionArgs, console: &Console) -> Re
 fn fetch(
     release: IdOrContract<ReleaseId>,
     out: &Path,
+    wait: Option<Duration>,
     common: &TransactionArgs,
     console: &Console,
 ) -> Result<(), Failure> {
     let client = custody_client(&common.sign, console)?;
-    let answer = match release.releases(client.signer(), console)? {
+    let answer = match release.releases(wait, client.signer(), console)? {
         Releases::One(release) => fetch_one(&client, release, out, common.json, console)?,
         Releases::Several(request, datasets) => {
-            fetch_all(&client, request, &datasets, out, common.json, console)?
+            fetch_all(&client, request, &datasets, out, wait, common.json, console)?
         }
     };
     if common.json { console.json(&answer) } else { Ok(()) }
@@ -194,17 +201,21 @@ fn fetch_all(
     request: RequestId,
     datasets: &[DatasetId],
     out: &Path,
+    wait: Option<Duration>,
     is_json: bool,
     console: &Console,
 ) -> Result<Value, Failure> {
     let (node, mut fetched, mut faults) = (client.signer().client(), Vec::new(), Vec::new());
     let (mut names, mut missing) = (Vec::new(), Vec::new());
     pool::before_fetch(out)?;
+    let start = Instant::now();
     for &id in datasets {
         let dataset = get::<Record<Dataset>>(node, &paths::dataset(id), console)?;
         let name = format!("{}/{}", dataset.value.organisation, dataset.value.label);
         let (owner, folder) = (out.join(dataset.value.organisation.as_str()), out.join(&name));
-        let result = await_release(request, id, client.signer(), console).and_then(|release| {
+        let left = wait.map(|wait| wait.saturating_sub(start.elapsed()));
+        let release = await_release(request, id, left, client.signer(), console);
+        let result = release.and_then(|release| {
             let path = paths::release(release);
             let latest = get::<Record<Release>>(node, &path, console)?.version;
             if delivery_in(&folder).is_some_and(|present| present >= latest) {
@@ -273,7 +284,13 @@ fn fetch_one(
         open.and_then(|open| open.deletions.range(..=version).map(|due| *due.1).min());
     // A release that was posted by another program may have no report.
     let lost = medveil_custodian::bundle::lost_columns(out).ok();
-    let omitted = medveil_custodian::bundle::omitted_tables(out).unwrap_or_default();
+    let mut omitted = medveil_custodian::bundle::omitted_tables(out).unwrap_or_default();
+    if out.join(medveil_custodian::project::LOSSES).exists() {
+        omitted.push(medveil_errors::phrase!(
+            "parts of the hospital's source were unreadable; see delivery-losses.lst",
+            "医院的源数据有部分无法读取，详见 delivery-losses.lst"
+        ));
+    }
     let omitted: Vec<_> = omitted.iter().map(|line| line.in_language(console.language())).collect();
     if is_json {
         return Ok(json!({

@@ -1,0 +1,75 @@
+//! What could not be read from a source. The steward has accepted it, and recipients are told.
+
+use std::path::Path;
+
+use medveil_errors::Message;
+use medveil_ledger::Slug;
+use medveil_words::Language;
+use rusqlite::{OptionalExtension as _, params};
+
+use crate::error::{JobError, file_fault};
+use crate::store::{Store, StoreError, integer};
+
+/// The file in a release that lists them. Its extension is not that of data.
+pub const LOSSES: &str = "delivery-losses.lst";
+
+/// A version without a row has the records of the one before, and so its losses.
+pub(crate) const TABLE: &str = "
+    CREATE TABLE IF NOT EXISTS version_losses (
+        label TEXT NOT NULL, version INTEGER NOT NULL, lines TEXT NOT NULL,
+        PRIMARY KEY (label, version)
+    );";
+
+impl Store {
+    /// Notes the losses of the reading that may become this version.
+    pub(crate) fn set_losses(
+        &self,
+        label: Slug,
+        version: u64,
+        losses: &[Message],
+    ) -> Result<(), StoreError> {
+        let lines = losses.iter().flat_map(|loss| {
+            [Language::En, Language::Zh].map(|language| loss.in_language(language).to_string())
+        });
+        let lines = Vec::from_iter(lines).join("\n");
+        let sql = "INSERT OR REPLACE INTO version_losses VALUES (?1, ?2, ?3)";
+        self.db.execute(sql, params![label.as_str(), integer(version), lines])?;
+        Ok(())
+    }
+
+    /// Lets a version have the losses of the one before.
+    pub(crate) fn inherit_losses(&self, label: Slug, version: u64) -> Result<(), StoreError> {
+        let sql = "DELETE FROM version_losses WHERE label = ?1 AND version = ?2";
+        self.db.execute(sql, params![label.as_str(), integer(version)])?;
+        Ok(())
+    }
+
+    /// Writes the losses of a version, if it has any, into the folder of a release.
+    pub(crate) fn write_losses(
+        &self,
+        label: Slug,
+        version: u64,
+        folder: &Path,
+    ) -> Result<(), JobError> {
+        let lines = self.losses(label, version)?;
+        if lines.is_empty() {
+            return Ok(());
+        }
+        let (path, text) = (folder.join(LOSSES), format!("{HEADING}{lines}\n"));
+        let written =
+            crate::durable::write(&path, &path.with_extension("partial"), text.as_bytes());
+        Ok(written.map_err(file_fault(&path))?)
+    }
+
+    fn losses(&self, label: Slug, version: u64) -> Result<String, StoreError> {
+        let sql = "SELECT lines FROM version_losses WHERE label = ?1 AND version <= ?2
+                   ORDER BY version DESC LIMIT 1";
+        let key = params![label.as_str(), integer(version)];
+        let found = self.db.query_row(sql, key, |row| row.get::<_, String>(0));
+        Ok(found.optional()?.unwrap_or_default())
+    }
+}
+
+const HEADING: &str = "\
+    The hospital could not read these parts of its source. The counts cover all its patients.\n\
+    医院未能读取源数据的以下部分。数量按整个数据源统计，不限于本队列。\n\n";
