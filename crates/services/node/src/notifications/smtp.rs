@@ -1,6 +1,13 @@
 //! Submits one message by SMTP (RFC 5321), always over TLS with a verified certificate.
 //!
 //! Only the code of a reply decides. Its text may be in any encoding: Chinese servers use GBK.
+//!
+//! That is why `lettre` only builds the message. In 0.11.27, its `read_response_line` discards a
+//! line that is not UTF-8, and the code with it. A greeting in GBK then fails every connection, and
+//! after the content, "250" cannot be told from "550", so a message would be repeated or lost. No
+//! decoder fits in between: its blocking connection takes only its own private stream type. The
+//! asynchronous one takes any stream, but STARTTLS then encrypts above it, so connecting, STARTTLS
+//! and reading the replies before it would still be ours. Use its transport once it reads lossily.
 
 use std::{
     io::{self, BufRead as _, BufReader, Read, Write},
