@@ -17,7 +17,7 @@ use medveil_ledger::{
         consent::Consent, contract::Contract, custody::Custody, dataset::Dataset,
         incident::Incident, issuer::Issuer, key, organisation::Organisation,
         parameters::Parameters, proposal::Proposal, release::Release, request::Request,
-        validators::ValidatorSet,
+        validators::ValidatorSet, voting_period::VotingPeriod,
     },
 };
 use medveil_node::read::ReadError;
@@ -171,7 +171,19 @@ pub(crate) async fn releases(
 }
 
 pub(crate) async fn proposals(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
-    list::<Proposal>(&app, &uri, ObjectKind::Proposal, ObjectRef::as_number).await
+    let (items, next) =
+        listed::<Proposal>(&app, &uri, ObjectKind::Proposal, ObjectRef::as_number).await?;
+    let (tip, mut proposals) = (app.node().index().height(), Vec::new());
+    for item in items {
+        let until_ms = voting_end(&app, item.id.parse().unwrap_or_default()).await?;
+        let status = item.value.status(tip.max(item.height)).to_owned();
+        proposals.push(item.with(build!(WithStatus { status, until_ms })));
+    }
+    Ok(reply::part(proposals, next))
+}
+
+async fn voting_end(app: &App, proposal: u64) -> Result<Option<u64>, Problem> {
+    Ok(app.node().latest::<VotingPeriod>(&proposal).await?.map(|found| found.value.until_ms))
 }
 
 pub(crate) async fn proposal(
@@ -181,8 +193,9 @@ pub(crate) async fn proposal(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let number: u64 = id.parse().map_err(|_| bad_path("the id", "a number"))?;
+    let until_ms = voting_end(&app, number).await?;
     get_with::<Proposal, _>(&app, number, number.to_string(), &uri, &headers, |item, tip| {
-        build!(WithStatus { status: item.value.status(tip).to_owned() })
+        build!(WithStatus { status: item.value.status(tip).to_owned(), until_ms })
     })
     .await
 }

@@ -29,6 +29,7 @@ use medveil_ledger::state::{
     project::{Deliveries, Project},
     release::Release,
     settlement::Settlement,
+    term_extension::TermExtension,
 };
 use medveil_node::OperatorToken;
 use tower_service::Service as _;
@@ -55,7 +56,8 @@ use crate::{
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
-    sandboxes, sources, staff, state, statements, status, studies, submit, transactions,
+    sandboxes, sources, staff, state, statements, status, studies, submit, surveillance,
+    transactions,
 };
 
 macro_rules! handlers {

@@ -242,6 +242,8 @@ fn advice(look: &Look, name: &str) -> Option<&'static str> {
             "The hospital rebuilds the release automatically. Download the new version later.",
             "医院会自动重新生成发布包，请稍后下载新版本。",
         ),
+        "project.no_extension" => look
+            .say("Ask its publisher to extend the contract first.", "请先联系订立方延长合同期限。"),
         "decision.rate" => look.say("Try again later.", "请稍后再试。"),
         "decision.awaiting" => look.say("Try again once it has signed.", "请待其会签后再申请。"),
         _ => return None,

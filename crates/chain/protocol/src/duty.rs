@@ -21,7 +21,7 @@ messages! {
         pub requested_by: Option<OrganisationId>,
         /// When it arose, in milliseconds since 1970.
         pub since_ms: Option<u64>,
-        /// Its deadline. That of a proposal is estimated from the pace of blocks.
+        /// Its deadline. That of a proposal from before rules 5 is an estimate.
         pub due_ms: Option<u64>,
         /// The node's warning, if that is its cause.
         pub warning: Option<Notice>,
@@ -61,6 +61,27 @@ pub enum DutyKind {
     /// The recipient of a release has left the consortium without attesting its destruction.
     #[doc(hidden)]
     FormerMember,
+    /// A project's term ends soon.
+    #[doc(hidden)]
+    ProjectEnd,
+    /// A project gets no more deliveries, since its contract has a new revision.
+    #[doc(hidden)]
+    ProjectStopped,
+    /// A contract's term ends soon.
+    #[doc(hidden)]
+    ContractEnd,
+    /// The term of a contract's linkage study ends soon.
+    #[doc(hidden)]
+    StudyEnd,
+    /// The extension of a contract awaits a signature.
+    #[doc(hidden)]
+    Extension,
+    /// The outputs of a hosted script await a reviewer.
+    #[doc(hidden)]
+    OutputReview,
+    /// A hosted script has an outcome that its author has not seen.
+    #[doc(hidden)]
+    ScriptResult,
 }
 
 impl DutyKind {
@@ -75,6 +96,20 @@ impl DutyKind {
         }
     }
 
+    /// Whether it ends at its deadline, so that it is never overdue.
+    #[doc(hidden)]
+    pub const fn lapses(self) -> bool {
+        matches!(
+            self,
+            Self::Proposal
+                | Self::Renewal
+                | Self::ResultReview
+                | Self::ProjectEnd
+                | Self::ContractEnd
+                | Self::StudyEnd
+        )
+    }
+
     /// What a person has to do.
     pub const fn title(self) -> Text {
         match self {
@@ -85,12 +120,25 @@ impl DutyKind {
             Self::Renewal => Text::new("Decide on a project's renewal", "审批项目续期"),
             Self::Countersignature => Text::new("Countersign a contract", "会签合同"),
             Self::ResultReview => Text::new("Review a held query result", "审核暂扣的查询结果"),
+            Self::OutputReview => Text::new("Review a script's outputs", "审核脚本的结果"),
+            Self::ScriptResult => Text::new("See the outcome of your script", "查看脚本的处理结果"),
             Self::Filing => Text::new("Review a cross-border filing", "审核数据出境材料"),
             Self::Hold => Text::new("Resolve a hold on releases", "处理导致发布暂停的记录"),
             Self::Export => Text::new("Check an export that waits", "检查未被采用的导出"),
             Self::FormerMember => {
                 Text::new("Have a former member destroy a release", "督促已退出的机构销毁发布包")
             }
+            Self::ProjectEnd => Text::new("Renew a project, or let it end", "决定项目是否续期"),
+            Self::ProjectStopped => Text::new(
+                "The contract was revised: apply again, and cancel this project",
+                "合同已修订：请重新申请，并撤销本项目",
+            ),
+            Self::ContractEnd => Text::new("Extend a contract, or let it end", "决定合同是否延期"),
+            Self::StudyEnd => Text::new(
+                "Propose a new term for a contract's study, or let it end",
+                "决定合同所属研究是否延期",
+            ),
+            Self::Extension => Text::new("Decide on a contract's extension", "会签合同延期"),
             Self::Undelivered => Text::new("Restore notifications", "恢复待办通知的发送"),
         }
     }

@@ -112,6 +112,11 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
     contract_hosting(id): Public GET "/api/v1/contracts/{id}/hosting" => by_id::<Hosting>,
         "the host, runner and reviewers of a hosted contract" "托管合同的托管方、运行账户和审核人",
         Op::record::<Hosting>();
+    contract_extension(id): Public GET "/api/v1/contracts/{id}/extension"
+        => by_id::<TermExtension>,
+        "the latest extension of a contract, and who has yet to agree"
+        "合同最近的延期及待同意的机构",
+        Op::record::<TermExtension>();
     request_hosting(id): Concerned GET "/api/v1/requests/{id}/hosting" => hosting::project,
         "a hosted project, and how often its data were used" "托管项目及其数据的使用次数",
         Op::json::<HostedProject>();
@@ -127,6 +132,9 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         Op::list::<RunnerCall>(&[]).takes::<Empty>();
     runner_replies(): Member POST "/api/v1/runner/replies" => hosting::answer,
         "answers such a question" "答复该请求", Op::json::<Empty>().takes::<RunnerReply>();
+    runner_report(): Member POST "/api/v1/runner/report" => hosting::report,
+        "reports the runs that wait for a person" "报告等待人员处理的运行",
+        Op::json::<Empty>().takes::<RunnerReport>();
     release_deliveries(id): Member GET "/api/v1/releases/{id}/deliveries" => by_id::<Deliveries>,
         "the changes of a release's latest delivery, and the open deletions"
         "最近一次交付的变更及待确认的删除",
@@ -464,6 +472,15 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
     peer_care(): Signed POST "/internal/v1/care" => care::for_member,
         "an encrypted care view, for members' nodes" "成员节点读取加密的转诊病历",
         Op::bytes(SEALED).takes_bytes("A query of a referral, in JSON");
+    surveillance(): Member GET "/api/v1/surveillance" => surveillance::get,
+        "combined syndrome counts, signals and silent hospitals" "症候群合计、信号及未上报的医院",
+        Op::json::<surveillance::SurveillanceView>().with(&["surveillance-days"]);
+    surveillance_reports(): Supervisor POST "/api/v1/surveillance/reports" => surveillance::post,
+        "anchors this hospital's protected counts" "将本院受保护的计数上链存证",
+        Op::json::<Empty>().takes::<surveillance::SyndromeReport>();
+    peer_surveillance(): Signed POST "/internal/v1/surveillance" => surveillance::for_member,
+        "encrypted counts, for the recipient's node" "接收方节点读取加密的计数",
+        Op::bytes(SEALED).takes::<surveillance::ReportsRequest>();
     member_staff(id): Signed GET "/api/v1/members/{id}/staff" => staff::list,
         "staff accounts, with names" "员工账户及姓名", Op::list::<StaffAccount>(&[]).id(Id::Name);
     put_staff_account(id): Signed PUT "/api/v1/staff/{id}" => staff::put,
@@ -491,7 +508,7 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "an encrypted document, for members' nodes" "成员节点读取加密文档",
         Op::bytes(SEALED).takes::<document::DocumentRequest>();
     proposals(): Member GET "/api/v1/proposals" => objects::proposals,
-        "proposals" "议案列表", Op::list::<Record<Proposal>>(LIST);
+        "proposals" "议案列表", Op::list::<ProposalRecord>(LIST);
     proposal(id): Member GET "/api/v1/proposals/{id}" => objects::proposal,
         "a proposal with its votes" "单个议案及投票",
         Op::versioned::<ProposalRecord>().id(Id::Number);

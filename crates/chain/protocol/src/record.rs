@@ -128,6 +128,11 @@ messages! {
     pub struct WithStatus {
         /// `open`, `expired`, `enacted`, `failed` or `rejected`.
         pub status: String,
+        /// The end of its voting period, in milliseconds since 1970. Before rules 5, only the
+        /// height `expires` ends it.
+        #[doc(hidden)]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub until_ms: Option<u64>,
     }
 
     /// The extra member of a tariff.

@@ -11,8 +11,8 @@ use medveil_ledger::state::{
     dataset::Dataset, destruction::Destruction, export::Filing, export::Regime, hosting::Hosting,
     hosting::ScriptRun, incident::Incident, issuer::Issuer, job::Job, job::JobQuestion,
     offer::Offer, organisation::Organisation, parameters::Parameters, patient::Patient,
-    project::Deliveries, project::Project, proposal::Proposal, release::Release,
-    sandbox::Supervision, settlement::Settlement, tariff::Tariff, trail::TrailEntry,
+    project::Deliveries, project::Project, release::Release, sandbox::Supervision,
+    settlement::Settlement, tariff::Tariff, term_extension::TermExtension, trail::TrailEntry,
     validators::ValidatorSet,
 };
 use medveil_protocol::custody::{CheckResults, ObjectHealth, Offered, ShardCheck};

@@ -1,11 +1,12 @@
 //! The duties of each person, in the API and on the home page.
 
 use medveil_ledger::{
-    Digest, ObjectRef, OrganisationId, RequestId,
+    ContractId, Digest, ObjectRef, OrganisationId, RequestId, Slug,
     action::*,
     measure::{AdmitOrganisation, Cause, ChangeParameters, Grounds, RemoveOrganisation},
     role::{Capacity, Role},
     state::{
+        contract::Contract,
         destruction::{DestructionCause, HOLDER_RULES},
         export::Route,
         organisation::OrganisationName,
@@ -18,7 +19,7 @@ use medveil_ledger::{
 use crate::{
     access::token,
     fixture::{Actor, Server, folder, key, private_actor},
-    life::{Life, ask, id_of, set, tip_ms},
+    life::{Life, ask, figures, id_of, set, tip_ms},
 };
 
 #[test]
@@ -30,6 +31,7 @@ fn a_duty_is_shown_to_those_who_must_act_until_one_of_them_has() {
     votes_fall_to_the_committee(&life);
     filings_fall_to_regulators(&life);
     deletions_fall_to_the_team(&life);
+    ends_are_announced(&life);
     life.server.stop();
 }
 
@@ -135,4 +137,42 @@ fn deletions_fall_to_the_team(life: &Life) {
     };
     assert_eq!(read(format!("/api/v1/destructions/{object}/attestations")), [true, false]);
     assert_eq!(read("/api/v1/events?kind=destruction.attested".into()), [false, true]);
+}
+
+fn ends_are_announced(life: &Life) {
+    const DAY_MS: u64 = 86_400_000;
+    let Life { server, hospital, researcher, .. } = life;
+    let (owner, team) = (duties(server, hospital), duties(server, researcher));
+    let session = token(server, hospital);
+    let get = |path: &str| server.elsewhere("GET", path, Some(&session), b"");
+    let found = get(&format!("/api/v1/contracts/{}", life.contract)).json();
+    let Contract { organisation, label, mut terms, .. } =
+        serde_json::from_value(found["value"].clone()).unwrap();
+
+    // A contract in its last month, with a project that it cuts short.
+    let (now_ms, old) = (tip_ms(server), Slug::new("old").unwrap());
+    (terms.term.from_ms, terms.term.until_ms) = (now_ms - 700 * DAY_MS, now_ms + 30 * DAY_MS);
+    server.act(hospital, ContractPublish { label: old, revision: 1, terms: terms.clone() });
+    let contract = ContractId::derive(server.node.rules().chain(), organisation, old);
+    let asked = server.act(researcher, RequestSubmit { ask: ask(contract, life.dataset) });
+    let request = RequestId(id_of(&asked).0);
+    server.act(hospital, RequestVote { request, approve: true });
+    let mut figures = figures(server.node.index().height(), life.custody);
+    (figures.custody, figures.added) = (None, 0);
+    server.act(hospital, ReleasePost { request, dataset: life.dataset, version: 1, figures });
+    assert_eq!([owner(), team()], ["contract-end", "project-end"]);
+
+    let page = format!("/contracts/{contract}/extend");
+    let queries = ["", "?until=2001-01-01", "?until=2099-01-01"];
+    assert_eq!(queries.map(|query| get(&format!("{page}{query}")).status), [200, 422, 200]);
+    server.act(hospital, ContractExtend { contract, revision: 1, until_ms: now_ms + 700 * DAY_MS });
+    assert_eq!([owner(), team()], ["", "project-end"]);
+    server.act(researcher, ProjectRenew { project: request, approve: false });
+    server.act(hospital, ProjectRenew { project: request, approve: true });
+    assert_eq!([owner(), team()], ["", ""]);
+
+    server.act(hospital, ContractPublish { label, revision: 2, terms });
+    assert_eq!(team(), "project-stopped");
+    server.act(researcher, RequestCancel { request: life.request });
+    assert_eq!(team(), "");
 }

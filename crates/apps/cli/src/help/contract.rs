@@ -157,6 +157,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("contract", "合同：机构/标签 或其标识"),
             ("revision", "所会签的条款版本 [默认：最新]"),
             ("strict", "若以本院数据预览的结果是发布将失败，则不会签"),
+            ("approve_quota", "同时批准合同所属的研究；其配额须与此完全一致，且不晚于合同结束"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
         ],
     ),
@@ -189,6 +190,22 @@ pub(super) const TEXTS: &[Texts] = &[
                 "diseases",
                 "ICD-10 的章，如 neoplasms（肿瘤）、mental（精神），或 rare（罕见病）；不填则取消",
             ),
+            ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
+        ],
+    ),
+    (
+        "contract extend",
+        &[
+            ("about", "延长合同期限，并保留其项目"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil contract extend hospital-1/pooled --term 730d\
+                 \n  medveil contract extend hospital-1/pooled --agree",
+            ),
+            ("contract", "合同：机构/标签 或其标识"),
+            ("term", "由订立方指定：自现在起的有效时长，如 730d"),
+            ("agree", "由其他数据方使用：同意 `contract show` 所示的延期"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
         ],
     ),
@@ -412,6 +429,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("release", "发布或申请的标识，或您唯一获批申请所属的合同（机构/标签）"),
             ("out", "新文件夹，或存有此前交付的文件夹（其中的发布文件将被替换）"),
+            ("wait", "等待申请的各项发布的最长时间，如 10m；遇到暂时的阻碍也继续等待"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
         ],
     ),

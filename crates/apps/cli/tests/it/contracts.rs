@@ -279,6 +279,14 @@ fn a_contract_waits_for_every_owner_of_its_data(consortium: &Consortium) {
     let countersign = ["contract", "countersign", "hospital-1/pooled"];
     consortium.refused(3, &countersign, "contract.nothing_to_sign", &[]);
     consortium.ok(1, &countersign);
+
+    // A later end is no revision, so the contract goes on while it waits for the other owner.
+    let agree = ["contract", "extend", "hospital-1/pooled", "--agree"];
+    consortium.refused(1, &agree, "contract.not_offered", &[]);
+    let offered = consortium.ok(0, &[&publish[..], &["--term", "1000d"]].concat());
+    assert_eq!((&offered["revision"], &offered["awaiting"]), (&json!(1), &json!(["hospital-2"])));
+    assert_eq!(consortium.ok(1, &agree)["extended"], true);
+
     // Nobody has consented at the second hospital.
     consortium.refused(
         2,

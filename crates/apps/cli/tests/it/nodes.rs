@@ -481,7 +481,7 @@ fn a_node_stops_when_told_and_goes_on_where_it_was() {
 
 #[test]
 fn an_expired_proposal_is_listed_as_expired() {
-    let mut network = Network::new(4);
+    let mut network = Network::under_rules(4, 4, "", &[]);
     (0..4).for_each(|index| network.start(index));
     network.reach(0, 1);
     let governance = |member: usize, args: &[&str]| {
@@ -504,8 +504,16 @@ fn a_killed_node_returns_to_the_others() {
     (0..4).for_each(|index| network.start(index));
     (0..4).for_each(|index| network.reach(index, 2));
     network.note(0, 1);
+    let folder = network.dir(0);
+    let can_stop = ["node", "can-stop", "--dir", &folder, "--json"];
+    wait_for("the votes of all four", Duration::from_secs(90), || {
+        (network.home.run(&can_stop).code == Some(0)).then_some(())
+    });
     network.kill(3);
     let during = network.note(1, 2);
+    let refused = network.home.run(&can_stop);
+    assert_eq!((refused.code, &refused.json()["voting"]["spare"]), (Some(1), &0.into()));
+    assert!(refused.stderr.contains("hospital-4"), "{}", refused.stderr);
     let said = network.home.ok(&[
         "node",
         "status",

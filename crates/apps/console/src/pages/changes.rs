@@ -263,7 +263,9 @@ pub(super) fn parameter_name(look: &Look, parameter: Parameter) -> &'static str 
             look.say("Maximum transactions per block", "单个区块交易数上限")
         }
         Parameter::ExpiryWindow => look.say("Transaction validity", "交易有效期"),
-        Parameter::ProposalLifetime => look.say("Voting period", "表决期限"),
+        Parameter::ProposalLifetime => {
+            look.say("Voting period before rules 5", "表决期限（第 5 版规则之前）")
+        }
         Parameter::MinValidators => look.say("Minimum number of validators", "验证节点数下限"),
         Parameter::IdleIntervalMs => look.say("Block interval when idle", "空闲时出块间隔"),
         Parameter::MinIntervalMs => look.say("Minimum block interval", "最短出块间隔"),

@@ -130,19 +130,22 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let requests = visit.allowed::<List<Event>>(path).await?.unwrap_or_default();
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let steps = standing::section(&visit, id, value, actor.as_ref()).await?;
+    let extension = super::extensions::section(&visit, &names, (id, value), actor.as_ref()).await?;
     let oversight = super::freezes::actions(&visit, ObjectRef::contract(id)).await?;
     let tariff = super::settlements::of_contract(&visit, &found.id).await?;
+    let is_hosted = super::hosting::find(&visit, id).await?.is_some();
     let assumptions = assumptions(&visit, &found).await?;
     let title = titles::of(&visit, &format!("contract/{id}")).await;
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (names.link(value.organisation)) }
         h1 { bdi { (title) } }
         p { (state(look, value)) " " (names.links(&value.awaiting)) }
-        (terms(look, &names, &value.terms))
+        (terms(look, &names, &value.terms, is_hosted))
         (assumptions)
         (policy(look, value.policy.as_deref().unwrap_or_default()))
         (tariff)
         (steps)
+        (extension)
         (oversight)
         @if visit.viewer.trusted { (actor::choice(look, &names, actor.as_ref())) }
         h2 { (look.say("Datasets", "数据集")) }
@@ -176,7 +179,8 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
         }
         None => match builtin::in_any_version(&plan.0) {
             Some(found) => found.title.in_language(look.language),
-            None => look.say("Custom plan", "自定义方案"),
+            None => super::hosting::plan_name(look, plan)
+                .unwrap_or_else(|| look.say("Custom plan", "自定义方案")),
         },
     }
 }
@@ -244,8 +248,10 @@ pub(super) fn policy(look: &Look, text: &str) -> Markup {
 }
 
 /// The terms of a contract in plain words.
-pub(super) fn terms(look: &Look, names: &Names, terms: &Terms) -> Markup {
-    let all = [scope(look, terms), protection(look, terms), procedure(look, names, terms)].concat();
+pub(super) fn terms(look: &Look, names: &Names, terms: &Terms, is_hosted: bool) -> Markup {
+    let all =
+        [scope(look, terms, is_hosted), protection(look, terms), procedure(look, names, terms)]
+            .concat();
     html! {
         p .lead { (purpose_and_recipients(look, names, terms)) }
         (parts::facts(all.into_iter().map(|(label, value)| (label.to_owned(), value))))
@@ -255,8 +261,9 @@ pub(super) fn terms(look: &Look, names: &Names, terms: &Terms) -> Markup {
 /// A term's name in English and Chinese, and its value.
 type Term = (&'static str, Markup);
 
-fn scope(look: &Look, terms: &Terms) -> Vec<Term> {
+fn scope(look: &Look, terms: &Terms, is_hosted: bool) -> Vec<Term> {
     let delivered = match terms.release {
+        _ if is_hosted => look.say("Results of their own scripts", "自编脚本的运行结果"),
         _ if AnswerPlan::parse(terms.plan).is_some() => look.say("Statistics only", "仅统计结果"),
         ReleaseModel::ViewOnly => look.say("One patient's record, to view", "个人病历，仅供调阅"),
         ReleaseModel::Public => look.say("Records for public release", "可完全公开的明细数据"),

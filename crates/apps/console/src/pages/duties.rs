@@ -58,14 +58,20 @@ fn state(look: &Look, duty: &Duty) -> Markup {
     let is_overdue = duty.due_ms.is_some_and(|due_ms| due_ms < now_ms());
     let (tone, text) = match duty.kind {
         DutyKind::Proposal => (Tone::Waiting, look.say("to vote", "待表决")),
+        DutyKind::ProjectEnd | DutyKind::ContractEnd | DutyKind::StudyEnd => {
+            (Tone::Waiting, look.say("ends soon", "即将到期"))
+        }
         _ if is_overdue => (Tone::Bad, look.say("overdue", "已逾期")),
         DutyKind::Deletion => (Tone::Bad, look.say("to delete", "待删除")),
         DutyKind::Destruction => (Tone::Bad, look.say("destroy your copies", "待销毁")),
         DutyKind::Application | DutyKind::Renewal => {
             (Tone::Waiting, look.say("to decide", "待审批"))
         }
-        DutyKind::Countersignature => (Tone::Waiting, look.say("to countersign", "待会签")),
-        DutyKind::ResultReview | DutyKind::Filing => {
+        DutyKind::Countersignature | DutyKind::Extension => {
+            (Tone::Waiting, look.say("to countersign", "待会签"))
+        }
+        DutyKind::ScriptResult => (Tone::Waiting, look.say("to read", "待查看")),
+        DutyKind::ResultReview | DutyKind::OutputReview | DutyKind::Filing => {
             (Tone::Waiting, look.say("to review", "待审核"))
         }
         _ => (Tone::Bad, look.say("needs attention", "待处理")),

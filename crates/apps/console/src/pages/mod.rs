@@ -25,6 +25,7 @@ mod duties;
 mod electorate;
 mod evidence;
 mod exports;
+mod extensions;
 mod freezes;
 mod front_desk;
 mod home;
@@ -55,6 +56,7 @@ mod staff;
 mod standing;
 mod statement;
 mod status;
+mod surveillance;
 mod trail;
 mod variables;
 pub(crate) mod wallet;
@@ -83,6 +85,7 @@ pub(crate) fn routes() -> Router<Console> {
         destructions::routes(),
         evidence::routes(),
         exports::routes(),
+        extensions::routes(),
         freezes::routes(),
         front_desk::routes(),
         home::routes(),
@@ -107,6 +110,7 @@ pub(crate) fn routes() -> Router<Console> {
         staff::routes(),
         standing::routes(),
         status::routes(),
+        surveillance::routes(),
         trail::routes(),
         wallet::routes(),
     ];

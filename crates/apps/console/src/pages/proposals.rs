@@ -142,7 +142,10 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         (look.say("Vote", "表决"), false),
         (look.say("Time", "时间"), false),
     ];
-    let deadline = block_time::deadline(&visit, value.expires).await?;
+    let deadline = match found.extra.until_ms {
+        Some(until_ms) => parts::time(until_ms),
+        None => block_time::deadline(&visit, value.expires).await?,
+    };
     let mut votes = Vec::new();
     for vote in value.votes.iter() {
         let time = parts::time(block_time::past(&visit, vote.height).await);

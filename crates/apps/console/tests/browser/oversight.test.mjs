@@ -65,7 +65,7 @@ function approved(label, risk) {
 async function voteFromHome(voter, subject) {
   await voter.eventually(subject);
   await voter.click(subject);
-  await voter.see([/Voting closes in about \d+ /, /表决截止：约 \d+ /]);
+  await voter.see([/Voting closes .*20\d\d/, /表决截止：.*20\d\d/]);
   await voter.click(["Vote in favour", "投赞成票"]);
   await voter.sign();
 }

@@ -8,12 +8,15 @@ use medveil_custodian::preview::{Estimate, preview};
 use medveil_custodian::{Ledger as _, Reason, bundle};
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::RequestId;
+use medveil_ledger::action::{ContractExtend, ProjectRenew};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::terms::ConsentMode;
 
 use crate::challenge::{audited, caught};
 use crate::cheat::{TABLES, cheated, cheating_with};
+use crate::common::key;
+use crate::scene::DAY_MS;
 use crate::world::*;
 
 const MEANS: &str = r#"
@@ -153,4 +156,30 @@ fn a_preview_names_the_reason_for_a_refusal() {
     world.keeper().turn().unwrap();
     let request = world.request("strict", |terms| terms.max_risk_ppm = 10_000);
     assert_eq!(previewed(&world, request).unwrap_err().name(), "custodian.risk");
+}
+
+#[test]
+fn a_renewal_under_an_extended_contract_keeps_pseudonyms_and_labels() {
+    let rows = (1..=44_u8).map(|n| format!("{},男,{}-03-01\n", patient(n), 1950 + u32::from(n)));
+    let table = format!("patient_id,sex,birth_date\n{}", rows.collect::<String>());
+    let plan = builtin::text("research-cohort").unwrap();
+    let world = World::new(1).holding([("visits.csv".to_owned(), table)], plan).consenting(1..=44);
+    world.chain().adopt_newest_rules();
+    let project = world.granted();
+    let delivery = |number| {
+        world.chain().block(&[]);
+        let turn = world.keeper().turn().unwrap();
+        assert_eq!(world.posted(project).map(|it| it.version), Some(number), "{turn:?}");
+        let text = fs::read_to_string(world.release_folder(project, number).join("visits.csv"));
+        BTreeSet::from_iter(text.unwrap().lines().map(str::to_owned))
+    };
+    let first = delivery(1);
+
+    world.chain().wait_ms(100 * DAY_MS);
+    let contract = world.chain().decided(project).ask.contract;
+    let until_ms = world.chain().now_ms() + 1000 * DAY_MS;
+    world.chain().apply_action(&key(1), ContractExtend { contract, revision: 1, until_ms });
+    world.chain().apply_action(&key(RESEARCHER), ProjectRenew { project, approve: false });
+    world.chain().wait_ms(100 * DAY_MS);
+    assert_eq!(delivery(2), first);
 }

@@ -20,14 +20,14 @@ use medveil_ledger::{
         request::{Request, RequestStatus},
         trail::{Step, TrailEntry},
         validators::{Roster, ValidatorSet},
+        voting_period::VotingPeriod,
     },
 };
 use medveil_protocol::DutyKind;
 
-use super::{DutyError, OpenDuty};
+use super::{DutyError, OpenDuty, term};
 use crate::{
     Node,
-    clock::now_ms,
     index::{ObjectFilter, Page, Times},
 };
 
@@ -42,30 +42,36 @@ pub(super) enum Matter {
     Contract(ContractId),
     HeldResult(RequestId),
     Filing(Digest),
+    ProjectEnd(RequestId),
+    ContractEnd(ContractId),
+    StudyEnd(ContractId),
+    Extension(ContractId),
 }
 
 /// What remains to be done in a matter.
 pub(super) struct Task {
-    kind: DutyKind,
-    object: ObjectRef,
+    pub(super) kind: DutyKind,
+    pub(super) object: ObjectRef,
     /// It changes when people must be told anew.
-    key: String,
-    page: String,
-    awaited: BTreeSet<OrganisationId>,
+    pub(super) key: String,
+    pub(super) page: String,
+    pub(super) awaited: BTreeSet<OrganisationId>,
     /// The staff who share it with the administrators; `None` for all staff.
-    team: Option<BTreeSet<AccountId>>,
-    requested_by: OrganisationId,
-    due_ms: Option<u64>,
+    pub(super) team: Option<BTreeSet<AccountId>>,
+    pub(super) requested_by: OrganisationId,
+    /// Nobody is told before this time.
+    pub(super) from_ms: u64,
+    pub(super) due_ms: Option<u64>,
 }
 
 type EventReader = fn(&Event) -> Option<Matter>;
 
 /// A task, or `None` if the matter is settled.
-type Remaining = Result<Option<Task>, DutyError>;
+pub(super) type Remaining = Result<Option<Task>, DutyError>;
 
 impl Matter {
     /// The kinds of events that raise a matter.
-    pub(super) const EVENTS: [(&str, EventReader); 8] = [
+    pub(super) const EVENTS: [(&str, EventReader); 14] = [
         ("deletion.ordered", |event| Some(Self::Deletion(ReleaseId(event.object.id)))),
         // Nodes destroy other objects by themselves.
         ("destruction.ordered", |event| {
@@ -76,6 +82,12 @@ impl Matter {
         ("request.submitted", |event| Some(Self::Application(RequestId(event.object.id)))),
         ("project.renewal-pending", |event| Some(Self::Renewal(RequestId(event.object.id)))),
         ("contract.published", |event| Some(Self::Contract(ContractId(event.object.id)))),
+        ("request.granted", |event| Some(Self::ProjectEnd(RequestId(event.object.id)))),
+        ("contract.published", |event| Some(Self::ContractEnd(ContractId(event.object.id)))),
+        ("contract.extended", |event| Some(Self::ContractEnd(ContractId(event.object.id)))),
+        ("contract.published", |event| Some(Self::StudyEnd(ContractId(event.object.id)))),
+        ("contract.extended", |event| Some(Self::StudyEnd(ContractId(event.object.id)))),
+        ("contract.extension-pending", |event| Some(Self::Extension(ContractId(event.object.id)))),
         ("job.held", |event| Some(Self::HeldResult(RequestId(event.object.id)))),
         ("export.filed", |event| match event.fact("filing") {
             Some(FactValue::Bytes(id)) => Some(Self::Filing(Digest(*id))),
@@ -83,16 +95,20 @@ impl Matter {
         }),
     ];
 
-    pub(super) async fn task(self, node: &Node) -> Remaining {
+    pub(super) async fn task(self, node: &Node, now_ms: u64) -> Remaining {
         match self {
             Self::Deletion(id) => deletion(node, id).await,
             Self::Destruction(id) => destruction(node, id).await,
-            Self::Proposal(number) => proposal(node, number).await,
+            Self::Proposal(number) => proposal(node, number, now_ms).await,
             Self::Application(id) => application(node, id).await,
-            Self::Renewal(id) => renewal(node, id).await,
+            Self::Renewal(id) => renewal(node, id, now_ms).await,
             Self::Contract(id) => countersignature(node, id).await,
             Self::HeldResult(id) => result_review(node, id).await,
             Self::Filing(id) => filing(node, id).await,
+            Self::ProjectEnd(id) => term::project_end(node, id, now_ms).await,
+            Self::ContractEnd(id) => term::contract_end(node, id, now_ms).await,
+            Self::StudyEnd(id) => term::study_end(node, id, now_ms).await,
+            Self::Extension(id) => term::extension(node, id, now_ms).await,
         }
     }
 }
@@ -104,7 +120,7 @@ impl Task {
             let mut open = OpenDuty::new(self.kind, *member, self.object, &self.key, &self.page);
             open.team.clone_from(&self.team);
             open.duty.requested_by = Some(self.requested_by);
-            open.duty.since_ms = Some(since_ms);
+            open.duty.since_ms = Some(since_ms.max(self.from_ms));
             open.duty.due_ms = self.due_ms;
             open
         })
@@ -125,6 +141,7 @@ async fn deletion(node: &Node, id: ReleaseId) -> Remaining {
         awaited: [holder.recipient].into(),
         team: Some(holder.team),
         requested_by: holder.owner,
+        from_ms: 0,
         due_ms: deletions.values().min().copied(),
     }))
 }
@@ -140,6 +157,7 @@ async fn destruction(node: &Node, id: ReleaseId) -> Remaining {
         awaited: [holder.recipient].into(),
         team: Some(holder.team),
         requested_by: holder.owner,
+        from_ms: 0,
         due_ms: holder.destroy_by_ms,
     };
     if !holder.has_left {
@@ -212,7 +230,7 @@ async fn holder(node: &Node, id: ReleaseId) -> Result<Option<Holder>, DutyError>
     }))
 }
 
-async fn proposal(node: &Node, number: u64) -> Remaining {
+async fn proposal(node: &Node, number: u64, now_ms: u64) -> Remaining {
     let height = node.index().height();
     let found = read::<Proposal>(node, &number).await?;
     let Some(proposal) = found.filter(|found| found.status(height) == "open") else {
@@ -220,8 +238,12 @@ async fn proposal(node: &Node, number: u64) -> Remaining {
     };
     let mut awaited = voters(node).await?;
     awaited.retain(|voter| proposal.ballot(*voter).is_none());
-    let interval_ms = block_interval_ms(node, height).await?;
-    let left_ms = (proposal.expires - height).saturating_mul(interval_ms);
+    let due_ms = if let Some(period) = read::<VotingPeriod>(node, &number).await? {
+        period.until_ms
+    } else {
+        let interval_ms = block_interval_ms(node, height).await?;
+        now_ms.saturating_add((proposal.expires - height).saturating_mul(interval_ms))
+    };
     Ok(Some(Task {
         kind: DutyKind::Proposal,
         object: ObjectRef::proposal(number),
@@ -230,7 +252,8 @@ async fn proposal(node: &Node, number: u64) -> Remaining {
         awaited,
         team: Some(BTreeSet::new()),
         requested_by: proposal.organisation,
-        due_ms: Some(now_ms().saturating_add(left_ms)),
+        from_ms: 0,
+        due_ms: Some(due_ms),
     }))
 }
 
@@ -267,18 +290,18 @@ async fn application(node: &Node, id: RequestId) -> Remaining {
         awaited,
         team: None,
         requested_by: request.organisation,
+        from_ms: 0,
         due_ms: None,
     }))
 }
 
-async fn renewal(node: &Node, id: RequestId) -> Remaining {
+async fn renewal(node: &Node, id: RequestId, now_ms: u64) -> Remaining {
     let Some(Project { renewal: Some(approvals), .. }) = read(node, &id).await? else {
         return Ok(None);
     };
     let Some(request) = read::<Request>(node, &id).await? else { return Ok(None) };
-    let until_ms = match &request.status {
-        RequestStatus::Granted(granted) if granted.until_ms > now_ms() => granted.until_ms,
-        _ => return Ok(None),
+    let Some(until_ms) = granted_until(&request).filter(|end| now_ms < *end) else {
+        return Ok(None);
     };
     let committee = committee(node, &request).await?;
     Ok(Some(Task {
@@ -289,6 +312,7 @@ async fn renewal(node: &Node, id: RequestId) -> Remaining {
         awaited: &committee - &approvals,
         team: None,
         requested_by: request.organisation,
+        from_ms: 0,
         due_ms: Some(until_ms),
     }))
 }
@@ -310,6 +334,7 @@ async fn countersignature(node: &Node, id: ContractId) -> Remaining {
         awaited: contract.awaiting,
         team: None,
         requested_by: contract.organisation,
+        from_ms: 0,
         due_ms: None,
     }))
 }
@@ -324,7 +349,8 @@ async fn result_review(node: &Node, id: RequestId) -> Remaining {
         awaited: job.awaited(),
         team: None,
         requested_by: request.organisation,
-        due_ms: None,
+        from_ms: 0,
+        due_ms: granted_until(&request),
     }))
 }
 
@@ -342,6 +368,7 @@ async fn filing(node: &Node, id: Digest) -> Remaining {
         awaited,
         team: None,
         requested_by: filing.value.exporter,
+        from_ms: 0,
         due_ms: None,
     }))
 }
@@ -363,6 +390,14 @@ async fn regulators(node: &Node) -> Result<BTreeSet<OrganisationId>, DutyError> 
     Ok(regulators.collect())
 }
 
-async fn read<R: Record>(node: &Node, id: &R::Id) -> Result<Option<R>, DutyError> {
+/// The end of a request's grant, if it has one.
+pub(super) fn granted_until(request: &Request) -> Option<u64> {
+    match &request.status {
+        RequestStatus::Granted(granted) => Some(granted.until_ms),
+        _ => None,
+    }
+}
+
+pub(super) async fn read<R: Record>(node: &Node, id: &R::Id) -> Result<Option<R>, DutyError> {
     Ok(node.latest::<R>(id).await?.map(|found| found.value))
 }

@@ -1,4 +1,4 @@
-//! Open duties: deletions, votes, holds and exports that wait for a person.
+//! Open duties: deletions, votes, ending terms, holds and exports that wait for a person.
 //!
 //! A duty is never stored. It follows from the ledger or from the node's warnings, so it ends as
 //! soon as somebody has acted, at whichever node. The home page and the notifications use it.
@@ -7,9 +7,13 @@
 //! |---|---|
 //! | `agenda` | the matters on the ledger that are not settled |
 //! | `matter` | the duties that each kind of matter gives |
+//! | `term` | notices before projects, contracts and studies end |
+//! | `runs` | the duties that the runners of hosted projects report |
 
 mod agenda;
 mod matter;
+mod runs;
+mod term;
 
 use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
 
@@ -25,6 +29,7 @@ use medveil_words::Words;
 use crate::{Custody, Node, clock::now_ms, index::IndexError, read::ReadError};
 pub(crate) use agenda::Agenda;
 use matter::Matter;
+pub(crate) use runs::RunReports;
 
 /// A duty, and the people to whom it falls.
 #[derive(Clone, Debug)]
@@ -32,6 +37,8 @@ pub struct OpenDuty {
     pub duty: Duty,
     /// The staff who share it with the administrators; `None` for all staff.
     team: Option<BTreeSet<AccountId>>,
+    /// The only person who has it, if administrators do not share it.
+    assignee: Option<AccountId>,
 }
 
 /// The reason why duties cannot be listed.
@@ -64,12 +71,13 @@ impl OpenDuty {
             warning: None,
             page: page.to_owned()
         });
-        Self { duty, team: None }
+        Self { duty, team: None, assignee: None }
     }
 
     /// Whether the holder of an account has this duty.
     pub fn falls_to(&self, id: AccountId, account: &Account) -> bool {
         let is_responsible = match account.capacity {
+            _ if self.assignee.is_some() => self.assignee == Some(id),
             Capacity::Administrator => true,
             Capacity::Staff => self.team.as_ref().is_none_or(|team| team.contains(&id)),
             Capacity::Custodian | Capacity::Patient => false,
@@ -91,6 +99,7 @@ impl Node {
         is_wanted: impl Fn(&OpenDuty) -> bool,
     ) -> Result<Vec<OpenDuty>, DutyError> {
         let mut all = self.agenda().duties(self).await?;
+        all.extend(self.run_reports().duties(self).await?);
         all.extend(self.local_duties());
         all.retain(is_wanted);
         let mut duties = Vec::new();
@@ -106,6 +115,12 @@ impl Node {
             (duty.due_ms.unwrap_or(u64::MAX), duty.since_ms.map(Reverse))
         });
         Ok(duties)
+    }
+
+    /// The time of the latest indexed block.
+    pub(crate) async fn indexed_time_ms(&self) -> Result<u64, IndexError> {
+        let height = self.index().height();
+        Ok(self.ask_index(move |index| index.time_of(height)).await?.unwrap_or(0))
     }
 
     /// The duties of the node's own staff that the ledger does not know.

@@ -30,7 +30,10 @@ mod tests;
 
 use std::{collections::BTreeSet, error::Error, sync::Arc, time::Duration};
 
-use medveil_ledger::{AccountId, state::account::Account};
+use medveil_ledger::{
+    AccountId,
+    state::{account::Account, parameters::Parameter},
+};
 use medveil_words::Words;
 use tokio::task::{JoinHandle, spawn_blocking};
 
@@ -131,7 +134,8 @@ async fn run(channel: Arc<dyn Channel>, node: Node, custody: Option<Custody>) {
         if !node.readiness().await.is_empty() {
             continue;
         }
-        let now_ms = now_ms();
+        let Ok(chain_ms @ 1..) = node.indexed_time_ms().await else { continue };
+        let now_ms = plausible_time(now_ms(), chain_ms);
         let warning = match address(&*channel, &node, custody.as_ref()).await {
             Ok(duties) => outbox.deliver(duties, now_ms).await,
             Err(error) => {
@@ -141,6 +145,13 @@ async fn run(channel: Arc<dyn Channel>, node: Node, custody: Option<Custody>) {
         };
         node.monitor().set_undelivered(name, warning);
     }
+}
+
+/// The machine's time, as far as the chain bears it out. Otherwise a clock that jumps ahead would
+/// use up every reminder, and one that falls behind would miss them.
+fn plausible_time(machine_ms: u64, chain_ms: u64) -> u64 {
+    let (_, longest_pause_ms) = Parameter::IdleIntervalMs.bounds();
+    machine_ms.clamp(chain_ms, chain_ms + longest_pause_ms)
 }
 
 /// The open duties by their destinations.

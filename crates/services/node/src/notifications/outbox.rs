@@ -120,7 +120,7 @@ impl Outbox {
             let open: BTreeSet<_> = duties.iter().map(|duty| &duty.id).collect();
             sent.retain(|id, _| open.contains(id));
             for duty in duties {
-                if let Some(stage) = next_stage(duty.due_ms, sent.get(&duty.id), now_ms) {
+                if let Some(stage) = next_stage(&duty, sent.get(&duty.id), now_ms) {
                     let message = messages.entry(destination.clone()).or_default();
                     message.push(Notification { duty, stage });
                 }
@@ -189,10 +189,12 @@ impl Retry {
 }
 
 /// The notification that is due after the last one, if any.
-fn next_stage(due_ms: Option<u64>, last: Option<&Sent>, now_ms: u64) -> Option<Stage> {
+fn next_stage(duty: &Duty, last: Option<&Sent>, now_ms: u64) -> Option<Stage> {
+    let reminder_ms = if duty.kind.lapses() { LAPSE_REMINDER_MS } else { REMINDER_MS };
     let lead_ms =
-        |due_ms: u64, last: &Sent| (due_ms.saturating_sub(last.time_ms) / 2).min(REMINDER_MS);
-    let stage = match (due_ms, last) {
+        |due_ms: u64, last: &Sent| (due_ms.saturating_sub(last.time_ms) / 2).min(reminder_ms);
+    let stage = match (duty.due_ms, last) {
+        (Some(due_ms), _) if now_ms > due_ms && duty.kind.lapses() => return None,
         (Some(due_ms), _) if now_ms > due_ms => Stage::Overdue,
         (Some(due_ms), Some(last)) if due_ms - now_ms <= lead_ms(due_ms, last) => Stage::Reminder,
         _ => Stage::New,
@@ -204,6 +206,9 @@ const FORMAT: u64 = 1;
 
 /// A reminder comes so long before the deadline, or halfway to it if that is later.
 const REMINDER_MS: u64 = 2 * 86_400_000;
+
+/// The same for what cannot be made up for afterwards. It must not be lost in a weekend.
+const LAPSE_REMINDER_MS: u64 = 7 * 86_400_000;
 
 const SEND_TIMEOUT: Duration = Duration::from_secs(120);
 const MIN_BACKOFF_MS: u64 = 5_000;

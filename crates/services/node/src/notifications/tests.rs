@@ -89,6 +89,23 @@ async fn a_duty_is_sent_when_new_before_its_deadline_and_after_it_despite_restar
 }
 
 #[tokio::test]
+async fn an_end_is_announced_once_and_recalled_once_despite_absence_and_a_jumping_clock() {
+    const DAY: u64 = 24 * HOUR;
+    let (folder, channel) = (tempfile::tempdir().unwrap(), Arc::new(Recorder::default()));
+    let mut duties = addressed(&[ANNA], 45 * DAY);
+    duties.get_mut(ANNA).unwrap()[0].kind = DutyKind::ProjectEnd;
+    let mut sent = Vec::new();
+    for day in (0..5).chain(35..50) {
+        for machine_ms in [day * DAY, 999 * DAY, 0] {
+            let mut outbox = Outbox::open(folder.path().join("sent.json"), channel.clone());
+            outbox.deliver(duties.clone(), plausible_time(machine_ms, day * DAY)).await;
+        }
+        sent.extend(channel.take().into_iter().map(|stage| (day, stage)));
+    }
+    assert_eq!(sent, [(0, Stage::New), (38, Stage::Reminder)]);
+}
+
+#[tokio::test]
 async fn a_duty_is_sent_again_if_it_returns_or_the_journal_is_damaged() {
     let (folder, channel) = (tempfile::tempdir().unwrap(), Arc::new(Recorder::default()));
     let path = folder.path().join("sent.json");

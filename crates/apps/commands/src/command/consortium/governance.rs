@@ -13,6 +13,7 @@ pub use medveil_response::proposal_number as number_of;
 use serde_json::json;
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs};
+use super::evidence::time;
 use super::labels;
 use super::measure::{MeasureCommand, measure};
 use super::output::{self, decode};
@@ -134,6 +135,14 @@ pub struct ClaimArgs {
     pub overwrite: bool,
 }
 
+/// A proposal in a list. Nodes of earlier versions add nothing to it.
+type Listed = Record<Proposal, VotingEnd>;
+
+#[derive(serde::Deserialize)]
+struct VotingEnd {
+    until_ms: Option<u64>,
+}
+
 /// Runs the command.
 pub fn run(args: &GovernanceArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
@@ -145,11 +154,11 @@ pub fn run(args: &GovernanceArgs, console: &Console) -> Result<(), Failure> {
         GovernanceCommand::List(args) => {
             let columns = console.say(
                 ["number", "measure", "by", "status", "for", "against", "until"],
-                ["序号", "措施", "提议方", "状态", "赞成", "反对", "截止高度"],
+                ["序号", "措施", "提议方", "状态", "赞成", "反对", "截止"],
             );
             let height =
                 args.node.client()?.status().map_err(|error| error.failure(console))?.height;
-            output::list(&paths::proposals(), args, &columns, console, |item: &Record<Proposal>| {
+            output::list(&paths::proposals(), args, &columns, console, |item: &Listed| {
                 let value = &item.value;
                 let votes = &value.votes;
                 let approve = votes.iter().filter(|ballot| ballot.approve).count();
@@ -160,7 +169,7 @@ pub fn run(args: &GovernanceArgs, console: &Console) -> Result<(), Failure> {
                     labels::PROPOSAL.label(value.status(height), console),
                     approve.to_string(),
                     (votes.len() - approve).to_string(),
-                    value.expires.to_string(),
+                    item.extra.until_ms.map_or_else(|| value.expires.to_string(), time),
                 ]
             })
         }

@@ -130,9 +130,12 @@ pub fn show(object: &Value, console: &Console) -> Result<(), Failure> {
         format!("{id}: version {version} of {versions}, from height {height} ({since}) on"),
         format!("{id}：第 {version} 版（共 {versions} 版），自高度 {height}（{since}）起"),
     ))?;
-    if let Ok(WithStatus { status, .. }) = decode(object, console) {
+    if let Ok(WithStatus { status, until_ms, .. }) = decode(object, console) {
         let status = labels::PROPOSAL.label(&status, console);
         console.print(format_args!("  {}{status}", console.text("status: ", "状态：")))?;
+        if let Some(until) = until_ms.map(evidence::time) {
+            console.print(format_args!("  {}{until}", console.text("until: ", "截止：")))?;
+        }
     }
     for line in serde_json::to_string_pretty(&value).unwrap_or_default().lines() {
         console.print(format_args!("  {line}"))?;

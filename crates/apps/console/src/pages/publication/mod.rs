@@ -3,6 +3,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `draft` | title, template and datasets |
+//! | `host` | the runner and the reviewers of a hosted contract |
 //! | `defaults` | the initial terms, and those that the template fixes |
 //! | `terms_form`, `terms` | the form for the terms; reading it |
 //! | `plan` | previews, edits and stores the plan |
@@ -11,6 +12,7 @@
 
 mod defaults;
 mod draft;
+mod host;
 mod plan;
 mod policy;
 mod terms;
@@ -41,10 +43,12 @@ use crate::{
     signing::{self, Asked},
     visit::{Fault, Visit, part},
 };
+pub(super) use terms::{day_of, read_date};
 
 pub(super) fn routes() -> Router<Console> {
     Router::new()
         .route("/contracts/new", get(begin).post(submit))
+        .route(host::PATH, get(host::page).post(host::page))
         .route("/contracts/new/plan", get(plan::start).post(plan::show))
         .route("/contracts/new/plan/file", post(plan::file))
 }
@@ -71,6 +75,10 @@ async fn step(visit: &Visit, form: &Form, has_terms: bool) -> Result<Response, F
     if let Some(actor) = actor.as_ref().filter(|_| has_terms || form.has("template"))
         && let Some(draft) = Draft::read(visit, actor, &mut checked).await?
     {
+        if draft.is_hosted && draft.hosting.is_none() {
+            let choices = form.with("label", draft.label.as_str()).query_without("step");
+            return Ok(signing::leave(visit, &format!("{}?{choices}", host::PATH)));
+        }
         let page = TermsPage { visit, names: &names, actor, draft: &draft };
         return if has_terms {
             page.review(checked).await
@@ -120,10 +128,17 @@ impl TermsPage<'_> {
                 }
             } @else if draft.before.is_some() {
                 p .notice { (look.say(
-                    "You are amending a contract. Pending applications will have to be \
-                     resubmitted.",
-                    "您正在修订合同。修订后，待审批的申请须重新提交。"
+                    "You are amending a contract. Its projects will stop, and they and pending \
+                     applications will have to be resubmitted. For a later end alone, select \
+                     Extend on the contract's page (ledger rules 5).",
+                    "您正在修订合同。修订后现有项目即停止，须与待审批的申请一样重新提交。\
+                     如只需推迟截止日期，请在合同页面选择“延长期限”（第 5 版账本规则）。"
                 )) }
+            }
+            @if draft.is_hosted && draft.before.is_some() {
+                p { a href={ (host::PATH) "?label=" (draft.label) } {
+                    (look.say("Change only the runner or the reviewers", "仅更换运行账户或审核人"))
+                } }
             }
             (result)
             form #terms .panel method="post" action="/contracts/new" data-again="terms"
@@ -163,7 +178,7 @@ impl TermsPage<'_> {
         let Some(terms) = checked.need("terms", terms, "").filter(|_| !checked.is_wrong()) else {
             return Ok(self.show(&checked, policy_error.unwrap_or_default()));
         };
-        if let Err(refusal) = terms.check(draft.now_ms) {
+        if let Err(refusal) = terms.check_as(draft.is_hosted, draft.now_ms) {
             checked.refuse("", refusal.name());
             let notice = html! { p .notice role="alert" {
                 strong { (look.say("These terms conflict. ", "条款相互矛盾。")) }
@@ -204,8 +219,11 @@ impl TermsPage<'_> {
             words: html! {
                 h2 { bdi { (self.title(form)) } }
                 (datasets)
-                (contracts::terms(look, names, &terms))
-                (contracts::premises(look, assumptions, agreed.as_ref()))
+                (contracts::terms(look, names, &terms, draft.is_hosted))
+                @match &draft.hosting {
+                    Some(hosting) => (super::hosting::terms(look, hosting)),
+                    None => (contracts::premises(look, assumptions, agreed.as_ref())),
+                }
                 (contracts::policy(look, &policy))
                 (plan_notice)
                 (preview)

@@ -26,13 +26,13 @@ use crate::{
 pub(super) const HOUR_MS: u64 = 3_600_000;
 pub(super) const DAY_MS: u64 = 24 * HOUR_MS;
 
-pub(super) fn day_of(ms: u64) -> String {
+pub(crate) fn day_of(ms: u64) -> String {
     let at = i64::try_from(ms).ok().and_then(DateTime::<Utc>::from_timestamp_millis);
     at.map_or(String::new(), |at| at.with_timezone(&Local).format("%Y-%m-%d").to_string())
 }
 
 /// Midnight at the node. An unchanged date keeps its time of day.
-fn read_date(text: &str, before: u64) -> Option<u64> {
+pub(crate) fn read_date(text: &str, before: u64) -> Option<u64> {
     if text == day_of(before) {
         return Some(before);
     }
@@ -59,8 +59,7 @@ pub(super) fn read(look: &Look, draft: &Draft, checked: &mut Checked<'_>) -> Opt
     let members = form.all("member").filter_map(|id| id.parse().ok());
     let recipients = checked.need("role", Recipients::new(roles, members).ok(), some);
     let study = study(look, draft, checked);
-    let agreed = plan::agreed(draft, form).map(|plan| Digest(plan.digest()));
-    let plan = digest_of_plan(look, checked).map(|chosen| agreed.unwrap_or(chosen));
+    let plan = digest_of_plan(look, draft, checked);
     let ethics = checked.digest(look, "ethics");
     let consent = match form.get("consent") {
         "opt-out" => Some(ConsentMode::OptOut),
@@ -198,17 +197,18 @@ fn study(look: &Look, draft: &Draft, checked: &mut Checked<'_>) -> Option<Option
 }
 
 /// The digest of the plan that was chosen or written.
-fn digest_of_plan(look: &Look, checked: &mut Checked<'_>) -> Option<Digest> {
+fn digest_of_plan(look: &Look, draft: &Draft, checked: &mut Checked<'_>) -> Option<Digest> {
+    if let Some(plan) = plan::agreed(draft, checked.form) {
+        let wrong = look.say(
+            "This plan links patients, so it needs a study.",
+            "此方案需跨院关联患者，请填写所属研究。",
+        );
+        let fits = !plan.links() || !checked.form.get("study").is_empty();
+        return checked.need("study", fits.then(|| Digest(plan.digest())), wrong);
+    }
     match checked.form.get(plan::OWN) {
         "" => checked.form.get("plan").parse().ok(),
         text => match Plan::read(text.as_bytes()) {
-            Ok(plan) if plan.links() && checked.form.get("study").is_empty() => {
-                let wrong = look.say(
-                    "This plan links patients, so it needs a study.",
-                    "此方案需跨院关联患者，请填写所属研究。",
-                );
-                checked.need("study", None, wrong)
-            }
             Ok(plan) => Some(Digest(plan.digest())),
             Err(fault) => {
                 checked.refuse(plan::OWN, fault.to_string());

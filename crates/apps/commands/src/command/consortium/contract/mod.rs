@@ -2,12 +2,14 @@
 //!
 //! - `terms.rs` reads the terms of a contract from a template, a file and options.
 //! - `assumptions.rs` reads what it assumes about its recipients.
+//! - `extend.rs` gives it a later end.
 //! - `host.rs` names the runner and the reviewers of a hosted contract.
 //! - `plan.rs` shares and prints its plan.
 //! - `policy.rs` reads and checks its policies.
 //! - `preview.rs` shows what a request would get.
 
 mod assumptions;
+mod extend;
 mod host;
 mod plan;
 mod policy;
@@ -37,6 +39,7 @@ use super::labels::Label as _;
 use super::output::{self, decode, get};
 use super::previews;
 use super::references::IdOrLabel;
+use super::study_approval::{approve_with_contract, parse_quota};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
@@ -121,10 +124,20 @@ pub enum ContractCommand {
         /// Do not sign if the preview on your own data shows that a release would fail
         #[arg(long)]
         strict: bool,
+        /// Also approve the contract's study, if these are all its quotas and it does not outlast
+        /// the contract
+        #[arg(long, value_name = "HOSPITAL=N", value_parser = parse_quota, value_delimiter = ',')]
+        #[arg(conflicts_with = "no_wait")]
+        approve_quota: Vec<(OrganisationId, u64)>,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
+    /// Give a contract a later end, and keep its projects
+    #[command(after_help = "Examples:\
+                            \n  medveil contract extend hospital-1/pooled --term 730d\
+                            \n  medveil contract extend hospital-1/pooled --agree")]
+    Extend(Box<extend::ExtendArgs>),
     /// Freeze a contract at once: nothing is granted, released or accessed under it
     #[command(after_help = "Example:\
                             \n  medveil contract freeze hospital-1/diabetes-2026 --account \
@@ -212,6 +225,7 @@ pub struct PublishArgs {
 pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
         ContractCommand::Publish(args) => publish(args, console),
+        ContractCommand::Extend(args) => extend::run(args, console),
         ContractCommand::Host(args) => host::run(args, console),
         ContractCommand::Preview(args) => preview::run(args, console),
         ContractCommand::Plan(args) => plan::run(args, console),
@@ -244,10 +258,15 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
             if let Some(hosting) = host::read(&client, id, console)? {
                 found["hosting"] = json!(hosting);
             }
+            let value = decode::<Record<Contract>>(&found, console)?.value;
+            if let Some(offer) = extend::pending(&client, id, &value, console)? {
+                found["extension"] = json!(offer);
+                found["extension"]["until"] = json!(super::evidence::time(offer.until_ms));
+            }
             if read.json { console.json(&found) } else { show(&found, console) }
         }
-        ContractCommand::Countersign { contract, revision, strict, common } => {
-            countersign(*contract, *revision, *strict, common, console)
+        ContractCommand::Countersign { contract, revision, strict, approve_quota, common } => {
+            countersign(*contract, *revision, *strict, approve_quota, common, console)
         }
         ContractCommand::Freeze { contract, common } => {
             stand(*contract, Standing::Frozen, common, console)
@@ -314,7 +333,7 @@ fn show(found: &Value, console: &Console) -> Result<(), Failure> {
     let policy = contract.policy.take();
     let mut shown: Record<Value> = decode(found, console)?;
     shown.value = json!(contract);
-    for name in ["assumptions", "hosting"] {
+    for name in ["assumptions", "hosting", "extension"] {
         if let Some(value) = found.get(name) {
             shown.value[name] = value.clone();
         }
@@ -401,6 +420,10 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         // The ledger would also refuse the policy, but without showing the faulty line.
         policy::check(policy, console)?;
     }
+    let content = (&terms, policy.as_deref(), assumptions);
+    if extend::instead_of_revision(args, contract, content, &signer, console)? {
+        return Ok(());
+    }
     let revision = match signer.client().get_as::<Record<Contract>>(&paths::contract(contract)) {
         Ok(found) => found.value.revision + 1,
         Err(error) if error.is_not_found() => 1,
@@ -472,6 +495,7 @@ fn countersign(
     contract: IdOrLabel,
     revision: Option<u64>,
     is_strict: bool,
+    quotas: &[(OrganisationId, u64)],
     common: &TransactionArgs,
     console: &Console,
 ) -> Result<(), Failure> {
@@ -479,15 +503,20 @@ fn countersign(
     let contract = contract.contract(signer.chain());
     // With a revision, the ledger explains an unknown contract.
     let (revision, latest) = match (revision, Terms::of(signer.client(), contract, console)) {
-        (Some(revision), Err(_)) => (revision, None),
+        (Some(revision), Err(_)) if quotas.is_empty() => (revision, None),
         (named, latest) => latest.map(|latest| (named.unwrap_or(latest.revision), Some(latest)))?,
     };
     plan::prefetch(contract, &common.sign, console);
     host::note(signer.client(), contract, console)?;
-    let preview = latest.filter(|latest| latest.revision == revision).map(|latest| {
+    let latest = latest.filter(|latest| latest.revision == revision);
+    let preview = latest.as_ref().map(|latest| {
         previews::before_signing(signer.client(), (contract, &latest.terms), is_strict, console)
     });
     let previews = preview.transpose()?.unwrap_or_default().datasets;
+    // The ledger refuses any other revision, so nothing is approved for it.
+    if let Some(latest) = latest.filter(|_| !quotas.is_empty()) {
+        approve_with_contract(&latest.terms, quotas, &signer, console)?;
+    }
     let answer = signer.act(ContractCountersign { contract, revision }, console)?;
     let said = console.say(
         format!("agreed to contract/{contract}, revision {revision}"),
