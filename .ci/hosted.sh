@@ -47,6 +47,14 @@ refused runner.other_node as institute script list "$project" --node http://127.
 echo 'library(absent)' >missing.R
 refused 'no package called' as institute script submit "$project" missing.R --title Test
 
+# A leak is laid to the host, which holds the rows, and not to the team.
+receipt=$(grep -rl --include receipt.json hosted-study net/south | head -1)
+release=$(basename "${receipt%/*/*}")
+names_host() { tr -d ' \n' | grep -E "\"release\":\"$release\"[^{}]*\"recipient\":\"north\"" >/dev/null; }
+as south emergency leaked-release "$release" --by owner --dry-run --json | names_host
+as south audit trace "${receipt%/*}/person.csv" --dir net/south --out trace.json || (($? == 1))
+medveil verify trace.json --genesis net/north/genesis.toml --json | names_host
+
 # A script reaches neither its node nor a key. Copies, links and quoted rows are blocked, and each
 # code in the dummy tables has ten patients.
 codes=$(tail -n +2 kit/data/condition_occurrence.csv | cut -d, -f14 | sed /^dummy/d | sort -u | xargs)

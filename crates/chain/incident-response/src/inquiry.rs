@@ -219,6 +219,9 @@ impl<'a, A: Api> Inquiry<'a, A> {
             return Ok(());
         };
         self.need(format!("requests/{request}"))?;
+        if self.records.holder(id).is_none() {
+            self.host(id)?;
+        }
         let latest = self.records.latest(Subject::Release(id)).map_or(0, |period| period.version);
         for version in version.map_or(1..=latest, |version| version..=version) {
             if self.records.version(Subject::Release(id), version).is_none() {
@@ -226,6 +229,25 @@ impl<'a, A: Api> Inquiry<'a, A> {
             }
         }
         Ok(())
+    }
+
+    /// Proves who hosts a release, if anybody does.
+    fn host(&mut self, id: ReleaseId) -> Result<(), A::Error> {
+        let path = format!("events?kind=release.posted&object=release/{id}");
+        let posted = self.list::<Event>(&path, false)?;
+        let Some(event) = posted.first().filter(|it| it.facts.text("member").is_some()) else {
+            return Ok(());
+        };
+        if self.prove(format!("events/{}/{}", event.height, event.index))? {
+            return Ok(());
+        }
+
+        // The block is pruned, but an access stays in the state.
+        let path = format!("events?kind=access.granted&about=release/{id}");
+        let accesses = self.list::<Event>(&path, false)?;
+        accesses
+            .first()
+            .map_or(Ok(()), |it| self.need(format!("accesses/{}", text(it.transaction))))
     }
 
     /// Adds the transactions of the time line, with the accounts that signed them.

@@ -28,7 +28,7 @@ pub struct Exposure {
     pub release: ReleaseId,
     /// The organisation whose patients are in it.
     pub owner: OrganisationId,
-    /// The organisation that it was made for.
+    /// The organisation that it was made for: the applicant, or the host of a hosted contract.
     pub recipient: OrganisationId,
     /// The contract under which it was made.
     pub contract: ContractId,
@@ -201,7 +201,7 @@ impl Exposure {
         let mut exposure = Exposure {
             release: id,
             owner: release.organisation,
-            recipient: request.organisation,
+            recipient: records.holder(id).unwrap_or(request.organisation),
             contract: request.ask.contract,
             versions: BTreeMap::new(),
             records: 0,

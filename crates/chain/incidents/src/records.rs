@@ -8,7 +8,7 @@ use medveil_ledger::state::incident::Incident;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{
-    AccountId, Body, Digest, IncidentId, OrganisationId, Outcome, ReleaseId, RequestId,
+    AccountId, Body, Digest, FactValue, IncidentId, OrganisationId, Outcome, ReleaseId, RequestId,
 };
 
 /// A final transaction.
@@ -33,6 +33,7 @@ pub struct Records {
     /// The versions of each object by number, each with its exhibit.
     versions: BTreeMap<Subject, BTreeMap<u64, (usize, Period)>>,
     acts: BTreeMap<(u64, u32), Act>,
+    holders: BTreeMap<ReleaseId, OrganisationId>,
     exhibits: usize,
 }
 
@@ -47,6 +48,9 @@ impl Records {
                     let known = self.versions.entry(history.subject).or_default();
                     for period in &history.versions {
                         known.entry(period.version).or_insert_with(|| (exhibit, period.clone()));
+                        if let Value::Access(access) = &period.value {
+                            self.holders.insert(access.release, access.organisation);
+                        }
                     }
                 }
                 Statement::Transaction { index, id, body: Some(body), outcome: Some(outcome) } => {
@@ -54,6 +58,13 @@ impl Records {
                     let (id, body, outcome) = (*id, (**body).clone(), outcome.clone());
                     let act = Act { exhibit, id, height, time_ms, body, outcome };
                     self.acts.insert((height, *index), act);
+                }
+                Statement::Event { event, .. } if event.kind == "release.posted" => {
+                    if let Some(FactValue::Text(host)) = event.fact("member")
+                        && let Ok(host) = OrganisationId::new(host)
+                    {
+                        self.holders.insert(ReleaseId(event.object.id), host);
+                    }
                 }
                 _ => {}
             }
@@ -106,6 +117,13 @@ impl Records {
             return None;
         };
         Some(release)
+    }
+
+    /// The organisation that gets a release, if an access or its posting names one. Under a hosted
+    /// contract, that is not the applicant.
+    #[doc(hidden)]
+    pub fn holder(&self, id: ReleaseId) -> Option<OrganisationId> {
+        self.holders.get(&id).copied()
     }
 
     pub fn request(&self, id: RequestId) -> Option<&Request> {

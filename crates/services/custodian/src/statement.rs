@@ -35,11 +35,18 @@ pub fn release_statement(
     read(&releases_folder(folder, release).join(version.to_string())).map(to_message)
 }
 
-/// The recipient and the purposes of a request, by their names on the ledger. Under a hosted
-/// contract, only the host receives records.
-pub(crate) fn handover(ledger: &dyn Reader, request: &Request) -> Result<Handover, LedgerError> {
+/// The organisation that gets a request's records: the applicant, or a hosted contract's host.
+pub(crate) fn holder(
+    ledger: &dyn Reader,
+    request: &Request,
+) -> Result<medveil_ledger::OrganisationId, LedgerError> {
     let hosting = latest::<Hosting>(ledger, &request.ask.contract)?;
-    let recipient = hosting.map_or(request.organisation, |found| found.value.host);
+    Ok(hosting.map_or(request.organisation, |found| found.value.host))
+}
+
+/// The recipient and the purposes of a request, by their names on the ledger.
+pub(crate) fn handover(ledger: &dyn Reader, request: &Request) -> Result<Handover, LedgerError> {
+    let recipient = holder(ledger, request)?;
     let purposes = Vec::from_iter(request.ask.purposes.iter().map(|purpose| purpose.name()));
     Ok(Handover::new(Some(recipient.to_string()), Some(purposes.join(", "))))
 }

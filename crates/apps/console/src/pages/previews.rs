@@ -30,8 +30,12 @@ pub(super) async fn before_signing(
 ) -> Markup {
     let draft = build!(DraftContract { contract, terms: terms.clone() });
     let previews = visit.post::<Previews>("previews", draft).await;
+    let recipient = match super::hosting::find(visit, contract).await {
+        Ok(Some(hosting)) => names.of(hosting.host.as_str()).to_owned(),
+        _ => visit.say("Each approved applicant", "每个获批的申请方").to_owned(),
+    };
     let handover = Handover {
-        recipient: visit.say("Each approved applicant", "每个获批的申请方").to_owned(),
+        recipient,
         purpose: super::contracts::list(visit, &terms.purposes, crate::words::purpose),
     };
     section(visit, names, &previews.unwrap_or_default(), terms, &handover, true)

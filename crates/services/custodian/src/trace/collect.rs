@@ -27,6 +27,8 @@ use crate::layout::Layout;
 use crate::ledger::{Ledger, latest};
 use crate::reason::Reason;
 use crate::records::Records;
+use crate::retry;
+use crate::statement::holder;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
@@ -38,9 +40,6 @@ pub(crate) const TABLES: &str = "
     ) WITHOUT ROWID;
 ";
 
-/// The blocks after which a refused note is tried again.
-const RETRY_BLOCKS: u64 = 100;
-
 /// A column with more distinct pseudonyms than this, and than twice the patients, numbers rows. It
 /// is left out, since it would make the index as large as the release.
 const MAX_DISTINCT: usize = 1_000_000;
@@ -50,7 +49,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn index_releases(&mut self) -> Result<(), CustodianError> {
         let sql = "SELECT release, version FROM given WHERE posted = 1 \
                    EXCEPT SELECT release, version FROM traced";
-        for (id, version) in self.store.deliveries(sql, [])? {
+        for (id, version) in self.store.deliveries(sql)? {
             let since = std::time::Instant::now();
             let index = match self.index_release(id, version) {
                 Ok(index) => index,
@@ -71,15 +70,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Puts the roots of new indexes on the ledger.
     pub(crate) fn notarise_indexes(&self) -> Result<(), CustodianError> {
-        let sql = "SELECT release, version FROM traced WHERE due <= ?1";
+        let sql = "SELECT release, version FROM traced WHERE due NOT NULL";
         let height = self.ledger.tip()?.height;
-        for (id, version) in self.store.deliveries(sql, [integer(height)])? {
+        for (id, version) in self.store.deliveries(sql)? {
+            if !retry::is_due(&self.ledger, self.store.trace_due(id, version)?)? {
+                continue;
+            }
             let (header, _) = Header::read(&Index::path(&self.settings.folder, id, version))?;
             let note = header.commitment.note();
             let is_done = latest::<TrailEntry>(&self.ledger, &note.object)?
                 .is_some_and(|entry| entry.value.organisation == self.ledger.organisation())
                 || self.act(note)? == Outcome::Applied;
-            self.store.set_traced(id, version, (!is_done).then_some(height + RETRY_BLOCKS))?;
+            self.store.set_traced(id, version, (!is_done).then_some(retry::after(height)))?;
         }
         Ok(())
     }
@@ -113,7 +115,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let linked = Plan::from_json(&receipt.plan.to_string()).is_ok_and(|plan| plan.links());
         let commitment = Commitment::new((id, version), salt, &tags, prefix as u64, linked);
         let contract = format!("{}/{}", contract.organisation, contract.label);
-        let header = Header::new(commitment, request, contract, asked.organisation);
+        let header = Header::new(commitment, request, contract, holder(&self.ledger, &asked)?);
         Ok((!tags.is_empty()).then_some(Index { header, tags }))
     }
 }
@@ -224,15 +226,15 @@ fn fingerprint(value: &str) -> u64 {
 
 impl Store {
     /// The releases and versions that a query selects.
-    fn deliveries(
-        &self,
-        sql: &str,
-        parameters: impl rusqlite::Params,
-    ) -> Result<Vec<(ReleaseId, u64)>, StoreError> {
+    fn deliveries(&self, sql: &str) -> Result<Vec<(ReleaseId, u64)>, StoreError> {
         let mut statement = self.db.prepare_cached(sql)?;
-        let rows =
-            statement.query_map(parameters, |row| Ok((ReleaseId(row.get(0)?), number(row, 1)?)))?;
+        let rows = statement.query_map([], |row| Ok((ReleaseId(row.get(0)?), number(row, 1)?)))?;
         Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    fn trace_due(&self, id: ReleaseId, version: u64) -> Result<u64, StoreError> {
+        let sql = "SELECT due FROM traced WHERE release = ?1 AND version = ?2";
+        Ok(self.db.query_row(sql, params![id.0, integer(version)], |row| number(row, 0))?)
     }
 
     fn set_traced(&self, id: ReleaseId, version: u64, due: Option<u64>) -> Result<(), StoreError> {

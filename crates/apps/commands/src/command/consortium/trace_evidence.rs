@@ -8,9 +8,12 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use medveil_client::{Client, ClientError};
 use medveil_custodian::trace::{Commitment, Finding, Inclusion};
 use medveil_evidence::{Answer, Period, Question, Reading, Subject, Value};
+use medveil_incidents::Records;
 use medveil_ledger::{Genesis, OrganisationId, ReleaseId, RequestId};
+use medveil_protocol::{Event, List, paths};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -78,12 +81,29 @@ pub(super) fn gather(
             let exhibit = client.get_evidence(&format!("/api/v1/{path}"));
             exhibits.push(STANDARD.encode(exhibit.map_err(|error| error.failure(console))?));
         }
-        let claim = Claim { index, pseudonyms, exhibits };
-        claim.check(genesis, console).map_err(Failure::Refused)?;
+        let mut claim = Claim { index, pseudonyms, exhibits };
+        if claim.check(genesis, console).map_err(Failure::Refused)?.recipient != finding.recipient {
+            let exhibit = host_exhibit(&client, claim.index.release);
+            let exhibit = exhibit.map_err(|error| error.failure(console))?;
+            claim.exhibits.extend(exhibit.map(|bytes| STANDARD.encode(bytes)));
+            claim.check(genesis, console).map_err(Failure::Refused)?;
+        }
         releases.push(claim);
     }
     serde_json::to_vec_pretty(&Evidence { format: FORMAT.into(), releases })
         .map_err(Failure::unusable)
+}
+
+/// Evidence that names the host of a release. An access is preferred, since it outlasts its block.
+fn host_exhibit(client: &Client, release: ReleaseId) -> Result<Option<Vec<u8>>, ClientError> {
+    let events = format!("/api/v1/events?about=release/{release}&limit=1&kind");
+    let accesses: List<Event> = client.get_as(&format!("{events}=access.granted"))?;
+    if let Some(id) = accesses.items.first().and_then(|event| event.transaction) {
+        return client.get_evidence(&paths::access(id)).map(Some);
+    }
+    let posted: List<Event> = client.get_as(&format!("{events}=release.posted"))?;
+    let path = posted.items.first().map(|event| paths::event(event.height, event.index));
+    path.map(|path| client.get_evidence(&path)).transpose()
 }
 
 /// The bytes of a file that begins like the evidence of a trace.
@@ -161,12 +181,16 @@ impl Claim {
         let noted = noted.ok_or_else(|| {
             fault("the owner has not put this index on the ledger", "数据方未将此索引写入账本")
         })?;
+        let mut records = Records::default();
+        for reading in &readings {
+            records.add(reading);
+        }
         Ok(Proven {
             release: index.release,
             delivery: index.delivery,
             request: release.request,
             owner: release.organisation,
-            recipient: request.organisation,
+            recipient: records.holder(index.release).unwrap_or(request.organisation),
             released_at: *released_at,
             noted_at: noted.from,
             linked: index.linked,

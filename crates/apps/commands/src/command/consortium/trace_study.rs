@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
-use medveil_client::ClientError;
+use medveil_client::{Client, ClientError};
 use medveil_custodian::trace::{Confidence, Finding};
 use medveil_ledger::OrganisationId;
 use medveil_ledger::state::contract::Contract;
+use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::{Record, RequestRecord, paths};
@@ -44,9 +45,21 @@ pub(super) fn settle(
                 && study.zip(study_of(other)).is_none_or(|(own, other)| own == other)
         };
         let served = requests.iter().map(|request| &request.value).filter(may_share);
-        finding.settle(served.map(|request| request.organisation).collect());
+        let holders = served.map(|request| holder(&client, request, console));
+        finding.settle(holders.collect::<Result<_, _>>()?);
     }
     Ok(())
+}
+
+/// The applicant, or the host of a hosted contract.
+fn holder(
+    client: &Client,
+    request: &Request,
+    console: &Console,
+) -> Result<OrganisationId, Failure> {
+    let path = paths::contract_hosting(request.ask.contract);
+    let hosting = super::output::find::<Record<Hosting>>(client, &path, console)?;
+    Ok(hosting.map_or(request.organisation, |found| found.value.host))
 }
 
 /// The other releases of a finding's request, each with its owner.

@@ -125,7 +125,8 @@ async fn shared(
     };
     let classes = &request.ask.classes;
     let classes = phrases::join(look, classes.iter().map(|class| phrases::class(look, *class)));
-    let recipient = names.say(look, request.organisation.as_str());
+    let holder = crate::pages::hosting::holder(visit, request).await?;
+    let recipient = names.say(look, holder.as_str());
     Ok(Some(html! { (whose) (recipient) (look.say(": ", "：")) (classes) (look.say(".", "。")) }))
 }
 
