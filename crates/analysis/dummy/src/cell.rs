@@ -54,6 +54,20 @@ impl Cell {
         Self::Range { is_negative: number < 0.0, is_whole, exponent, step }
     }
 
+    /// The ranges of one sign and form from 0.001 to a million, in order of size.
+    pub(crate) fn axis(is_negative: bool, is_whole: bool) -> Vec<Self> {
+        let smallest = if is_whole { 1 } else { -3 };
+        let ranges = (smallest..6).flat_map(|exponent| {
+            (0..EDGES.len() - 1).map(move |step| Self::Range {
+                is_negative,
+                is_whole,
+                exponent,
+                step,
+            })
+        });
+        ranges.collect()
+    }
+
     /// A random value of a cell that has values of its own.
     pub(crate) fn value(&self, random: &mut Random) -> Option<String> {
         match *self {

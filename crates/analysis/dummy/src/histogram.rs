@@ -40,15 +40,18 @@ pub(crate) struct Mechanism {
     noise: DiscreteLaplace,
     random: Random,
     shares_left: usize,
+    scale: f64,
     pub(crate) threshold: usize,
 }
 
 impl Mechanism {
     pub(crate) fn new(epsilon: NonZeroU16, shares: usize, random: Random) -> Self {
         let scale = Scale::new(shares as u64, epsilon.get().into()).expect("both are positive");
-        let margin = shares as f64 / f64::from(epsilon.get()) * (shares as f64 / DELTA).ln();
+        let (noise, scale) =
+            (DiscreteLaplace::new(scale), shares as f64 / f64::from(epsilon.get()));
+        let margin = scale * (shares as f64 / DELTA).ln();
         let threshold = MIN_PATIENTS as usize + margin.ceil() as usize;
-        Self { noise: DiscreteLaplace::new(scale), random, shares_left: shares, threshold }
+        Self { noise, random, shares_left: shares, scale, threshold }
     }
 
     /// A noisy number of patients.
@@ -57,19 +60,44 @@ impl Mechanism {
         self.add_noise(patients)
     }
 
-    /// A histogram of at most one cell for each patient.
-    pub(crate) fn histogram(&mut self, cells: impl Iterator<Item = Cell>) -> Histogram {
+    /// A histogram of at most one cell for each patient. `axes` must not depend on the data.
+    pub(crate) fn histogram(
+        &mut self,
+        cells: impl Iterator<Item = Cell>,
+        axes: Vec<Vec<Cell>>,
+    ) -> Histogram {
         self.spend();
         let mut counts = BTreeMap::<Cell, usize>::new();
         for cell in cells {
             *counts.entry(cell).or_default() += 1;
         }
+
+        let mut ranges = Vec::new();
+        for axis in axes {
+            let noisy = Vec::from_iter(axis.into_iter().map(|cell| {
+                let count = counts.remove(&cell).unwrap_or(0);
+                (cell, self.add_noise(count))
+            }));
+            ranges.extend(self.above_noise(&noisy));
+        }
+
         counts.retain(|_, count| *count >= MIN_PATIENTS as usize);
         for count in counts.values_mut() {
             *count = self.add_noise(*count);
         }
         counts.retain(|_, count| *count >= self.threshold);
-        Histogram { cells: counts.into_iter().collect() }
+        Histogram { cells: counts.into_iter().chain(ranges).collect() }
+    }
+
+    /// The stretches of an axis that noise does not explain. Neighbours support each other, so a
+    /// variable shows even if its patients are spread over many ranges.
+    fn above_noise(&self, axis: &[(Cell, usize)]) -> Vec<(Cell, usize)> {
+        let floor = ((FLOOR * self.scale).ceil() as usize).max(MIN_PATIENTS as usize);
+        let stretches = axis.split(|(_, count)| *count < floor).filter(|stretch| {
+            let excess: usize = stretch.iter().map(|(_, count)| count - floor).sum();
+            excess as f64 >= EXCESS * self.scale
+        });
+        stretches.flatten().cloned().collect()
     }
 
     fn spend(&mut self) {
@@ -104,3 +132,8 @@ impl Random {
         f64::from(self.0.next_u32()) / f64::from(u32::MAX)
     }
 }
+
+/// In scales of the noise. One empty range in 100 reaches the floor, and one in 300,000 exceeds it
+/// by that much.
+const FLOOR: f64 = 4.0;
+const EXCESS: f64 = 8.0;

@@ -15,7 +15,10 @@
 //! noise of scale `b = h / epsilon`. A cell is kept if its true count is at least 10, and its noisy
 //! count at least `10 + b ln(h / DELTA)`. A patient who takes a count from 9 to 10 makes its cell
 //! appear with probability below `DELTA / h`. Every other change is covered by the noise, at
-//! `epsilon / h`. The histograms compose, and generation reads only the profile. ∎
+//! `epsilon / h`. The histograms compose, and generation reads only the profile.
+//!
+//! Ranges of numbers that are fixed in advance get noise even if they are empty. They are chosen by
+//! their noisy counts alone, so they cost no delta, and need fewer patients. ∎
 //!
 //! This assumes a secret seed, and that a key through which rows are linked has one patient.
 

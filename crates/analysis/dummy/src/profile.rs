@@ -53,12 +53,20 @@ impl<'a> Profile<'a> {
             let mut histograms = Vec::new();
             for question in questions(table) {
                 let cells = patients.iter().filter_map(|patient| question.answer(table, patient));
-                histograms.push((question, mechanism.histogram(cells)));
+                histograms.push((question, mechanism.histogram(cells, question.axes(table))));
             }
             let patients = mechanism.count(patients.len());
             profiles.push(TableProfile { table, patients, histograms });
         }
         Ok(Self { tables: profiles, threshold: mechanism.threshold })
+    }
+
+    /// For each column of each table, the estimated percentage of values that are too rare to show.
+    pub fn hidden_percentages(&self) -> Vec<Vec<Option<usize>>> {
+        let tables = self.tables.iter();
+        tables
+            .map(|it| (0..it.table.columns.len()).map(|at| it.hidden_percentage(at)).collect())
+            .collect()
     }
 
     /// The noisy count from which a category appears.
@@ -68,6 +76,13 @@ impl<'a> Profile<'a> {
 }
 
 impl TableProfile<'_> {
+    fn hidden_percentage(&self, column: usize) -> Option<usize> {
+        let values = self.table.columns[column].values;
+        let shown = self.histogram(Question::Value(column)).total() * 100 / self.patients.max(1);
+        matches!(values, Values::Number | Values::Mixed | Values::Year | Values::Category)
+            .then_some(100 - shown.min(100))
+    }
+
     /// The histogram of a question. It is empty if the question was not asked.
     pub(crate) fn histogram(&self, question: Question) -> &Histogram {
         static EMPTY: Histogram = Histogram { cells: Vec::new() };
@@ -77,6 +92,21 @@ impl TableProfile<'_> {
 }
 
 impl Question {
+    /// The cells that are known in advance. A variable's digits may be codes, so they are left to
+    /// the threshold for categories.
+    fn axes(self, table: &Table) -> Vec<Vec<Cell>> {
+        match self {
+            Self::RowsPerPatient => {
+                vec![(1..10).map(Cell::Digit).chain(Cell::axis(false, true)).collect()]
+            }
+            Self::Value(at) if table.columns[at].values == Values::Number => {
+                let forms = [(false, false), (false, true), (true, false), (true, true)];
+                forms.map(|(is_negative, is_whole)| Cell::axis(is_negative, is_whole)).into()
+            }
+            _ => Vec::new(),
+        }
+    }
+
     fn answer(self, table: &Table, Contribution { rows, row }: &Contribution) -> Option<Cell> {
         match self {
             Self::RowsPerPatient => Some(Cell::of_number(*rows as f64)),

@@ -42,6 +42,8 @@ pub struct Column {
     pub is_primary: bool,
     /// A patient has one value in all columns of the same trait.
     pub fixed_trait: Option<String>,
+    /// The dictionary's description, which may explain units and codes.
+    pub label: Option<String>,
 }
 
 /// What a column holds.

@@ -35,8 +35,8 @@ pub enum EnclaveError {
     #[error("there is no run {0}")]
     #[coded("enclave.state", "没有第 {_0} 次运行")]
     NoRun(u32),
-    #[error("run {0} is not waiting for your review")]
-    #[coded("enclave.state", "第 {_0} 次运行不在等待您审核")]
+    #[error("run {0} is not waiting for your review; the list of runs shows which are")]
+    #[coded("enclave.state", "第 {_0} 次运行不在等待您审核；待审核的运行见运行列表")]
     NotHeld(u32),
     #[error("nothing of run {0} is released")]
     #[coded("enclave.state", "第 {_0} 次运行没有已放行的结果")]

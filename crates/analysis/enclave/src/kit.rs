@@ -2,7 +2,7 @@
 
 use medveil_dummy::DELTA;
 
-use crate::{Files, Overview, Runtime, Sandbox, Table, csv};
+use crate::{Files, Link, Overview, Runtime, Sandbox, Table, csv};
 
 /// The files beside the dummy tables.
 pub(crate) fn files(
@@ -26,7 +26,6 @@ pub(crate) fn files(
         ("README.txt".to_owned(), readme),
         ("main.R".to_owned(), r),
         ("main.py".to_owned(), python),
-        ("columns.csv".to_owned(), columns(tables)),
         ("packages.csv".to_owned(), packages(runtimes)),
     ])
 }
@@ -41,13 +40,21 @@ fn entries(tables: &[Table], indent: &str, separator: &str) -> String {
     entries.collect::<Vec<_>>().join(",\n")
 }
 
-fn columns(tables: &[Table]) -> String {
-    let mut text = "file,column,type,key\n".to_owned();
-    for table in tables {
-        for column in &table.columns {
-            let kind = serde_json::json!(column.values).as_str().unwrap_or_default().to_owned();
-            let key = column.key.clone().unwrap_or_default();
-            csv::write_row(&mut text, &[table.file.clone(), column.name.clone(), kind, key]);
+/// The description of all columns, as CSV.
+pub(crate) fn columns(tables: &[Table], hidden: &[Vec<Option<usize>>]) -> String {
+    let mut text = "file,column,type,key,is_patient,hidden_percent,label\n".to_owned();
+    for (table, hidden) in tables.iter().zip(hidden) {
+        for (at, column) in table.columns.iter().enumerate() {
+            let row = [
+                table.file.clone(),
+                column.name.clone(),
+                serde_json::json!(column.values).as_str().unwrap_or_default().to_owned(),
+                column.key.clone().unwrap_or_default(),
+                (table.link == Link::Patient(at)).to_string(),
+                hidden[at].map(|percent| percent.to_string()).unwrap_or_default(),
+                column.label.clone().unwrap_or_default(),
+            ];
+            csv::write_row(&mut text, &row);
         }
     }
     text

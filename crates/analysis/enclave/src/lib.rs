@@ -22,6 +22,7 @@ mod error;
 pub mod evidence;
 mod key;
 mod kit;
+pub mod plan;
 pub mod remote;
 pub mod report;
 mod script;

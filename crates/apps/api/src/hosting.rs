@@ -20,7 +20,9 @@ use medveil_ledger::{
         request,
     },
 };
-use medveil_protocol::{Empty, HostedProject, List, RunnerCall, RunnerMessage, RunnerReply, build};
+use medveil_protocol::{
+    Empty, HostedProject, List, RunnerCall, RunnerMessage, RunnerReply, RunnerReport, build,
+};
 
 use crate::{
     access::{
@@ -127,6 +129,14 @@ pub(crate) async fn answer(State(app): State<App>, request: Request) -> Result<R
     Ok(reply::json(&Empty::default()))
 }
 
+/// Takes a runner's list of the runs that give people duties.
+pub(crate) async fn report(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let runner = OwnStaff::<RunnerReport>::read(&app, request, MAX_REPORT).await?;
+    app.node().report_runs(runner.account, runner.body.runs);
+    Ok(reply::json(&Empty::default()))
+}
+
+const MAX_REPORT: usize = 1 << 20;
 const POLL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Enough for the largest script, as JSON.
 const MAX_QUESTION: usize = 3 << 20;

@@ -470,7 +470,8 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         ["request.", "contract.", "governance."].iter().any(|kind| action.starts_with(kind));
     let shows_result =
         ["/cases/", "/staff", "/destructions/"].iter().any(|it| back.starts_with(it));
-    if shows_result && found.is_some() && refused.is_none() {
+    // A hosted contract may not exist yet.
+    if (shows_result || action == "contract.host") && found.is_some() && refused.is_none() {
         return Ok(leave(look, back));
     }
     let event = found.and_then(|found| found.events.as_ref()?.first());

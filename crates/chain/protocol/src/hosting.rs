@@ -1,6 +1,6 @@
 //! Hosted projects, and the messages that a host's node relays to its runner.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::{AccountId, ReleaseId, RequestId};
@@ -23,6 +23,21 @@ messages! {
         pub deletions: BTreeMap<ReleaseId, u64>,
         /// Whether its grant is over, or a release must be destroyed.
         pub has_ended: bool,
+    }
+
+    /// All runs of a runner that wait for a person.
+    pub struct RunnerReport {
+        pub runs: Vec<OpenRun>,
+    }
+
+    /// A run that waits for a person.
+    pub struct OpenRun {
+        pub project: RequestId,
+        pub number: u32,
+        pub author: AccountId,
+        /// Whether it waits for reviewers. Otherwise its author has yet to see its outcome.
+        pub is_held: bool,
+        pub approved_by: BTreeSet<AccountId>,
     }
 
     /// A question to a runner, or its answer.

@@ -30,9 +30,11 @@
 //! | `care` | referral codes, and a doctor's view of one patient |
 //! | `job_review`, `duty` | answers that await output checking; what waits for a person |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
+//! | `voting` | which validators vote |
 //! | [`custody`] | the custody interface, its messages and request signatures |
 //! | [`document`], `catalogue`, `application` | what the ledger binds by salted digests |
 //! | `profile`, `overview` | the protected figures of a dataset; who sends what to whom |
+//! | `surveillance` | syndrome counts, and the health office's view |
 //! | [`reader`] | reading the ledger's state by key |
 //! | `account_key`, [`keys`], `operator_token`, `refusal` | credentials, and their errors |
 //! | `message`, `system` | how messages are declared; the clock and atomic file writes |
@@ -81,8 +83,11 @@ mod session;
 mod staff;
 pub mod status;
 mod study;
+#[doc(hidden)]
+pub mod surveillance;
 mod system;
 mod transaction;
+mod voting;
 
 pub use account_key::{AccountKey, TokenPlace};
 pub use alert::{Alert, AlertDetail, Dismissal};
@@ -100,7 +105,7 @@ pub use event::Event;
 #[doc(hidden)]
 pub use holder::{Attestation, DeletionList, DeletionListRequest};
 #[doc(hidden)]
-pub use hosting::{HostedProject, RunnerCall, RunnerMessage, RunnerReply};
+pub use hosting::{HostedProject, OpenRun, RunnerCall, RunnerMessage, RunnerReply, RunnerReport};
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
 pub use list::List;
 pub use medveil_ledger::Facts;
@@ -139,6 +144,8 @@ pub use transaction::{
     ActionFields, BatchError, BatchResult, BatchResults, Included, Outcome, Refused, Submission,
     Transaction, TransactionState, Waiting,
 };
+#[doc(hidden)]
+pub use voting::{Voter, VoterState, Voting};
 
 /// Shared with the other crates of this workspace. Not a stable interface.
 #[doc(hidden)]

@@ -11,7 +11,8 @@ use medveil_custodian::payroll::{self, Earning};
 use medveil_custodian::register::{View, patient_with_handle};
 use medveil_custodian::store::StoreError;
 use medveil_engine::{
-    BlockLimits, ChainConfig, Engine, MempoolLimits, NodeKey, Peer, Retention, Snapshot,
+    AWAKE_INTERVAL, BlockLimits, ChainConfig, Engine, MempoolLimits, NodeKey, Peer, Retention,
+    Snapshot,
 };
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{ChallengeId, Genesis};
@@ -20,7 +21,7 @@ use medveil_transport::Identity;
 
 use crate::{
     Alerts, Rules, Unready,
-    duties::Agenda,
+    duties::{Agenda, RunReports},
     index::{Follower, Index, IndexError},
     oidc::OidcSettings,
     readiness::Watch,
@@ -122,6 +123,7 @@ pub struct Node {
     openings: Arc<OnceLock<PathBuf>>,
     alerts: Arc<OnceLock<Alerts>>,
     agenda: Arc<Agenda>,
+    run_reports: Arc<RunReports>,
     staff: Arc<Directory>,
     data: Arc<PathBuf>,
     oidc: Option<Arc<OidcSettings>>,
@@ -167,7 +169,8 @@ impl Node {
             Index::open(config.data.join("index.sqlite"), &rules, &chain_genesis)?;
         let engine = Engine::start(engine, rules.clone(), snapshot)?;
         let follower = Arc::new(Follower::start(engine.clone(), writer, index.progress())?);
-        let stall_timeout = pacing.idle * 10 + Duration::from_secs(10);
+        let stall_timeout =
+            pacing.idle.min(AWAKE_INTERVAL).max(pacing.busy) * 10 + Duration::from_secs(10);
         let watch = Watch::start(
             (engine.clone(), index.clone()),
             monitor,
@@ -189,6 +192,7 @@ impl Node {
             openings,
             alerts,
             agenda: Arc::default(),
+            run_reports: Arc::default(),
             staff,
             data: Arc::new(config.data),
             oidc,
@@ -211,6 +215,10 @@ impl Node {
 
     pub(crate) fn agenda(&self) -> &Agenda {
         &self.agenda
+    }
+
+    pub(crate) fn run_reports(&self) -> &RunReports {
+        &self.run_reports
     }
 
     pub(crate) fn data(&self) -> &std::path::Path {
@@ -241,7 +249,7 @@ impl Node {
     pub async fn readiness(&self) -> Vec<Unready> {
         let status = self.engine.status().await;
         let progress = self.index.progress().borrow().clone();
-        self.watch.judge(status.as_ref(), &progress)
+        self.watch.judge(status.as_ref(), &self.engine.turnout(), &progress)
     }
 
     /// Warnings of problems that will stop the node, or a part of it, unless somebody acts.
@@ -251,8 +259,9 @@ impl Node {
         if self.engine.status().await.is_some_and(|status| status.abstains) {
             warnings.push(Warning::VotesMissing {});
         }
-        let report = self.report().await;
-        warnings.extend(report.and_then(|report| monitor.members_away(&report)));
+        if let Some((report, voting)) = self.report().await.zip(self.voting().await) {
+            warnings.extend(monitor.members_away(&report, &voting));
+        }
         warnings
     }
 

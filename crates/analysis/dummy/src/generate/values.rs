@@ -10,7 +10,8 @@ impl TableProfile<'_> {
     /// A number, a category or a text. In a long table it fits the row's item.
     pub(super) fn draw_value(&self, column: usize, item: &str, random: &mut Random) -> String {
         // The counts hide a few missing values, which a script must survive all the same.
-        if random.below(MISSING_ONE_IN) == 0 {
+        if random.below(MISSING_ONE_IN) == 0 && self.table.columns[column].values != Values::Removed
+        {
             return self.missing_value(column, random);
         }
 
@@ -26,9 +27,12 @@ impl TableProfile<'_> {
         value.unwrap_or_else(|| stand_in(self.table.columns[column].values, values, random))
     }
 
+    /// The column's spelling of the missing value, or else that of another column.
     pub(super) fn missing_value(&self, column: usize, random: &mut Random) -> String {
-        let values = self.histogram(Question::Value(column));
-        let cell = values.draw(random, |cell| matches!(cell, Cell::Exact(it) if is_missing(it)));
+        let cell = [column].into_iter().chain(0..self.table.columns.len()).find_map(|at| {
+            let values = self.histogram(Question::Value(at));
+            values.draw(random, |cell| matches!(cell, Cell::Exact(it) if is_missing(it)))
+        });
         cell.and_then(|cell| cell.value(random)).unwrap_or_default()
     }
 
@@ -65,6 +69,8 @@ impl TableProfile<'_> {
 
 /// A value of the right type in place of one that is too rare to show.
 fn stand_in(values: Values, known: &Histogram, random: &mut Random) -> String {
+    // A column with one common category, such as sex, mostly has two in all.
+    let stand_ins = if codes(known).count() == 1 { 1 } else { STAND_INS };
     match values {
         Values::Removed => String::new(),
         Values::Text => "dummy text".to_owned(),
@@ -80,8 +86,8 @@ fn stand_in(values: Values, known: &Histogram, random: &mut Random) -> String {
             Some(cell) => cell.value(random).unwrap_or_default(),
             None => (1 + random.below(90)).to_string(),
         },
-        _ if has_numeric_codes(known) => format!("-99{}", 1 + random.below(STAND_INS)),
-        _ => format!("dummy-{}", 1 + random.below(STAND_INS)),
+        _ if has_numeric_codes(known) => format!("-99{}", 1 + random.below(stand_ins)),
+        _ => format!("dummy-{}", 1 + random.below(stand_ins)),
     }
 }
 

@@ -128,6 +128,7 @@ impl Study {
     fn make_dummy_tables(&self, state: &mut State, epsilon: NonZeroU16) -> Result<()> {
         let profile = Profile::measure(&state.tables, &self.data(state)?, epsilon, random()?)?;
         state.epsilon = epsilon.get();
+        state.hidden_percentages = profile.hidden_percentages();
         let overview = &mut state.overview;
         overview.dummy_editions += 1;
         overview.epsilon_spent += u32::from(epsilon.get());

@@ -72,6 +72,8 @@ struct State {
     overview: Overview,
     members: Vec<members::Account>,
     tables: Vec<Table>,
+    /// By table and column, how much the dummy tables leave out.
+    hidden_percentages: Vec<Vec<Option<usize>>>,
     /// The budget of the current dummy tables.
     epsilon: u16,
     deliveries: Vec<Delivery>,
@@ -160,6 +162,8 @@ impl Study {
         let dummies = self.dummy_tables(&state)?;
         let mut files =
             kit::files(&state.overview, &state.tables, &self.sandbox()?, &self.runtimes()?);
+        let columns = kit::columns(&state.tables, &state.hidden_percentages);
+        files.insert("columns.csv".to_owned(), columns);
         files.extend(dummies.0.into_iter().map(|(file, text)| (format!("data/{file}"), text)));
         Ok(files)
     }

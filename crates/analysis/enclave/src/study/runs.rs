@@ -74,6 +74,8 @@ pub(super) struct Entry {
     pub(super) language: String,
     /// The id under which a ledger knows the run.
     pub(super) record: Option<String>,
+    /// Whether its author has seen how it ended.
+    is_seen: bool,
 }
 
 impl Study {
@@ -108,6 +110,7 @@ impl Study {
                 approvals: Vec::new(),
                 language,
                 record: None,
+                is_seen: !has_passed,
             });
             Ok(run)
         })
@@ -130,6 +133,19 @@ impl Study {
         Ok(runs.collect())
     }
 
+    /// The runs that are held, or whose author has not seen how they ended, each with the reviewers
+    /// who have approved it.
+    pub fn open_runs(&self) -> Result<Vec<(Run, Vec<String>)>> {
+        let mut entries = self.state()?.runs;
+        entries
+            .retain(|it| it.run.status == Status::Held || it.run.status.is_final() && !it.is_seen);
+        let runs = entries.into_iter().map(|Entry { run, approvals, .. }| {
+            (run, approvals.into_iter().map(|approval| approval.reviewer).collect())
+        });
+        Ok(runs.collect())
+    }
+
+    /// Also notes when the author has seen how the run ended.
     pub fn view(&self, member: &Member, number: u32) -> Result<RunView> {
         let runs = self.runs(member)?;
         let run = runs.iter().find(|run| run.number == number);
@@ -153,6 +169,11 @@ impl Study {
                 outputs.retain(|path, _| path.starts_with("output/"));
                 view.earlier.push((run, outputs));
             }
+        }
+
+        let is_own_outcome = view.run.status.is_final() && view.run.author == member.name();
+        if is_own_outcome && !self.state()?.entry(number)?.is_seen {
+            self.update(|state| state.entry(number).map(|entry| entry.is_seen = true))?;
         }
         Ok(view)
     }
@@ -181,6 +202,10 @@ impl Study {
 }
 
 impl Status {
+    fn is_final(self) -> bool {
+        !matches!(self, Self::Waiting | Self::Running | Self::Held)
+    }
+
     pub fn title(self) -> Text {
         match self {
             Self::TrialFailed => Text::new("Failed on the dummy tables", "在模拟表上运行失败"),

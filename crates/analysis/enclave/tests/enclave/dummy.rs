@@ -60,6 +60,30 @@ fn a_list_of_codes_is_invented_and_still_joins() {
     assert!(rows(&files, "visits.csv").iter().all(|row| list.iter().any(|it| it[0] == row[1])));
 }
 
+#[test]
+fn a_number_keeps_its_range_although_no_part_of_it_is_as_common_as_a_category_must_be() {
+    let [patients, ..] = tables();
+    let mut lines = vec![patients.header().join(",")];
+    for n in 0..280 {
+        let weight = [150, 300, 500, 700, 900, 1500, 3000][n as usize % 7];
+        let sex = if n < 30 { "M" } else { "F" };
+        lines.push(format!("{},{sex},1950-01-01,{weight}", pseudonym(n)));
+    }
+    let source = Hospital([(patients.file.clone(), lines.join("\n") + "\n")].into());
+    let tables = [patients];
+    let profile = Profile::measure(&tables, &source, 2.try_into().unwrap(), [1; 32]).unwrap();
+    assert!(profile.threshold() > 60);
+
+    let rows = rows(&profile.generate(300, [2; 32]), "patients.csv");
+    let weights = BTreeSet::from_iter(rows.iter().filter_map(|row| row[3].parse::<u32>().ok()));
+    assert!((100..200).contains(weights.first().unwrap()));
+    assert!((2000..=4000).contains(weights.last().unwrap()));
+
+    // The researcher learns that a category is missing, but not its name.
+    assert!(rows.iter().all(|row| ["F", "dummy-1", ""].contains(&row[1].as_str())));
+    assert!((5..17).contains(&profile.hidden_percentages()[0][1].unwrap()));
+}
+
 fn dummies(tables: &[Table], epsilon: u16) -> Files {
     let profile = Profile::measure(tables, &Hospital::new(), epsilon.try_into().unwrap(), [1; 32]);
     profile.unwrap().generate(300, [2; 32])

@@ -66,7 +66,7 @@ fn table(name: &str, link: Link, keys: &[&str], variables: &[(&str, Values)]) ->
         values,
         key: values.is_pseudonym().then(|| column.into()),
         is_primary: column == name,
-        fixed_trait: None,
+        ..Column::default()
     });
     let file = format!("{name}s.csv");
     Table { file, link, columns: columns.collect(), item: None, is_month_first: false }

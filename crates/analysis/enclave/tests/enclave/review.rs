@@ -28,6 +28,23 @@ fn both_starter_scripts_give_exact_results_with_evidence() {
 
 #[test]
 #[ignore = "needs a sandbox"]
+fn a_run_stays_open_until_its_author_has_seen_how_it_ended() {
+    let host = Host::new();
+    let Host { study, author, reviewers: [first, second], .. } = &host;
+    let run = host.run("a.py", COUNT);
+    study.review(first, run, approve(&["n.txt"])).unwrap();
+    study.view(author, run).unwrap();
+    assert_eq!(study.open_runs().unwrap()[0].1, ["Bo"]);
+
+    study.review(second, run, Decision::Refuse("Not needed".into())).unwrap();
+    study.view(first, run).unwrap();
+    assert_eq!(study.open_runs().unwrap()[0].0.status, Status::Refused);
+    study.view(author, run).unwrap();
+    assert!(study.open_runs().unwrap().is_empty());
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
 fn only_what_two_other_people_approve_leaves_a_study() {
     let host = Host::new();
     let Host { study, author, reviewers: [first, second], .. } = &host;

@@ -1,10 +1,12 @@
 //! What the pages of contracts, applications and wallets say about hosting.
 
-use std::fmt::Display;
+use std::{fmt::Display, sync::LazyLock};
 
 use maud::{Markup, html};
-use medveil_ledger::OrganisationId;
+use medveil_deid_core::plan::Plan;
+use medveil_enclave::plan;
 use medveil_ledger::state::{hosting::Hosting, request::Request};
+use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{HostedProject, Record};
 
 use crate::{
@@ -24,6 +26,23 @@ pub(super) async fn holder(visit: &Visit, request: &Request) -> Result<Organisat
     Ok(hosting.map_or(request.organisation, |hosting| hosting.host))
 }
 
+/// The plans for hosted data, the default first.
+pub(super) fn plans() -> [Plan; 2] {
+    [plan::exact(), plan::linked()]
+}
+
+/// The name of such a plan, whether or not it demands a confirmed dictionary.
+pub(super) fn plan_name(look: &Look, digest: Digest) -> Option<&'static str> {
+    static DIGESTS: LazyLock<[[Digest; 2]; 2]> = LazyLock::new(|| {
+        plans().map(|plan| [plan.digest(), plan.requiring_confirmed(true).digest()].map(Digest))
+    });
+    let names = [
+        look.say("Exact data", "精确数据"),
+        look.say("Exact data, linked between hospitals", "精确数据，跨院关联患者"),
+    ];
+    DIGESTS.iter().position(|own| own.contains(&digest)).map(|at| names[at])
+}
+
 /// What hosting means, for those who sign, apply or vote.
 pub(super) fn terms(look: &Look, hosting: &Hosting) -> Markup {
     let reviewers = html! {
@@ -31,6 +50,7 @@ pub(super) fn terms(look: &Look, hosting: &Hosting) -> Markup {
     };
     let facts = [
         (look.say("Host", "托管方").to_owned(), parts::link("organisation", &hosting.host)),
+        (look.say("Runner", "运行账户").to_owned(), parts::name("account", &hosting.runner)),
         (look.say("Reviewers", "审核人").to_owned(), reviewers),
     ];
     html! {

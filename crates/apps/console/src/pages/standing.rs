@@ -160,10 +160,11 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     if step.standing.is_none() {
         let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
         let plan = plan(&visit, &id, value).await;
+        let is_hosted = super::hosting::find(&visit, contract).await?.is_some();
         let assumptions = super::contracts::assumptions(&visit, &found).await?;
         let preview = super::previews::before_signing(&visit, &names, contract, terms).await;
         details = html! {
-            (super::contracts::terms(look, &names, terms))
+            (super::contracts::terms(look, &names, terms, is_hosted))
             (assumptions)
             (super::contracts::policy(look, value.policy.as_deref().unwrap_or_default()))
             (datasets)

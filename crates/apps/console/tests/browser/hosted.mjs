@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
@@ -34,12 +35,28 @@ async function signIn(locale, key, path) {
   return page;
 }
 
-async function reloadUntil(page, text) {
-  for (let tries = 0; !(await page.getByText(text).first().isVisible()); tries++) {
-    assert.ok(tries < 120, await page.innerText("main"));
+/** Signs, and waits for a text of the page that follows. */
+async function sign(page, key, text) {
+  await page.setInputFiles("[data-key-file]:enabled", join(NETWORK, key));
+  await page.getByText(text, { exact: true }).waitFor();
+}
+
+async function hasDuty(page, path) {
+  const { items } = await (await page.request.get("/api/v1/duties")).json();
+  return items.some((duty) => duty.page === path);
+}
+
+async function waitForDuty(page, path, isOpen) {
+  for (let tries = 0; (await hasDuty(page, path)) !== isOpen; tries++) {
+    assert.ok(tries < 120, `the duty for ${path} is ${isOpen ? "missing" : "still open"}`);
     await page.waitForTimeout(500);
-    await page.reload();
   }
+}
+
+async function findDuty(page, path) {
+  await waitForDuty(page, path, true);
+  await page.goto("/");
+  return page.locator(`a[href="${path}"]`);
 }
 
 async function download(page, name) {
@@ -71,22 +88,65 @@ for (const language of LANGS.split(" ")) {
     await author.getByRole("button", { name: say("Submit", "提交") }).click();
     await author.getByText(/persons: \d+/).waitFor();
 
+    // Only the reviewers learn that the script has ended.
+    const run = new URL(author.url()).pathname;
+    const administrator = await signIn(language, keyOf("north"), "/");
     for (const key of ["bo.key", "cy.key"]) {
-      const reviewer = await signIn(language, key, `${APPLICATION}/study`);
-      await reloadUntil(reviewer, say("Ready for review", "待审核"));
-      assert.equal((await author.request.get(`${author.url()}/results.zip`)).status(), 422);
-      await reviewer.getByRole("link", { name: title }).first().click();
+      const reviewer = await signIn(language, key, "/");
+      const duty = await findDuty(reviewer, run);
+      assert.match(await reviewer.innerText("main"), say(/Review a script's/, /审核脚本的结果/));
+      assert.equal((await author.request.get(`${run}/results.zip`)).status(), 422);
+      assert.ok(!(await hasDuty(author, run)) && !(await hasDuty(administrator, run)));
+      await duty.click();
       await reviewer.getByText(say("It contains a pseudonym.", "含有假名。")).waitFor();
       await inspect(reviewer, `review-${language}`);
       await reviewer.getByRole("button", { name: say("Approve", "批准") }).click();
-      await reviewer.setInputFiles("[data-key-file]:enabled", join(NETWORK, key));
-      await reviewer.getByText(say("Recorded on the ledger", "已上链存证")).waitFor();
+      await sign(reviewer, key, say("Recorded on the ledger", "已上链存证"));
+      await waitForDuty(reviewer, run, false);
     }
 
     const link = say("Download with report", "下载结果");
-    await reloadUntil(author, link);
+    await (await findDuty(author, run)).click();
+    await waitForDuty(author, run, false);
     assert.doesNotMatch(await author.content(), /persons: 1500/);
     medveil(`script verify ${await download(author, link)} --genesis net/north/genesis.toml`);
+  });
+
+  test(`a hosted contract is published and amended (${language})`, async () => {
+    const key = keyOf("north");
+    const show = (label) =>
+      JSON.parse(medveil(`contract show north/${label} --json --account ${key}`));
+    const model = show("exact");
+    const page = await signIn(language, key, "/contracts/new");
+    const press = (en, zh) => page.getByRole("button", { name: say(en, zh) }).click();
+    await page.getByLabel(say("Contract name", "合同名称")).fill(`Scripts ${language}`);
+    await page.getByLabel(say("Recipients get", "提供内容")).selectOption("hosted");
+    await press("Continue", "下一步");
+
+    await page.locator("[name=runner]").selectOption(model.hosting.runner);
+    await page.locator(model.hosting.reviewers.map((id) => `input[value="${id}"]`).join()).check();
+    await press("Review and sign", "核对并签署");
+    await page.getByText(say("Name 2 to 32", "须 2 至 32")).waitFor();
+    await page.locator("[name=others]").fill(readFileSync(join(NETWORK, "cy.pub"), "utf8").trim());
+    await inspect(page, `staff-${language}`);
+    await press("Review and sign", "核对并签署");
+    await sign(page, key, say("Privacy limits", "隐私保护"));
+
+    await inspect(page, `terms-${language}`);
+    await press("Review and sign", "核对并签署");
+    await page.getByText(say("Only the host gets the records", "病历只交给托管方")).waitFor();
+    await inspect(page, `contract-${language}`);
+    await sign(page, key, say("Amend", "修订条款"));
+    const first = show(`scripts-${language}`);
+    assert.deepEqual(first.hosting, model.hosting);
+
+    await page.getByRole("link", { name: say("Amend", "修订条款") }).click();
+    await page.locator("[name=approval]").selectOption("automatic");
+    await press("Review and sign", "核对并签署");
+    await sign(page, key, say("Amend", "修订条款"));
+    const { revision, terms } = show(`scripts-${language}`).value;
+    const approvals = { committee: [], needed: 0 };
+    assert.deepEqual([revision, terms], [2, { ...first.value.terms, approvals }]);
   });
 
   test(`a patient and the regulator see the use (${language})`, async () => {

@@ -145,6 +145,20 @@ print('sum', sum(int(row['age'] or 0) for row in csv.DictReader(open('data/ward.
     assert!(ok(&home, "enclave review study 1 --code Bo").stdout.contains("sum 2455"));
 }
 
+#[test]
+#[ignore = "needs a sandbox"]
+fn researchers_read_the_labels_of_the_dictionary() {
+    let home = study();
+    let labelled = r#"name = "age", label = "in years""#;
+    home.write(
+        "dictionary.toml",
+        home.text("dictionary.toml").replace(r#"name = "age""#, labelled),
+    );
+    ok(&home, LOAD);
+    ok(&home, "enclave kit study --out kit");
+    assert!(home.text("kit/columns.csv").contains(",in years"));
+}
+
 const LOAD: &str = "enclave load study raw.csv --encoding gb18030 --schema dictionary.toml";
 const SUBMIT: &str = "enclave submit study a.py --title Ages --code Ada";
 

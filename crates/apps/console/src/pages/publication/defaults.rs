@@ -6,11 +6,12 @@ use medveil_ledger::{
     answer_rules::{AnswerPlan, AnswerRules, FEWEST_TOGETHER, Preset},
     bounded::BoundedSet,
     template::{Particulars, Template},
-    terms::{ReleaseModel, Terms},
+    terms::{ExportRule, ReleaseModel, Terms},
     vocabulary::{DataClass, StudyId},
 };
 
 use super::Draft;
+use crate::pages::hosting;
 
 /// How long a hospital may take for one step of a query.
 const STEP_TIMEOUT_S: u32 = 600;
@@ -48,6 +49,10 @@ fn of_template(draft: &Draft) -> Terms {
     let terms = with_research_classes(terms);
     if draft.is_for_queries {
         return Terms { plan: plans(draft)[0], release: ReleaseModel::Enclave, ..terms };
+    }
+    if draft.is_hosted {
+        let (release, export) = (ReleaseModel::Enclave, ExportRule::Forbidden);
+        return Terms { plan: plans(draft)[0], release, export, max_risk_ppm: 1_000_000, ..terms };
     }
     // With less risk than the plan promises, no release would ever be made.
     let promised = plan.privacy.as_ref().and_then(|privacy| privacy.max_risk).unwrap_or(0.0);
@@ -98,6 +103,9 @@ impl Fixed {
 
 /// The plans to choose from, the default first. For queries they are disclosure rules.
 pub(super) fn plans(draft: &Draft) -> Vec<Digest> {
+    if draft.is_hosted {
+        return hosting::plans().map(|plan| Digest(plan.digest())).into();
+    }
     if !draft.is_for_queries {
         let mut plans: Vec<_> = builtin::all().collect();
         plans.sort_by_key(|plan| plan.name != draft.template.plan(draft.rules));

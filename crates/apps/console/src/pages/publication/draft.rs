@@ -11,17 +11,23 @@ use medveil_ledger::{
     Action, ChainId, ContractId, DatasetId, Digest, OrganisationId, Slug,
     action::{ContractPublish, ContractPublishWithPolicy},
     answer_rules::AnswerPlan,
-    state::{contract::Contract, dataset, parameters::Parameters},
+    state::{
+        contract::Contract,
+        dataset,
+        hosting::{HOSTING_RULES, Hosting},
+        parameters::Parameters,
+    },
     template::Template,
     terms::Terms,
 };
 use medveil_protocol::{ContractTitle, Record, build, document::Content as _};
 
+use super::defaults::Fixed;
 use crate::{
     actor::{self, Actor},
     fields::{Checked, Field},
     names::Names,
-    pages::catalogue,
+    pages::{catalogue, hosting},
     titles,
     visit::{Fault, Look, Visit},
 };
@@ -36,6 +42,9 @@ pub(super) struct Draft {
     pub(super) template: Template,
     /// Whether recipients get statistics instead of records.
     pub(super) is_for_queries: bool,
+    /// Whether they submit scripts instead, and the host's staff once the ledger has them.
+    pub(super) is_hosted: bool,
+    pub(super) hosting: Option<Hosting>,
     pub(super) datasets: Vec<Dataset>,
     pub(super) now_ms: u64,
     /// The edition of the ledger's rules.
@@ -88,13 +97,7 @@ impl Draft {
             "" => before.as_ref().is_some_and(|old| AnswerPlan::parse(old.terms.plan).is_some()),
             delivers => delivers == "answers",
         };
-        if is_for_queries
-            && matches!(template, Template::TeleConsultation | Template::ReferralExchange)
-        {
-            let wrong =
-                look.say("This template shares one patient's record.", "此模板仅用于个人病历。");
-            checked.refuse("delivers", wrong);
-        }
+        let hosting = hosting::find(visit, ContractId::derive(chain, publisher, label)).await?;
         let title = visit.get::<ContractTitle>(format!("{path}/title")).await.unwrap_or_default();
         let plan_before = match before.as_ref().filter(|_| !is_for_queries) {
             Some(before) => {
@@ -104,19 +107,54 @@ impl Draft {
             None => None,
         };
         let rules = visit.allowed::<Record<Parameters>>("parameters/current").await?;
-        Ok((!checked.is_wrong()).then(|| Self {
+        if checked.is_wrong() {
+            return Ok(None);
+        }
+
+        let draft = Self {
             chain,
             publisher,
             label,
             template,
             is_for_queries,
+            is_hosted: form.all("delivers").next().map_or(hosting.is_some(), |it| it == "hosted"),
+            hosting,
             datasets,
             now_ms: tip.time_ms,
             rules: rules.map_or(1, |found| found.value.rules),
             before,
             title_before: title.title,
             plan_before,
-        }))
+        };
+        let Some(wrong) = draft.conflict(look) else { return Ok(Some(draft)) };
+        checked.refuse("delivers", wrong);
+        Ok(None)
+    }
+
+    /// Why recipients cannot get what was chosen.
+    fn conflict(&self, look: &Look) -> Option<&'static str> {
+        let is_for_care =
+            matches!(self.template, Template::TeleConsultation | Template::ReferralExchange);
+        let reason = match (self.is_hosted, self.hosting.is_some()) {
+            _ if is_for_care && (self.is_for_queries || self.is_hosted) => {
+                look.say("This template shares one patient's record.", "此模板仅用于个人病历。")
+            }
+            (false, true) => {
+                look.say("This name belongs to a hosted contract.", "该名称已用于托管合同。")
+            }
+            (true, false) if self.before.is_some() => {
+                look.say("Only a new contract can be hosted.", "只有新合同才能设为托管。")
+            }
+            (true, _) if self.rules < HOSTING_RULES => look.say(
+                "The members must first adopt ledger rules 5.",
+                "须先经成员表决启用第 5 版账本规则。",
+            ),
+            (true, _) if !Fixed::of(self).allows(|_| ()) => {
+                look.say("This template does not allow exact data.", "此模板不允许使用精确数据。")
+            }
+            _ => return None,
+        };
+        Some(reason)
     }
 
     pub(super) fn id(&self) -> ContractId {
@@ -142,7 +180,11 @@ impl Draft {
 
     /// Carries these choices through the next form.
     pub(super) fn hidden(&self) -> Markup {
-        let delivers = if self.is_for_queries { "answers" } else { "records" };
+        let delivers = match (self.is_for_queries, self.is_hosted) {
+            (true, _) => "answers",
+            (_, true) => "hosted",
+            _ => "records",
+        };
         html! {
             input type="hidden" name="template" value=(self.template.name());
             input type="hidden" name="label" value=(self.label);
@@ -249,6 +291,10 @@ fn kind_fields(look: &Look, actor: &Actor, checked: &Checked<'_>) -> Markup {
     let kinds = [
         ("records".to_owned(), look.say("De-identified records", "去标识化的明细数据").to_owned()),
         ("answers".to_owned(), look.say("Statistics only", "仅统计结果").to_owned()),
+        (
+            "hosted".to_owned(),
+            look.say("Results of their own scripts", "自编脚本的运行结果").to_owned(),
+        ),
     ];
     html! {
         // A title is a document, which only a signed-in account can store.

@@ -23,6 +23,7 @@ use crate::{
     desk::{failure, tools::Failed},
     fields,
     form::Form,
+    pages::hosting,
     plan::{
         Plan, action,
         effect::{Effect, named_people},
@@ -68,6 +69,9 @@ pub(super) fn agreed(draft: &Draft, form: &Form) -> Option<Rules> {
             match draft.plan_before.as_ref().filter(|plan| plan.digest() == digest.0) {
                 Some(before) => Rules::from_json(&before.to_json().to_string()).ok()?,
                 None if draft.is_for_queries => return None,
+                None if draft.is_hosted => {
+                    hosting::plans().into_iter().find(|plan| plan.digest() == digest.0)?
+                }
                 None => builtin::of_digest(&digest.0)?,
             }
         }
@@ -115,7 +119,8 @@ pub(super) async fn settled(
     draft: &Draft,
     form: &Form,
 ) -> Result<Option<Form>, Fault> {
-    let is_untouched = draft.before.is_none() && !draft.is_for_queries && !form.has("plan");
+    let is_untouched =
+        draft.before.is_none() && !draft.is_for_queries && !draft.is_hosted && !form.has("plan");
     let (true, [dataset]) = (is_untouched, draft.datasets.as_slice()) else { return Ok(None) };
     let found = visit.allowed::<ContractPlan>(format!("datasets/{}/plan", dataset.id)).await?;
     Ok(found.and_then(|found| {

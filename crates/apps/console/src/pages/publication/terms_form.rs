@@ -122,6 +122,9 @@ impl TermsForm<'_> {
         let built_in = builtin::all().find(|builtin| builtin.has_digest(&self.terms.plan.0));
         let initial = built_in.map_or(self.terms.plan, |builtin| Digest(builtin.digest()));
         if !plans.contains(&initial) {
+            if self.draft.is_hosted {
+                plans.retain(|plan| plan_name(look, *plan) != plan_name(look, initial));
+            }
             plans.push(initial);
         }
         let plans = plans.into_iter().map(|plan| (plan.to_string(), plan_name(look, plan).into()));
@@ -148,8 +151,10 @@ impl TermsForm<'_> {
                     )) }
                 }
             }
-            button .quiet formaction=(plan::PATH) {
-                (look.say("Preview or edit the plan", "预览或修改方案"))
+            @if !self.draft.is_hosted {
+                button .quiet formaction=(plan::PATH) {
+                    (look.say("Preview or edit the plan", "预览或修改方案"))
+                }
             }
         }
     }
@@ -254,9 +259,10 @@ impl TermsForm<'_> {
             (OnWithdrawal::Refresh.name(), Text::new("Reissue without them", "剔除后重新交付")),
             (OnWithdrawal::Destroy.name(), Text::new("Destroy the release", "销毁发布包")),
         ];
+        let gives_records = !self.draft.is_for_queries && !self.draft.is_hosted;
         let models = ReleaseModel::ALL
             .iter()
-            .filter(|model| !self.draft.is_for_queries || **model == ReleaseModel::Enclave)
+            .filter(|model| gives_records || **model == ReleaseModel::Enclave)
             .filter(|model| self.fixed.allows(|terms| terms.release = **model))
             .map(|model| (model.name(), Text::new(model.name(), model.chinese())));
         let numbers = [

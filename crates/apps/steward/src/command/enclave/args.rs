@@ -162,7 +162,7 @@ pub struct ReviewArgs {
     /// A file with the reviewer's access code
     #[arg(long, value_name = "FILE")]
     pub code: PathBuf,
-    /// Approve these outputs
+    /// Approve these outputs, separated by commas
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub approve: Vec<String>,
     /// Refuse all outputs, for a reason that the researcher reads

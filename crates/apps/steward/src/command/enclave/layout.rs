@@ -67,6 +67,7 @@ fn column(model: &schema::Table, file: &FileReceipt, name: &str) -> Column {
         values: values(entry, &rule.action),
         key: entry.key.clone(),
         is_primary: entry.primary,
+        label: None,
         fixed_trait: fixed
             .map(|_| model.qualify(name))
             .map(|own| entry.fact.clone().unwrap_or(own)),

@@ -4,9 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::Path;
 
-use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::plan::Plan;
-use medveil_enclave::{Extract, csv, memory_folder};
+use medveil_enclave::{Extract, csv, memory_folder, plan};
 use medveil_run::{Released, Run, RunOptions};
 use medveil_words::words;
 
@@ -29,6 +27,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
         ["release", "ids.csv", "tables"].map(|name| scratch.join(name));
     let released = deidentify(args, &release, &crosswalk, console)?;
     let mut plain = PlainTables::new(plain);
+    plain.dictionary = load_schema(Some(&args.schema))?;
     plain.import("", &release, &released.receipt)?;
 
     let patients = &mut patients(&crosswalk).map_err(Failure::invalid)?;
@@ -57,20 +56,6 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The plan for hosted data. It is not built in, so that nobody picks it for a release that leaves.
-pub fn plan() -> String {
-    let rules = Kind::ALL.iter().map(|kind| {
-        let action = match kind.class() {
-            _ if kind.namespace() == Kind::PatientId.namespace() => "pseudonymize",
-            Class::DirectIdentifier => "redact",
-            Class::FreeText => "clean-text",
-            Class::QuasiIdentifier | Class::Sensitive | Class::Other => "keep",
-        };
-        format!("[[rule]]\nmatch = {{ kind = \"{kind}\" }}\naction = \"{action}\"\n")
-    });
-    format!("{}\n{}", include_str!("plan.toml"), Vec::from_iter(rules).join("\n"))
-}
-
 /// The pseudonyms never leave, so their key is used once and forgotten.
 fn deidentify(
     args: &LoadArgs,
@@ -83,8 +68,7 @@ fn deidentify(
     options.needs = args.needs.as_deref().map(load_needs).transpose()?;
     options.require_confirmed = true;
     options.crosswalk = Some(crosswalk.to_owned());
-    let plan = Plan::from_toml(&plan()).expect("the plan for hosted data is valid");
-    let run = Run::new(plan, options).map_err(Failure::invalid)?;
+    let run = Run::new(plan::exact(), options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
 
     // A signal ends the process, and the memory folder with it.

@@ -16,7 +16,6 @@ use medveil_words::{Words, words};
 
 pub use self::args::EnclaveCommand;
 use self::args::StudyFolder;
-pub use self::load::plan;
 pub use self::plain_tables::PlainTables;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -70,7 +69,7 @@ impl From<EnclaveError> for Failure {
 fn create(folder: &Path, name: &str, purpose: &str, console: &Console) -> Result<(), Failure> {
     let study = Study::create(folder, name, purpose)?;
     let plan = folder.join("plan.toml");
-    fs::write(&plan, load::plan()).map_err(Failure::invalid)?;
+    fs::write(&plan, medveil_enclave::plan::text()).map_err(Failure::invalid)?;
     match study.runtimes() {
         Ok(runtimes) => {
             let found = Vec::from_iter(runtimes.into_iter().map(|it| it.version)).join(", ");
@@ -79,9 +78,10 @@ fn create(folder: &Path, name: &str, purpose: &str, console: &Console) -> Result
         Err(error) => console.warn(error.to_message().in_language(console.language())),
     }
     let next = words!(
-        "Next: confirm the columns with `medveil review --plan {}`, and run \
+        "Next: confirm the columns with `medveil review INPUT --plan {} --schema FILE`, and run \
          `medveil enclave load`.",
-        "下一步：用 `medveil review --plan {}` 确认各列，再运行 `medveil enclave load`。",
+        "下一步：用 `medveil review INPUT --plan {} --schema FILE` 确认各列，\
+         再运行 `medveil enclave load`。",
         plan.display()
     );
     note(console, &next);

@@ -22,11 +22,18 @@ pub struct PlainTables {
     pub tables: Vec<Table>,
     /// The variables that differ from the source.
     pub inexact: Vec<String>,
+    /// The source dictionary, if it is at hand. Receipts leave out its labels.
+    pub(super) dictionary: medveil_schema::Schema,
 }
 
 impl PlainTables {
     pub fn new(folder: PathBuf) -> Self {
-        Self { folder, tables: Vec::new(), inexact: Vec::new() }
+        Self {
+            folder,
+            tables: Vec::new(),
+            inexact: Vec::new(),
+            dictionary: medveil_schema::Schema::default(),
+        }
     }
 
     /// Converts a release. `prefix` keeps its files and keys apart from those of other releases.
@@ -65,6 +72,7 @@ impl PlainTables {
 
             let mut table = Table { file: name, ..layout::table(model, file, &header, dialect)? };
             for (at, column) in table.columns.iter_mut().enumerate() {
+                column.label = self.label(&file.path, column.name.trim());
                 column.key = if is_linked && table.link == Link::Patient(at) {
                     Some(LINKED_PATIENT.to_owned())
                 } else {
@@ -88,6 +96,11 @@ impl PlainTables {
         }
         self.inexact.sort();
         self.inexact.dedup();
+    }
+
+    fn label(&self, file: &str, column: &str) -> Option<String> {
+        let table = self.dictionary.table(file)?;
+        table.columns[table.position(column)?].label.clone()
     }
 
     /// `2024/visits.csv` for `2024/visits.xlsx`, unless another table has that name.

@@ -29,14 +29,16 @@ pub fn print_trial(run: &Run, trial: &Submission, console: &Console) -> Result<(
     for (name, block) in &trial.blocked {
         console.warn(blocked(name, *block, console));
     }
+    print_run(run, console)?;
     if run.status == Status::TrialFailed {
         return Err(Failure::refusal(message!(
             "enclave.trial",
-            "the script is not queued; correct it, and submit it again",
-            "脚本未进入队列；请修改后重新提交"
+            "the script is not queued; correct it, and submit it again (any dummy variable may \
+             have missing values)",
+            "脚本未进入队列；请修改后重新提交（模拟表的任何变量都可能有缺失值）"
         )));
     }
-    print_run(run, console)
+    Ok(())
 }
 
 pub(super) fn run_queue(study: &Study, console: &Console) -> Result<(), Failure> {

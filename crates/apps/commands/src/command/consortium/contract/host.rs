@@ -2,13 +2,12 @@
 
 use clap::Args;
 use medveil_client::Client;
-use medveil_deid_core::plan::Plan;
 use medveil_errors::message;
 use medveil_ledger::action::ContractHost;
 use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::{AccountId, ChainId, ContractId, PublicKey, Slug};
 use medveil_protocol::{Record, paths};
-use medveil_steward::command::{enclave, text_file};
+use medveil_steward::command::text_file;
 
 use super::super::arguments::{TransactionArgs, bounded};
 use super::super::output::find;
@@ -42,11 +41,6 @@ pub(super) fn run(args: &HostArgs, console: &Console) -> Result<(), Failure> {
     };
     let said = console.text("named the runner and the reviewers", "已指定运行账户和审核人");
     signer.tell(action, said, args.common.json, console)
-}
-
-/// The plan of a hosted contract that names none.
-pub(super) fn plan() -> Plan {
-    Plan::from_toml(&enclave::plan()).expect("the plan for hosted data is valid")
 }
 
 pub(super) fn read(

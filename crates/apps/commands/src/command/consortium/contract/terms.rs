@@ -304,7 +304,7 @@ impl TermsArgs {
     pub(super) fn plan(&self, signer: &Signer, console: &Console) -> Result<Option<Plan>, Failure> {
         let plan = match (&self.plan, self.template.filter(|_| self.answers.is_none())) {
             (Some(name), _) => load_plan(name)?,
-            (None, Some(_)) if self.hosted => super::host::plan(),
+            (None, Some(_)) if self.hosted => medveil_enclave::plan::exact(),
             (None, Some(template)) => {
                 let datasets = self.dataset.iter().map(|dataset| dataset.dataset(signer.chain()));
                 super::plan::usual(template, &datasets.collect::<Vec<_>>(), signer, console)?

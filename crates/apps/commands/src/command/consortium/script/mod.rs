@@ -69,7 +69,7 @@ pub enum ScriptCommand {
         target: Target,
         /// The run's number
         run: u32,
-        /// Sign for these outputs
+        /// Sign for these outputs, separated by commas
         #[arg(long, value_name = "NAMES", value_delimiter = ',')]
         approve: Vec<String>,
         /// Refuse all outputs, for a reason that the researcher reads

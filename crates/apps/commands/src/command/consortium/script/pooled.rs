@@ -53,7 +53,7 @@ fn column(table: &str, name: &str) -> Column {
         _ => (Values::Category, None),
     };
     let (name, is_primary) = (name.to_owned(), target == Some(table));
-    Column { name, values, key: key.map(str::to_owned), is_primary, fixed_trait: None }
+    Column { name, values, key: key.map(str::to_owned), is_primary, ..Column::default() }
 }
 
 const NUMBERS: [&str; 7] = [

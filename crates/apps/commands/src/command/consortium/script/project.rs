@@ -10,13 +10,15 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use medveil_enclave::evidence::Delivery;
-use medveil_enclave::{Admission, EnclaveError, Files, Run, SignedRun, Study, memory_folder};
+use medveil_enclave::{
+    Admission, EnclaveError, Files, Run, SignedRun, Status, Study, memory_folder,
+};
 use medveil_errors::{Coded as _, message};
 use medveil_ledger::action::{DeliveryAttest, RunRelease, RunStart};
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::hosting::ScriptRun;
-use medveil_ledger::{Digest, ObjectRef, ReleaseId, RequestId};
-use medveil_protocol::{HostedProject, Record, RequestRecord, StudySummary, paths};
+use medveil_ledger::{AccountId, Digest, ObjectRef, ReleaseId, RequestId};
+use medveil_protocol::{HostedProject, OpenRun, Record, RequestRecord, StudySummary, build, paths};
 use medveil_steward::command::enclave::write;
 
 use super::super::arguments::bounded;
@@ -82,6 +84,18 @@ impl Project {
         });
     }
 
+    /// The runs that wait for a person.
+    pub(super) fn open_runs(&self) -> Result<Vec<OpenRun>, Failure> {
+        let mut runs = Vec::new();
+        for (run, reviewers) in self.study.open_runs()? {
+            let (project, number, author) = (self.id, run.number, account(&run.author)?);
+            let approved_by = reviewers.iter().map(|it| account(it)).collect::<Result<_, _>>()?;
+            let is_held = run.status == Status::Held;
+            runs.push(build!(OpenRun { project, number, author, is_held, approved_by }));
+        }
+        Ok(runs)
+    }
+
     fn catch_up(&self, known: &mut BTreeMap<ReleaseId, u64>) -> Result<(), Failure> {
         let HostedProject { hosting, deliveries, deletions, has_ended, .. } =
             get(self.signer.client(), &paths::request_hosting(self.id), &self.console)?;
@@ -130,7 +144,7 @@ impl Project {
     fn admit(&self, run: &Run, delivery: &Delivery) -> Result<Admission, Failure> {
         let action = RunStart {
             project: self.id,
-            author: run.author.trim_start_matches("account/").parse().map_err(Failure::unusable)?,
+            author: account(&run.author)?,
             script: Digest(self.study.submission(run.number)?.script.digest()),
             inputs: bounded("dataset", releases(delivery)?)?,
             evidence_key: self.study.overview()?.host_key.parse().map_err(Failure::unusable)?,
@@ -235,6 +249,11 @@ fn create(
 pub(super) fn releases(delivery: &Delivery) -> Result<BTreeMap<ReleaseId, u64>, Failure> {
     let all = delivery.releases.iter();
     all.map(|(id, version)| Ok((id.parse().map_err(Failure::unusable)?, *version))).collect()
+}
+
+/// The account behind a member's name in the study.
+fn account(name: &str) -> Result<AccountId, Failure> {
+    name.trim_start_matches("account/").parse().map_err(Failure::unusable)
 }
 
 const CERTIFICATE: &str = "certificate";

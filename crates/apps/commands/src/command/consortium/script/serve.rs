@@ -14,7 +14,7 @@ use medveil_client::ClientError;
 use medveil_enclave::{Member, Role, Sandbox, remote};
 use medveil_errors::Coded as _;
 use medveil_ledger::{ObjectRef, RequestId};
-use medveil_protocol::{Empty, List, RunnerCall, RunnerReply, build, paths};
+use medveil_protocol::{Empty, List, RunnerCall, RunnerReply, RunnerReport, build, paths};
 use serde_json::Value;
 
 use super::ServeArgs;
@@ -55,6 +55,8 @@ pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
         let runner = Arc::clone(&runner);
         thread::spawn(move || runner.keep_answering(number == 0));
     }
+    let reporter = Arc::clone(&runner);
+    thread::spawn(move || reporter.keep_reporting());
     console.note(console.text("the runner waits for scripts", "运行程序已启动，等待脚本"));
 
     // Every step survives a crash, so the other threads can end with the process.
@@ -81,6 +83,24 @@ impl Runner {
                 self.console.error(&error.failure(&self.console));
             }
             thread::sleep(RECONNECT_INTERVAL);
+        }
+    }
+
+    /// Tells the node whom to notify, again and again, because it forgets that when it restarts.
+    /// The other threads log a lost node or an unreadable study.
+    fn keep_reporting(&self) {
+        let mut is_cleared = false;
+        while !self.stop.load(Ordering::Relaxed) {
+            let projects = Vec::from_iter(self.projects().values().cloned());
+            let runs =
+                Vec::from_iter(projects.iter().flat_map(|it| it.open_runs().unwrap_or_default()));
+            if !(is_cleared && runs.is_empty()) {
+                let report = build!(RunnerReport { runs });
+                let sent: Result<Empty, _> =
+                    self.signer.client().post_as(&paths::runner_report(), &report);
+                is_cleared = sent.is_ok() && report.runs.is_empty();
+            }
+            thread::sleep(REPORT_INTERVAL);
         }
     }
 
@@ -122,4 +142,5 @@ impl Runner {
 
 const ANSWERING_THREADS: usize = 8;
 const QUEUE_INTERVAL: Duration = Duration::from_millis(100);
+const REPORT_INTERVAL: Duration = Duration::from_secs(2);
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(2);
