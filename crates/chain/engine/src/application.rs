@@ -35,8 +35,10 @@ use crate::{
     epochs::Epochs,
     execution::{LoadedState, Speculative, with_state, writes_fit},
     mempool::Mempool,
+    rest::{AWAKE_INTERVAL, Rest},
     store::{Databases, Location},
     tip::Tip,
+    turnout::Turnout,
 };
 
 /// The number of recent final blocks that are kept in memory.
@@ -54,7 +56,7 @@ pub(crate) struct Core {
     pub(crate) genesis: Genesis,
     pub(crate) genesis_digest: Digest,
     pub(crate) machine: Arc<dyn StateMachine>,
-    pacing: Mutex<PaceOfBlocks>,
+    pacing: Mutex<Pacing>,
     pub(crate) limits: BlockLimits,
     pub(crate) clock_offset: i64,
     /// See [`ChainConfig::votes_from`].
@@ -66,8 +68,7 @@ pub(crate) struct Core {
     pub(crate) backoff: Arc<Backoff>,
     pub(crate) epochs: Epochs,
     pub(crate) mempool: Mutex<Mempool>,
-    /// Notified when transactions arrive.
-    pub(crate) work: Notify,
+    pub(crate) activity: Arc<Activity>,
     /// The last block whose state is applied.
     pub(crate) tip: Tip,
     /// The last final blocks.
@@ -75,12 +76,13 @@ pub(crate) struct Core {
     verified: Mutex<Verified>,
 }
 
-/// The pace of blocks, and the matching time limits of consensus.
-#[derive(Clone, Copy)]
-struct PaceOfBlocks {
-    configured: Pacing,
-    /// The idle interval for which the time limits of this epoch were set.
-    epoch_idle_interval: Duration,
+/// The part of a node's state that its handles use directly, without a request.
+#[derive(Default)]
+pub(crate) struct Activity {
+    pub(crate) rest: Rest,
+    /// Holds a permit if this node should wake the other members.
+    pub(crate) requested: Notify,
+    pub(crate) turnout: Mutex<Turnout>,
 }
 
 /// Transactions whose signatures were checked, by the hash of all their bytes.
@@ -96,15 +98,13 @@ impl Core {
         config: &ChainConfig,
         machine: Arc<dyn StateMachine>,
         epochs: Epochs,
+        activity: Arc<Activity>,
     ) -> Self {
         Self {
             genesis_digest: config.genesis.digest(),
             genesis: config.genesis.clone(),
             machine,
-            pacing: Mutex::new(PaceOfBlocks {
-                configured: config.pacing,
-                epoch_idle_interval: config.pacing.idle,
-            }),
+            pacing: Mutex::new(config.pacing),
             limits: config.limits,
             clock_offset: config.clock_offset,
             votes_from: config.votes_from,
@@ -113,30 +113,34 @@ impl Core {
             backoff: Arc::default(),
             epochs,
             mempool: Mutex::new(Mempool::new(config.mempool)),
-            work: Notify::new(),
+            activity,
             tip: Tip::default(),
             recent: Mutex::default(),
             verified: Mutex::default(),
         }
     }
 
-    /// The pace of blocks.
+    /// The pace of blocks while the chain is awake.
     pub(crate) fn pacing(&self) -> Pacing {
-        let PaceOfBlocks { configured, epoch_idle_interval } = *self.pacing.lock();
-        Pacing { idle: configured.idle.min(epoch_idle_interval), ..configured }
+        let Pacing { idle, busy } = *self.pacing.lock();
+        Pacing { idle: idle.min(AWAKE_INTERVAL).max(busy.min(idle)), busy }
     }
 
-    /// Changes the pace of blocks, as far as the time limits of this epoch allow.
-    pub(crate) fn set_pacing(&self, pacing: Pacing) {
-        self.pacing.lock().configured = pacing;
+    pub(crate) fn set_pacing(&self, pacing: Pacing, clock: &impl Clock) {
+        *self.pacing.lock() = pacing;
+        self.activity.rest.set_idle_interval(pacing.idle, clock.current());
     }
 
-    /// Begins an epoch. Returns how long its consensus waits for a leader that has nothing to do.
-    pub(crate) fn begin_epoch(&self) -> Duration {
+    /// The time by which the least interval between blocks exceeds what the timeouts allow for.
+    pub(crate) fn slowness(&self) -> Duration {
+        self.pacing().busy.saturating_sub(AWAKE_INTERVAL)
+    }
+
+    pub(crate) fn begin_epoch(&self, epoch: u64) {
         self.clocks.lock().clear();
-        let mut pacing = self.pacing.lock();
-        pacing.epoch_idle_interval = pacing.configured.idle;
-        pacing.epoch_idle_interval
+        if let Some(validators) = self.epochs.validators(epoch) {
+            self.activity.turnout.lock().begin_epoch(epoch, validators.keys());
+        }
     }
 
     /// The scheme with which the node takes part in an epoch, which began at the given time, if
@@ -283,12 +287,19 @@ impl Core {
         }
         loop {
             // Registers before it looks at the mempool, so that no arrival is missed in between.
-            let work = self.work.notified();
+            let work = self.activity.rest.changed.notified();
             let idle = self.mempool.lock().is_idle();
-            let Pacing { idle: at_rest, busy } = self.pacing();
-            let due = if idle { at_rest } else { busy };
+            let pacing = self.pacing();
+            let due = if idle { pacing.idle } else { pacing.busy };
             let since = Duration::from_millis(self.now(clock).saturating_sub(parent.time));
-            let Some(wait) = due.checked_sub(since).filter(|wait| !wait.is_zero()) else { return };
+            let now = clock.current();
+            let wait = match self.activity.rest.ends(now) {
+                Some(end) if idle => end.duration_since(now).unwrap_or_default(),
+                _ => due.saturating_sub(since),
+            };
+            if wait.is_zero() {
+                return;
+            }
             if idle {
                 select! {
                     _ = work => {},
@@ -567,6 +578,10 @@ where
             transactions = block.body().transactions.len(),
             "block final"
         );
+        if !infos.is_empty() {
+            self.core.activity.rest.wake(runtime.current());
+        }
+        self.core.activity.rest.record_block(runtime.current());
         self.core.set_tip(Arc::new(block.clone()));
     }
 }

@@ -52,7 +52,7 @@ impl fmt::Debug for NodeKey {
 /// The pace of blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pacing {
-    /// The time between two blocks while no transactions wait.
+    /// The time between two blocks while no transactions wait, and no member needs a block.
     pub idle: Duration,
     /// The least time between two blocks while transactions wait.
     pub busy: Duration,
@@ -64,9 +64,9 @@ impl Default for Pacing {
     }
 }
 
-/// The time limits of consensus. A leader without transactions waits for them before it proposes,
-/// up to [`Pacing::idle`]. This wait is added to the limits. They also grow while validators are
-/// too slow for them.
+/// The time limits of consensus. They do not run while an idle chain rests. Otherwise a leader
+/// waits up to a second for transactions, which is added to the limits. They also grow while
+/// validators are too slow for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
     /// The limit for a leader's proposal.

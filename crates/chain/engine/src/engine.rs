@@ -1,6 +1,11 @@
 //! Runs a node in this process.
 
-use std::{num::NonZeroUsize, sync::Arc, thread, time::Duration};
+use std::{
+    num::NonZeroUsize,
+    sync::Arc,
+    thread,
+    time::{Duration, SystemTime},
+};
 
 use commonware_p2p::authenticated::lookup;
 use commonware_runtime::{Runner as _, Spawner as _, Supervisor as _, tokio};
@@ -13,7 +18,8 @@ use medveil_transport::{Directory, HANDSHAKE_TIMEOUT, Identity, Transport};
 
 use crate::{
     Config, Key, ProveError, Request, Snapshot, SnapshotError, StateMachine, Status, SubmitError,
-    Values, Whereabouts,
+    Turnout, Values, Whereabouts,
+    application::Activity,
     node::{self, Network},
 };
 
@@ -50,6 +56,7 @@ pub enum StartError {
 pub struct Engine {
     requests: mpsc::Sender<Request>,
     ended: Arc<Ended>,
+    activity: Arc<Activity>,
 }
 
 struct Ended(std::sync::Mutex<Option<thread::JoinHandle<()>>>);
@@ -73,16 +80,22 @@ impl Engine {
         }
         std::fs::create_dir_all(&config.directory)?;
         let (requests, receiver) = mpsc::channel(REQUESTS);
+        let activity = Arc::<Activity>::default();
+        let shared = activity.clone();
         let thread = thread::Builder::new()
             .name("medveil-engine".into())
-            .spawn(move || run(config, machine, receiver, snapshot))?;
-        Ok(Self { requests, ended: Arc::new(Ended(std::sync::Mutex::new(Some(thread)))) })
+            .spawn(move || run(config, machine, receiver, snapshot, shared))?;
+        Ok(Self { requests, ended: Arc::new(Ended(std::sync::Mutex::new(Some(thread)))), activity })
     }
 
     /// A handle on a node that was started with
     /// [`node::start`], as in simulations. [`stop`](Self::stop) does not wait for such a node.
     pub fn attach(requests: mpsc::Sender<Request>) -> Self {
-        Self { requests, ended: Arc::new(Ended(std::sync::Mutex::new(None))) }
+        Self {
+            requests,
+            ended: Arc::new(Ended(std::sync::Mutex::new(None))),
+            activity: Arc::default(),
+        }
     }
 
     /// Submits transactions. Each answer is the transaction's id, once it waits in the mempool. It
@@ -176,6 +189,24 @@ impl Engine {
         self.ask(Request::Metrics).await.unwrap_or_default()
     }
 
+    /// Asks all members for a block now, and for one a second during the next three seconds.
+    #[doc(hidden)]
+    pub fn wake(&self) {
+        self.activity.requested.notify_one();
+    }
+
+    /// Whether no block is due, because the chain is idle.
+    #[doc(hidden)]
+    pub fn is_resting(&self) -> bool {
+        self.activity.rest.ends(SystemTime::now()).is_some()
+    }
+
+    /// The votes that this node has seen.
+    #[doc(hidden)]
+    pub fn turnout(&self) -> Turnout {
+        self.activity.turnout.lock().clone()
+    }
+
     /// Whether the node runs.
     pub fn is_running(&self) -> bool {
         !self.requests.is_closed()
@@ -217,6 +248,7 @@ fn run(
     machine: Arc<dyn StateMachine>,
     requests: mpsc::Receiver<Request>,
     snapshot: Option<Snapshot>,
+    activity: Arc<Activity>,
 ) {
     let Config { chain, directory, listen, any_source_address: _, threads } = config;
     let runtime = tokio::Config::new()
@@ -264,7 +296,7 @@ fn run(
             "medveil".into(),
             chain,
             machine,
-            (ends, peers),
+            (ends, peers, activity),
             requests,
             snapshot,
         )

@@ -17,17 +17,49 @@ use commonware_runtime::{
 };
 use rand_core::{TryCryptoRng, TryRng};
 
-use crate::{backoff::Backoff, node::Runtime};
+use crate::{application::Core, node::Runtime};
 
-/// A runtime that adds the [`Backoff`] to every deadline, and passes everything else on.
+/// A runtime that adds the backoff to every deadline, and passes everything else on.
 pub(crate) struct Extended<E> {
     inner: E,
-    backoff: Arc<Backoff>,
+    timer: Arc<Timer<E>>,
 }
 
-impl<E> Extended<E> {
-    pub(crate) fn new(inner: E, backoff: Arc<Backoff>) -> Self {
-        Self { inner, backoff }
+struct Timer<E> {
+    clock: E,
+    core: Arc<Core>,
+    /// A leader's time after a rest; `None` if deadlines do not wait for leaders.
+    grace: Option<Duration>,
+}
+
+impl<E: Runtime> Extended<E> {
+    /// With a `grace`, no deadline expires while the chain rests, or within that time afterwards.
+    pub(crate) fn new(inner: E, core: Arc<Core>, grace: Option<Duration>) -> Self {
+        let timer = Arc::new(Timer { clock: inner.child("timer"), core, grace });
+        Self { inner, timer }
+    }
+}
+
+impl<E: Runtime> Timer<E> {
+    async fn wait(self: Arc<Self>, deadline: SystemTime) {
+        let rest = &self.core.activity.rest;
+        let Some(grace) = self.grace else {
+            let extended = deadline.checked_add(self.core.backoff.extension());
+            return self.clock.sleep_until(extended.unwrap_or(deadline)).await;
+        };
+        let extension = self.core.backoff.extension() + self.core.slowness();
+        loop {
+            // Registers before it looks at the rest, so that no change is missed in between.
+            let changed = rest.changed.notified();
+            let now = self.clock.current();
+            let due = rest.postpone(deadline, grace, now);
+            let due = due.checked_add(extension).unwrap_or(due);
+            commonware_macros::select! {
+                // A stream of changes must not hold off a deadline that has passed.
+                _ = changed => { if due <= now { return; } },
+                _ = self.clock.sleep_until(due) => { return; },
+            }
+        }
     }
 }
 
@@ -44,7 +76,7 @@ impl<E: Runtime> Clock for Extended<E> {
         &self,
         deadline: SystemTime,
     ) -> impl Future<Output = ()> + Send + 'static + use<E> {
-        self.inner.sleep_until(deadline.checked_add(self.backoff.extension()).unwrap_or(deadline))
+        self.timer.clone().wait(deadline)
     }
 }
 
@@ -64,21 +96,21 @@ impl<E: Runtime> Supervisor for Extended<E> {
     }
 
     fn child(&self, label: &'static str) -> Self {
-        Self::new(self.inner.child(label), self.backoff.clone())
+        Self { inner: self.inner.child(label), timer: self.timer.clone() }
     }
 
     fn with_attribute(self, key: &'static str, value: impl Display) -> Self {
-        Self::new(self.inner.with_attribute(key, value), self.backoff)
+        Self { inner: self.inner.with_attribute(key, value), timer: self.timer }
     }
 }
 
 impl<E: Runtime> Spawner for Extended<E> {
     fn shared(self, blocking: bool) -> Self {
-        Self::new(self.inner.shared(blocking), self.backoff)
+        Self { inner: self.inner.shared(blocking), timer: self.timer }
     }
 
     fn dedicated(self) -> Self {
-        Self::new(self.inner.dedicated(), self.backoff)
+        Self { inner: self.inner.dedicated(), timer: self.timer }
     }
 
     fn spawn<F, Fut, T>(self, task: F) -> Handle<T>
@@ -87,8 +119,8 @@ impl<E: Runtime> Spawner for Extended<E> {
         Fut: Future<Output = T> + Send + 'static,
         T: Send + 'static,
     {
-        let backoff = self.backoff;
-        self.inner.spawn(move |inner| task(Self::new(inner, backoff)))
+        let timer = self.timer;
+        self.inner.spawn(move |inner| task(Self { inner, timer }))
     }
 
     async fn stop(self, value: i32, timeout: Option<Duration>) -> Result<(), Error> {

@@ -9,7 +9,7 @@ use commonware_consensus::{
         core::{DigestFallback, Mailbox},
         standard::Standard,
     },
-    simplex::{Plan, types::Activity, types::Context},
+    simplex::{Plan, types::Activity, types::Attributable, types::Context},
     types::Round,
 };
 use commonware_utils::channel::{fallible::OneshotExt as _, oneshot};
@@ -57,6 +57,11 @@ impl<E: Runtime, A> Gate<E, A> {
         drift: Duration,
     ) -> Self {
         Self { context: context.into(), inner, marshal, core, drift }
+    }
+
+    fn count(&self, round: Round, vote: &impl Attributable) {
+        let mut turnout = self.core.activity.turnout.lock();
+        turnout.record_vote(round.epoch().get(), round.view().get(), usize::from(vote.signer()));
     }
 
     /// Adapts the timeouts to the end of a view, and logs why they grow.
@@ -211,6 +216,8 @@ where
             Activity::Notarization(votes) => self.record(votes.round(), Outcome::Notarized),
             Activity::Nullification(votes) => self.record(votes.round(), Outcome::Nullified),
             Activity::Finalization(votes) => self.record(votes.round(), Outcome::Finalized),
+            Activity::Notarize(vote) => self.count(vote.round(), vote),
+            Activity::Finalize(vote) => self.count(vote.round(), vote),
             _ => {}
         }
         self.inner.report(activity)

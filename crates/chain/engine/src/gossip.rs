@@ -197,8 +197,7 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
                 let Ok((from, bytes)) = message else { break };
                 match Message::decode_cfg(Copying(bytes.as_ref()), &message_config()) {
                     Ok((height, transactions)) => {
-                        let at = context.current();
-                        self.heard.lock().insert(from.clone(), LastMessage { height, at });
+                        self.hear(from.clone(), LastMessage { height, at: context.current() });
                         if !transactions.is_empty() {
                             self.take(&context, from, transactions).await;
                         }
@@ -209,6 +208,15 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
                     }
                 }
             },
+        }
+    }
+
+    /// A node learns of blocks that it has missed from the next one. So it asks for that if it
+    /// still lacks a block that a peer had at its previous message.
+    fn hear(&self, from: PublicKey, message: LastMessage) {
+        let previous = self.heard.lock().insert(from, message);
+        if previous.is_some_and(|previous| previous.height > self.core.height()) {
+            self.core.activity.requested.notify_one();
         }
     }
 
@@ -250,7 +258,7 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
             }
         }
         if taken > 0 {
-            self.core.work.notify_waiters();
+            self.core.activity.rest.wake(context.current());
         }
     }
 }

@@ -167,7 +167,7 @@ impl Writer {
                 }
             }
         }
-        self.core.work.notify_waiters();
+        self.core.activity.rest.wake(context.current());
         info!(
             read,
             waiting = self.waiting.len(),

@@ -63,6 +63,8 @@
 //! | `application`, `gate` | making and checking blocks; when to propose and when not to vote |
 //! | `orchestrator`, `epochs` | one consensus engine for each epoch; the validators of each epoch |
 //! | `backoff`, `extended` | longer timeouts for slow validators; the runtime that applies them |
+//! | `rest`, `wake_calls` | the pause of an idle chain; ending it at the other members |
+//! | `turnout` | which validators really vote |
 //! | `links` | the changes of the validators since genesis |
 //! | `peers` | the peers that may connect |
 //! | `store` | the state's database |
@@ -96,10 +98,13 @@ pub mod node;
 mod orchestrator;
 mod past;
 mod peers;
+mod rest;
 mod service;
 mod snapshot;
 mod store;
 mod tip;
+mod turnout;
+mod wake_calls;
 
 pub use config::{BlockLimits, ChainConfig, Config, NodeKey, Pacing, Retention, Timeouts};
 #[cfg(not(test))]
@@ -112,5 +117,9 @@ pub use machine::{
     TransactionInfo,
 };
 pub use mempool::{MAX_TRANSACTION_BYTES, MempoolLimits, MempoolStatus, NotQueued, Whereabouts};
+#[doc(hidden)]
+pub use rest::AWAKE_INTERVAL;
 pub use service::{PeerStatus, ProveError, Request, Status, SubmitError, Values};
 pub use snapshot::{Snapshot, SnapshotError};
+#[doc(hidden)]
+pub use turnout::Turnout;

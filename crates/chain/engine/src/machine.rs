@@ -68,9 +68,7 @@ pub trait StateMachine: Send + Sync + 'static {
     /// the peers unchanged.
     fn peers(&self, state: &dyn StateSnapshot) -> Result<Vec<Peer>, Stop>;
 
-    /// The pace of blocks according to the state; `None` leaves it unchanged. A longer idle
-    /// interval takes effect with the next epoch, since the time limits of consensus depend on it.
-    /// Everything else takes effect at once.
+    /// The pace of blocks according to the state; `None` leaves it unchanged.
     ///
     /// # Errors
     /// [`Stop::Missing`] makes the engine load the keys and call again. [`Stop::Refused`] leaves

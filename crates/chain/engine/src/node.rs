@@ -34,7 +34,7 @@ use tracing::{error, info};
 
 use crate::{
     StateMachine,
-    application::{Application, Core},
+    application::{Activity, Application, Core},
     archive::Archive,
     config::ChainConfig,
     epochs::Epochs,
@@ -129,17 +129,17 @@ where
     S: Sender<PublicKey = PublicKey>,
     R: Receiver<PublicKey = PublicKey>,
 {
-    let network = (network, Directory::default());
+    let network = (network, Directory::default(), Arc::default());
     start_with(context, prefix, config, machine, network, requests, snapshot).await
 }
 
-/// Like [`start`], and keeps the transport's directory in line with the allowed peers.
+/// Like [`start`], and keeps the transport's directory and the handles' activity up to date.
 pub(crate) async fn start_with<E, M, B, S, R>(
     context: E,
     prefix: String,
     config: ChainConfig,
     machine: Arc<dyn StateMachine>,
-    (network, directory): (Network<M, B, S, R>, Directory),
+    (network, directory, activity): (Network<M, B, S, R>, Directory, Arc<Activity>),
     requests: commonware_utils::channel::mpsc::Receiver<Request>,
     snapshot: Option<Snapshot>,
 ) -> Handle<()>
@@ -165,14 +165,15 @@ where
 
     let epochs = Epochs::new(&genesis.digest(), config.key.clone());
     epochs.insert(0, genesis.validators());
-    let core = Arc::new(Core::new(&config, machine, epochs.clone()));
+    let core = Arc::new(Core::new(&config, machine, epochs.clone(), activity));
+    core.set_pacing(config.pacing, &context);
     let peers = Arc::new(Peers::new(manager.clone(), directory, &config));
     peers.start();
     let links = Links::open(context.child("links"), &prefix).await;
 
     // Blocks and certificates.
     let resolver = backfill::init(
-        Extended::new(context.child("backfill"), core.backoff.clone()),
+        Extended::new(context.child("backfill"), core.clone(), None),
         backfill::Config {
             public_key: me.clone(),
             peer_provider: manager.clone(),

@@ -37,7 +37,9 @@ use crate::{
     extended::Extended,
     links::Links,
     node::{Channels, Runtime},
+    rest::AWAKE_INTERVAL,
     store::{REPLAY_BUFFER, WRITE_BUFFER},
+    wake_calls,
 };
 
 /// The settings of consensus, which are the same for each epoch.
@@ -149,6 +151,10 @@ where
         R: Receiver<PublicKey = PublicKey>,
     {
         let mut muxes = self.mux(channels);
+        let Ok((sender, receiver)) = muxes.resolver.register(wake_calls::SUBCHANNEL).await else {
+            return;
+        };
+        wake_calls::start(&self.context, &self.settings.core, sender, receiver);
         // Removes storage that remained after a crash at the end of an epoch.
         for past in start.epoch.saturating_sub(4)..start.epoch {
             forget(&self.context, &self.settings.prefix, past).await;
@@ -262,13 +268,18 @@ where
             );
         }
         let Timeouts { leader, votes: quorum, silent_leader, fetch } = settings.timeouts;
-        // A leader without transactions proposes after the idle interval.
-        let leader = leader + settings.core.begin_epoch();
+        // A leader without transactions waits for them.
+        let leader = leader + AWAKE_INTERVAL;
         let fetch = NZDuration!(fetch);
-        let backoff = settings.core.backoff.clone();
-        backoff.begin_epoch(epoch, scheme_size(&scheme), leader);
+        settings.core.begin_epoch(epoch);
+        settings.core.backoff.begin_epoch(
+            epoch,
+            scheme_size(&scheme),
+            leader + settings.core.slowness(),
+        );
+        let runtime = self.context.child("consensus").with_attribute("epoch", epoch);
         let engine = simplex::Engine::new(
-            Extended::new(self.context.child("consensus").with_attribute("epoch", epoch), backoff),
+            Extended::new(runtime, settings.core.clone(), Some(leader)),
             simplex::Config {
                 scheme: scheme.clone(),
                 elector: RoundRobin::<Sha256>::default(),

@@ -119,7 +119,7 @@ pub struct PeerStatus {
 /// The number of attempts to write a snapshot.
 const SNAPSHOT_TRIES: usize = 4;
 
-/// How long a snapshot waits for a certified block, beyond the idle interval.
+/// How long a snapshot waits for a certified block.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Values of the state after a header's block, in the requested order.
@@ -267,7 +267,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
         for waiting in &taken {
             self.gossip.send(waiting.clone());
         }
-        self.core.work.notify_waiters();
+        self.core.activity.rest.wake(context.current());
         // An acknowledged transaction must not be lost, so it is written to disk first.
         if !self.journal.append(taken).await {
             return vec![Err(SubmitError::Stopped); answers.len()];
@@ -468,16 +468,15 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
     async fn snapshot(&self, context: &E, path: PathBuf) -> Result<u64, SnapshotError> {
         let (mut from, mut tries) = (self.core.height(), 0);
         loop {
-            let timeout = SNAPSHOT_TIMEOUT + self.core.pacing().idle;
             let head = commonware_macros::select! {
                 head = self.wait_for_head(context, from) => { head },
-                _ = context.sleep(timeout) => {
+                _ = context.sleep(SNAPSHOT_TIMEOUT) => {
                     let message = medveil_errors::phrase!(
                         "no certified block arrived within {} seconds; check with `medveil node \
                          status` that the node is connected and up to date, then try again",
                         "{} 秒内未收到已确认的区块；请用 `medveil node status` \
                          确认节点已连接并完成同步，然后重试",
-                        timeout.as_secs()
+                        SNAPSHOT_TIMEOUT.as_secs()
                     );
                     let text = message.into_string(medveil_errors::Language::En);
                     return Err(SnapshotError::State(text));
@@ -507,6 +506,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
                     return head;
                 }
             }
+            self.core.activity.requested.notify_one();
             // A certificate can arrive while the tip stays the same.
             context.sleep(Duration::from_millis(250)).await;
         }
@@ -524,7 +524,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
     }
 
     /// Applies the pace of blocks in the state after the tip.
-    async fn update_pacing(&self, databases: &Databases<E>) {
+    async fn update_pacing(&self, clock: &E, databases: &Databases<E>) {
         if self.core.height() == 0 {
             return;
         }
@@ -534,7 +534,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
         })
         .await;
         if let Ok(Some(pacing)) = pacing {
-            self.core.set_pacing(pacing);
+            self.core.set_pacing(pacing, clock);
         }
     }
 
@@ -543,7 +543,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
         let mut tip = self.core.tip.follow();
         loop {
             self.peers.update(&context, &self.core, &databases).await;
-            self.update_pacing(&databases).await;
+            self.update_pacing(&context, &databases).await;
             tip.changed().await;
         }
     }

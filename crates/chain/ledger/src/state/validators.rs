@@ -194,6 +194,17 @@ refusals! {
     }
 }
 
+/// Whether a change of validators waits for the end of the epoch.
+///
+/// # Errors
+/// [`Missing`] if a key must be loaded first.
+#[doc(hidden)]
+pub fn seats_are_changing(snapshot: &dyn Snapshot) -> Result<bool, Missing> {
+    let roster = super::latest::<Roster>(snapshot, &())?;
+    let set = super::latest::<ValidatorSet>(snapshot, &())?;
+    Ok(roster.zip(set).is_some_and(|(roster, set)| roster.value.set(set.value.epoch) != set.value))
+}
+
 impl SeatClaim {
     /// Checks that the holder of the key claims the organisation's seat on this chain.
     ///

@@ -42,11 +42,13 @@ pub const REGULATOR: usize = 3;
 pub const RESERVE: usize = 2;
 
 impl Consortium {
-    pub fn new(suite: CryptoSuite, size: usize, epoch_length: u64, rules: u64) -> Self {
+    pub fn new(scenario: &super::Scenario, rules: u64) -> Self {
         use std::fmt::Write as _;
+        let super::Scenario { suite, size, epoch_length, idle, .. } = *scenario;
         let mut text = format!(
             "chain = \"simulation\"\ntime-ms = {GENESIS_MS}\nepoch-length = {epoch_length}\n\
-             [parameters]\nrules = {rules}\n[relying-party]\nid = \"wallet.example.cn\"\n\
+             [parameters]\nrules = {rules}\nidle-interval-ms = {idle}\n\
+             [relying-party]\nid = \"wallet.example.cn\"\n\
              origins = [\"https://wallet.example.cn\"]\n"
         );
         for member in 0..size {

@@ -220,6 +220,7 @@ fn calm(size: usize, ends: u64, steps: Vec<(u64, Step)>) -> Scenario {
         suite: CryptoSuite::International,
         size,
         epoch_length,
+        idle: 1_000,
         retention,
         latency,
         cheats: Vec::new(),
@@ -284,6 +285,38 @@ fn a_member_that_lost_its_disk_is_not_taken_for_a_liar() {
         })
         .collect();
     all_hold(&scenarios);
+}
+
+#[test]
+#[ignore = "takes minutes: `.ci/run simulation` runs it"]
+fn a_resting_chain_bears_the_faults_of_the_seeds_under_both_suites() {
+    for (suite, seeds) in [(CryptoSuite::International, 0..20), (CryptoSuite::National, 20..40)] {
+        let resting = seeds.map(|seed| Scenario { suite, ..Scenario::from_seed(seed).resting() });
+        all_hold(&Vec::from_iter(resting));
+    }
+}
+
+/// Five minutes of a resting chain, in which each member writes a few times.
+fn quiet(steps: Vec<(u64, Step)>) -> Outcome {
+    let outcome = run(&Scenario { idle: 60_000, pause: 120_000, ..calm(4, 300_000, steps) });
+    assert!(outcome.failures.is_empty(), "{:#?}", outcome.failures);
+    assert!(outcome.transactions >= 8, "{} transactions", outcome.transactions);
+    outcome
+}
+
+#[test]
+fn an_idle_chain_makes_few_blocks_and_takes_a_transaction_at_once() {
+    let Outcome { finals, slowest_ms, simulated_ms, .. } = quiet(Vec::new());
+    assert!(slowest_ms < 2_000, "{slowest_ms} ms");
+    assert!(finals.len() as u64 * 4_000 < simulated_ms, "{finals:?}");
+    let longest_gap = finals.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
+    assert!((30_000..61_000).contains(&longest_gap), "{finals:?}");
+}
+
+#[test]
+fn a_leader_that_fails_during_a_rest_delays_a_transaction_by_seconds() {
+    let Outcome { slowest_ms, .. } = quiet(vec![(30_000, Step::Kill { member: 2, down: 260_000 })]);
+    assert!(slowest_ms < 10_000, "{slowest_ms} ms");
 }
 
 #[test]

@@ -37,6 +37,8 @@ pub struct Outcome {
     pub simulated_ms: u64,
     /// The times at which blocks became final, in milliseconds after the start.
     pub finals: Vec<u64>,
+    /// The longest time that a transaction took to become final.
+    pub slowest_ms: u64,
     pub crashes: u64,
     /// The largest difference between clocks that a node has reported, in milliseconds.
     pub clock_difference: u64,
@@ -51,8 +53,7 @@ pub struct Outcome {
 /// Runs a scenario and judges it.
 pub fn run(scenario: &Scenario) -> Outcome {
     let rules = if scenario.people.as_ref().is_some_and(|people| people.pay) { 2 } else { 1 };
-    let consortium =
-        Arc::new(Consortium::new(scenario.suite, scenario.size, scenario.epoch_length, rules));
+    let consortium = Arc::new(Consortium::new(scenario, rules));
     let start = GENESIS_MS + 1_000;
     let scenario = Arc::new(scenario.clone());
     let (mut outcome, digest) =
@@ -167,6 +168,7 @@ impl Cluster {
             transactions: seen.blocks.values().map(|block| block.body().transactions.len()).sum(),
             simulated_ms: self.world.now() - start,
             finals: seen.finals.iter().map(|at| at - start).collect(),
+            slowest_ms: seen.slowest_ms,
             crashes: seen.crashes,
             clock_difference: seen.clock_difference,
             pruning,
@@ -178,7 +180,7 @@ impl Cluster {
     /// Waits until the chain is well again: every acknowledged transaction is final, and every
     /// honest member is at the tip.
     async fn settle(&self) {
-        let deadline = self.world.now() + SETTLE_MS;
+        let deadline = self.world.now() + SETTLE_MS + 3 * self.scenario.rest();
         let goal = self.watch.height() + 3;
         while self.world.now() < deadline {
             self.world.sleep(250).await;
@@ -609,6 +611,7 @@ impl Cluster {
         chance: &mut Chance,
     ) {
         self.watch.seen().submitted += 1;
+        self.watch.seen().waiting.insert(transaction.clone(), self.world.now());
         let id = Transaction::decode(transaction).unwrap().digest().0.into();
         loop {
             // Usually at the node of its own organisation.
@@ -717,7 +720,10 @@ impl Cluster {
                 steady_since = now;
             }
             let since = steady_since.max(self.watch.seen().progress_ms);
-            if now - since > STALL_MS {
+            // A chain may rest only while no transaction waits.
+            let oldest = self.watch.seen().waiting.values().min().copied();
+            let due = oldest.unwrap_or(u64::MAX).clamp(since, since + self.scenario.rest());
+            if now > due + STALL_MS {
                 let height = self.watch.height();
                 self.watch.fail(Failure::Stall { height, since_ms: now - since });
                 return;

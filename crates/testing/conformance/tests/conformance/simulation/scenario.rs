@@ -15,6 +15,8 @@ pub struct Scenario {
     pub size: usize,
     /// The number of blocks in an epoch.
     pub epoch_length: u64,
+    /// The interval between empty blocks, in milliseconds.
+    pub idle: u64,
     /// The number of blocks that members keep; `None` keeps all.
     pub retention: Option<u64>,
     /// The mean latency of a good link, in milliseconds.
@@ -86,6 +88,18 @@ pub enum Step {
 }
 
 impl Scenario {
+    /// The same faults, further apart, on a chain that rests between rare transactions.
+    pub fn resting(self) -> Self {
+        let steps = self.steps.into_iter().map(|(at, step)| (15_000 + 3 * at, step)).collect();
+        let (ends, pause) = (15_000 + 3 * self.ends, 10_000 * self.size as u64);
+        Self { idle: 60_000, people: None, steps, ends, pause, ..self }
+    }
+
+    /// The time by which resting can delay an empty block, in milliseconds.
+    pub fn rest(&self) -> u64 {
+        self.idle - 1_000
+    }
+
     pub fn from_seed(seed: u64) -> Self {
         let mut chance = Chance::new(seed);
         let size = if chance.percent(55) { 4 } else { 7 };
@@ -106,6 +120,7 @@ impl Scenario {
             suite: CryptoSuite::International,
             size,
             epoch_length,
+            idle: 1_000,
             retention: None,
             latency: chance.one_of(&[2, 10, 40, 90]),
             cheats,

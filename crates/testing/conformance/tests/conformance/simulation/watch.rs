@@ -138,6 +138,10 @@ pub struct Seen {
     /// The times at which each height was first shown, in milliseconds since 1970.
     pub finals: Vec<u64>,
     pub acknowledged: BTreeMap<Digest, Acknowledged>,
+    /// The transactions that are not final yet, with the times of their submission.
+    pub waiting: BTreeMap<medveil_chain::Bytes, u64>,
+    /// The longest time that a transaction took to become final.
+    pub slowest_ms: u64,
     /// The violations found.
     pub failures: Vec<Failure>,
     /// The members that are currently expected to have problems, with the reasons.
@@ -180,6 +184,10 @@ impl Watch {
             match seen.blocks.get(&height) {
                 Some(known) => known.header() != block.header(),
                 None => {
+                    for transaction in &block.body().transactions {
+                        let submitted = seen.waiting.remove(transaction).unwrap_or(now);
+                        seen.slowest_ms = seen.slowest_ms.max(now - submitted);
+                    }
                     seen.blocks.insert(height, block);
                     seen.progress_ms = now;
                     seen.finals.push(now);
