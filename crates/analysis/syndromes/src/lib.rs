@@ -18,6 +18,7 @@
 //! | [`intake`], `mllp`, [`frame`], [`acknowledgement`] | how messages come and are answered |
 //! | [`sender`] | what is wrong with a stream |
 //! | [`stream`] | all of this together, with the files for the office |
+//! | `outbox` | the published counts, for sending |
 //! | [`counts`], [`known`] | counts and past outbreaks, from tables |
 //! | [`watch`], [`page`], [`map`] | the signals of all series; the page; the borders of districts |
 
@@ -31,6 +32,8 @@ pub mod map;
 pub mod message;
 mod mllp;
 pub mod noise;
+#[doc(hidden)]
+pub mod outbox;
 pub mod page;
 pub mod register;
 pub mod sender;

@@ -248,6 +248,17 @@ mod tests {
     }
 
     #[test]
+    fn a_pause_of_a_month_loses_no_visit() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut register = open(&folder.path().join("a"), EXACT, 12);
+        (0..31).for_each(|day| come(&mut register, 1, day * 24, "York", &[Syndrome::Fever]));
+        register.tell(at(30 * 24 + 12)).unwrap();
+        let totals = register.day_totals().unwrap().into_values();
+        let hours: Vec<_> = totals.filter(|it| it.cases == 1).filter_map(|it| it.hours).collect();
+        assert_eq!(hours, [vec![24; 30], vec![12]].concat());
+    }
+
+    #[test]
     fn a_register_keeps_the_way_in_which_it_tells() {
         let folder = tempfile::tempdir().unwrap();
         let [noisy, grouped] = ["a", "b"].map(|name| folder.path().join(name));

@@ -25,6 +25,7 @@ use rusqlite::{Connection, OptionalExtension as _, Transaction, params};
 
 use crate::counts::{Cell, Counts};
 use crate::noise::Noise;
+use crate::outbox::{DayTotal, DayTotals};
 use crate::syndrome::DEFINITIONS;
 use crate::visit::{Hour, Visit};
 
@@ -83,6 +84,9 @@ const VERSION: i64 = 1;
 
 /// The days for which tags and hours are kept: one more than a visit may lie back.
 const KEPT: i32 = 8;
+
+/// The days of a pause whose periods are still published with noise afterwards.
+const CAUGHT_UP: i32 = 62;
 
 /// The hours by which a visit may be late, if counts have noise. It then counts in the next period
 /// that is told. An older backlog would look like an outbreak there.
@@ -257,6 +261,27 @@ impl Register {
         Ok(told > 0)
     }
 
+    /// Identifies the register without revealing its key.
+    pub(crate) fn source(&self) -> [u8; 32] {
+        // This is not UTF-8, so it is no patient's number.
+        self.key.tag(&[b"\xffsource".as_slice()])
+    }
+
+    /// The published totals of all days. Negative ones stay so, or their sums would be too high.
+    pub(crate) fn day_totals(&self) -> Result<DayTotals, RegisterError> {
+        let next = "SELECT value FROM settings WHERE name = 'next'";
+        let next: Option<i64> = self.database.query_row(next, [], |row| row.get(0)).optional()?;
+        let mut select =
+            self.database.prepare("SELECT day, district, syndrome, cases FROM days")?;
+        let (mut rows, mut totals) = (select.query([])?, DayTotals::new());
+        while let Some(row) = rows.next()? {
+            let day: i32 = row.get(0)?;
+            let hours = next.map(|next| (next - i64::from(day) * 24).clamp(1, 24) as u8);
+            totals.insert((day, cell_of(row)?), DayTotal { cases: row.get(3)?, hours });
+        }
+        Ok(totals)
+    }
+
     /// All that was told.
     ///
     /// # Errors
@@ -272,10 +297,7 @@ impl Register {
             let mut select = self.database.prepare(&format!("SELECT {table}"))?;
             let mut rows = select.query([])?;
             while let Some(row) = rows.next()? {
-                let Some(definition) = DEFINITIONS.get(row.get::<_, i64>(2)? as usize) else {
-                    return Err(RegisterError::Version);
-                };
-                let cell = Cell { district: row.get(1)?, syndrome: definition.name.to_owned() };
+                let cell = cell_of(row)?;
                 let cases: i64 = row.get(3)?;
                 match by_day {
                     true => told.days.add(cell, row.get(0)?, cases.max(0) as f64),
@@ -287,6 +309,13 @@ impl Register {
         }
         Ok(told)
     }
+}
+
+/// The district and the syndrome in the second and third column.
+fn cell_of(row: &rusqlite::Row<'_>) -> Result<Cell, RegisterError> {
+    let definition = DEFINITIONS.get(row.get::<_, i64>(2)? as usize);
+    let syndrome = definition.ok_or(RegisterError::Version)?.name.to_owned();
+    Ok(Cell { district: row.get(1)?, syndrome })
 }
 
 /// Tells what waits in each district and syndrome from before an hour, where a period of this many
@@ -329,7 +358,7 @@ fn tell_periods(
     if next >= open {
         return Ok(false);
     }
-    let oldest = i64::from(now.day() - KEPT) * 24;
+    let oldest = i64::from(now.day() - CAUGHT_UP) * 24;
     for first in (next.max(oldest)..open).step_by(hours as usize) {
         let cases: Vec<(String, i64, i64)> = transaction
             .prepare_cached(

@@ -22,6 +22,7 @@ use crate::counts::{Cell, Counts};
 use crate::intake::{Clock, Intake, Job};
 use crate::map::Map;
 use crate::noise::Noise;
+use crate::outbox::Outbox;
 use crate::page::{Live, page};
 use crate::register::{Register, RegisterError, Told};
 use crate::sender::Trouble;
@@ -68,6 +69,7 @@ pub struct Stream {
     intake: Arc<Intake>,
     jobs: Receiver<Job>,
     told: Told,
+    outbox: Option<Arc<Outbox>>,
     /// The visits that were stored since the start.
     counted: u64,
     /// The troubles that were reported.
@@ -109,12 +111,24 @@ impl Stream {
         let told = register.told()?;
         let (intake, jobs) = Intake::new(settings.now);
         let (intake, troubles) = (Arc::new(intake), BTreeMap::new());
-        Ok(Stream { settings, register, intake, jobs, told, counted: 0, troubles })
+        Ok(Stream { settings, register, intake, jobs, told, outbox: None, counted: 0, troubles })
     }
 
     /// Takes messages that come by other ways than MLLP.
     pub fn intake(&self) -> Arc<Intake> {
         Arc::clone(&self.intake)
+    }
+
+    /// Shares the published counts with another thread. Call it once.
+    ///
+    /// # Errors
+    /// The counts cannot be read.
+    #[doc(hidden)]
+    pub fn outbox(&mut self) -> Result<Arc<Outbox>, StreamError> {
+        // Falling idle would reveal the time of a visit, which has no noise.
+        let timeout = self.settings.silence.to_std().ok().filter(|_| self.settings.noise.is_none());
+        let outbox = Outbox::new(self.register.source(), self.register.day_totals()?, timeout);
+        Ok(Arc::clone(self.outbox.insert(Arc::new(outbox))))
     }
 
     /// Counts until `stop` is set.
@@ -177,6 +191,9 @@ impl Stream {
                 zh: format!("{error}；已要求发送方重试"),
             });
         }
+        if let (Ok(()), Some(outbox)) = (&stored, &self.outbox) {
+            outbox.note_visit();
+        }
         self.counted += if stored.is_ok() { jobs.len() as u64 } else { 0 };
         for job in jobs {
             // It is harmless if the caller no longer waits.
@@ -191,7 +208,7 @@ impl Stream {
         let held = self.settings.held.load(Ordering::Relaxed);
         let told = if held { Ok(false) } else { self.register.tell(hour) };
         let told = told.and_then(|new| match new {
-            true => self.register.told().map(Some),
+            true => self.read_published().map(Some),
             false => Ok(None),
         });
         let standings = self.intake.standings(self.settings.silence);
@@ -257,6 +274,14 @@ impl Stream {
             }
             *before = standing.troubles;
         }
+    }
+
+    /// Reads what was published, and updates the outbox.
+    fn read_published(&self) -> Result<Told, RegisterError> {
+        if let Some(outbox) = &self.outbox {
+            outbox.publish(self.register.day_totals()?);
+        }
+        self.register.told()
     }
 
     /// Puts a file in place as a whole, so that no reader sees half of it.

@@ -122,6 +122,7 @@ mod statements;
 mod status;
 mod studies;
 mod submit;
+mod surveillance;
 mod tls;
 mod transactions;
 mod unread_body;

@@ -393,6 +393,24 @@ pub(crate) const REASONS: &[Reason] = &[
         "来源医院读取病历失败，请其运维人员查看日志",
     ),
     reason(
+        "surveillance.not_allowed",
+        StatusCode::FORBIDDEN,
+        "The contract does not allow these counts to be reported or read",
+        "合同不允许上报或读取这些计数",
+    ),
+    reason(
+        "surveillance.other_node",
+        StatusCode::FORBIDDEN,
+        "Sign in at your own organisation's node",
+        "请登录本机构的节点",
+    ),
+    reason(
+        "surveillance.failed",
+        StatusCode::SERVICE_UNAVAILABLE,
+        "The counts could not be read or stored; see the node's log",
+        "无法读取或保存计数，请查看节点日志",
+    ),
+    reason(
         "forecast.one_patient",
         StatusCode::UNPROCESSABLE_ENTITY,
         "Dry runs for a single patient are not allowed, since they would reveal the patient's \

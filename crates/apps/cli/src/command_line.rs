@@ -77,6 +77,10 @@ pub enum Command {
                       the hospital."
     )]
     Syndromes(command::syndromes::SyndromesArgs),
+    /// Show the combined trend, its signals and silent hospitals at a health office
+    #[cfg(feature = "node")]
+    #[command(after_help = "Example:\n  medveil surveillance --days 7 --account staff.key")]
+    Surveillance(command::surveillance::SurveillanceArgs),
     /// Run a benchmark on this machine
     #[command(after_help = "Example:\n  medveil bench csv")]
     Bench(BenchArgs),
@@ -118,6 +122,8 @@ impl Program for Cli {
             }
             #[cfg(feature = "node")]
             Command::Syndromes(args) => command::syndromes::run(&args, console),
+            #[cfg(feature = "node")]
+            Command::Surveillance(args) => command::surveillance::run(&args, console),
             Command::Bench(args) => medveil_demo::bench::run(&args, console),
         }
     }

@@ -60,6 +60,12 @@ const MENU: &[Entry] = &[
         &["operator"],
         &["steward", "reader"],
     ),
+    entry(
+        &["/surveillance"],
+        Text::new("Surveillance", "症候群监测"),
+        &[],
+        &["researcher", "regulator"],
+    ),
     entry(&["/challenges"], Text::new("Challenges", "质询"), &[], SUPERVISORS),
     entry(&["/settlements", "/tariffs"], Text::new("Settlements", "结算"), &[], STAFF),
     entry(&["/sandboxes"], Text::new("Sandboxes", "监管沙盒"), &[], SUPERVISORS),

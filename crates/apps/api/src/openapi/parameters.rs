@@ -85,6 +85,13 @@ fn all() -> Vec<Parameter> {
             "The request's status; a page may be empty although more follow",
             "申请状态；某页为空时，后续页仍可能有结果",
         ),
+        parameter(
+            "surveillance-days",
+            "days",
+            json!({ "type": "integer", "minimum": 1, "maximum": 2200, "default": 28 }),
+            "The number of days to show",
+            "显示的天数",
+        ),
         parameter("rule", "rule", name(), "The rule that raised the alert", "触发预警的规则"),
         parameter("alert-about", "about", any_object(), "The alert's subject", "预警对象"),
         parameter("object", "object", any_object(), "The object of the event", "事件对象"),

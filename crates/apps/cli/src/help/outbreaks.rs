@@ -1,4 +1,4 @@
-//! The Chinese help of `medveil outbreaks` and `medveil syndromes`.
+//! The Chinese help of `medveil outbreaks`, `syndromes` and `surveillance`.
 
 use super::Texts;
 
@@ -27,6 +27,14 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "surveillance",
+        &[
+            ("about", "供疾控部门查看各医院的合计趋势、信号及未上报的医院"),
+            ("after", "示例：\n  medveil surveillance --days 7 --account staff.key"),
+            ("days", "显示的天数"),
+        ],
+    ),
+    (
         "syndromes",
         &[
             ("about", "统计医院消息中的症候群，供疾控部门使用"),
@@ -43,7 +51,7 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "contract",
                 "公共卫生合同：分组不小于其最少患者数，噪声不超出其隐私预算，\
-                 合同无效期间不公布新的计数",
+                 合同有效期间向其接收方上报计数",
             ),
             ("fewest", "至少多少名患者才一并计入"),
             ("epsilon", "以加噪声代替分组：一名患者一天的隐私损失"),

@@ -37,6 +37,7 @@ mod readers;
 mod sources;
 mod stored;
 mod studies;
+mod surveillance;
 #[cfg(feature = "node")]
 mod vitals;
 

@@ -10,7 +10,8 @@ use chrono::{DateTime, Local};
 use serde_json::json;
 
 use super::Home;
-use super::nodes::wait_for;
+use super::nodes::{Network, wait_for};
+use super::surveillance::{self, HOSPITAL, OFFICE, office_sees, run};
 
 /// Daily counts of two districts; one has an outbreak at the end.
 fn counts(header: &str, delimiter: char) -> String {
@@ -219,21 +220,31 @@ fn counts_with_noise_are_told_when_their_period_is_over_and_never_change() {
 }
 
 #[test]
-fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it_is_frozen() {
-    let network = super::ledger::Network::start_with("", "");
+fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_frozen() {
+    let mut network = Network::new(2);
+    network.start(HOSPITAL);
+    network.start(OFFICE);
+    network.reach(HOSPITAL, 1);
+    network.reach(OFFICE, 1);
     let (home, words) = (&network.home, |line: &'static str| line.split(' ').collect::<Vec<_>>());
     home.write("visits.csv", "patient_id,age\np1,30\n");
-    network.ok(&words("dataset register visits.csv --label visits --key k.key"));
-    network.ok(&words(
+    home.ok(&words("key new --out k.key"));
+    run(&network, HOSPITAL, "dataset register visits.csv --label visits --key k.key");
+    run(
+        &network,
+        HOSPITAL,
         "contract publish --label report --template public-health-report --dataset \
-         hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8",
-    ));
-    let receive = [&RECEIVE[..], &["--contract", "hospital-1/report"]].concat();
-    let said = network.run(&[&receive[..], &words("--epsilon 1.5 --districts Leeds")].concat());
+         hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8 \
+         --recipient hospital-2",
+    );
+    let node = surveillance::at(&network, HOSPITAL);
+    let node: Vec<_> = node.split(' ').collect();
+    let receive = [&RECEIVE[..], &["--contract", "hospital-1/report"], &node].concat();
+    let said = home.run(&[&receive[..], &words("--epsilon 1.5 --districts Leeds")].concat());
     assert!(said.code == Some(1) && said.stderr.contains("--epsilon is more"), "{}", said.all());
 
     let fhir = format!("127.0.0.1:{}", super::nodes::free_ports(1)[0]);
-    let _receiver = Receiver::of(network.command(&[&receive[..], &["--fhir", &fhir]].concat()));
+    let _receiver = Receiver::of(home.command(&[&receive[..], &["--fhir", &fhir]].concat()));
     let send = |patient: u32, hours_ahead: i64| {
         let start = (chrono::Utc::now() + chrono::TimeDelta::hours(hours_ahead)).to_rfc3339();
         let bundle = json!({ "resourceType": "Bundle", "type": "message", "entry": [
@@ -256,11 +267,24 @@ fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it
     let message = json!({ "resourceType": "Bundle", "type": "message", "entry": [header] });
     let answer = ureq::post(format!("http://{fhir}/$process-message")).send(message.to_string());
     assert_eq!(answer.unwrap().body_mut().read_to_string().unwrap(), "");
+    let page = home.path("s/office/index.html");
     let shown = |text: &str| {
-        let page = || std::fs::read_to_string(home.path("s/office/index.html")).ok();
+        let page = || std::fs::read_to_string(&page).ok();
         wait_for(text, Duration::from_secs(90), || page().filter(|page| page.contains(text)))
     };
     assert!(shown("\"n\">8 <small>").contains("groups of at least 8"));
-    network.ok(&words("contract freeze hospital-1/report"));
+
+    let view = office_sees(&network, "/hospitals/0/last_report/entry", &json!(1));
+    assert_eq!(surveillance::cases(&view, "gastrointestinal"), 8);
+    office_sees(&network, "/hospitals/0/status", &json!("reporting"));
+    let contract = &view["hospitals"][0]["contract"];
+    surveillance::only_owners_report_and_only_recipients_read(&network, contract);
+    surveillance::late_and_repeated_reports_count_once(&mut network, contract);
+
+    run(&network, HOSPITAL, "contract freeze hospital-1/report");
     shown("Reporting is paused");
+    surveillance::is_not_accepted(&network, HOSPITAL, contract);
+    surveillance::gets_no_reports(&network, OFFICE, contract);
+    let view = office_sees(&network, "/hospitals/0/status", &json!("not-allowed"));
+    assert_eq!(view["series"], json!([]));
 }

@@ -19,9 +19,16 @@ pub mod outbreaks;
 #[cfg(feature = "consortium")]
 pub mod pacs;
 #[cfg(feature = "consortium")]
+#[doc(hidden)]
+pub mod surveillance;
+#[cfg(feature = "consortium")]
 pub mod syndromes;
 #[cfg(feature = "consortium")]
+mod syndromes_clock;
+#[cfg(feature = "consortium")]
 mod syndromes_contract;
+#[cfg(feature = "consortium")]
+mod syndromes_sender;
 
 #[doc(hidden)]
 pub use medveil_steward::command::sample_visit;

@@ -10,7 +10,7 @@ use axum::extract::{ConnectInfo, DefaultBodyLimit, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
-use chrono::{Local, TimeDelta};
+use chrono::TimeDelta;
 use clap::Args;
 use medveil_syndromes::acknowledgement::Answer;
 use medveil_syndromes::counts::{Counts, Named};
@@ -21,7 +21,8 @@ use serde_json::{Value, json};
 
 use super::consortium::references::IdOrLabel;
 use super::outbreaks::read_map;
-use super::{job, random, syndromes_contract};
+use super::syndromes_sender::Sender;
+use super::{job, random, syndromes_clock, syndromes_contract};
 use crate::args::RunArgs;
 use crate::console::{Console, interruptible};
 use crate::failure::Failure;
@@ -45,11 +46,11 @@ pub struct SyndromesArgs {
     /// The borders of districts, in GeoJSON: the page gets a map for each syndrome
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// A public-health contract that sets the minimum group size and privacy budget; reporting
-    /// pauses while it is not in force
+    /// Send the counts to the recipients of this public-health contract, while it is in force; it
+    /// sets the minimum group size and privacy budget
     #[arg(long, value_name = "OWNER/LABEL")]
     pub contract: Option<IdOrLabel>,
-    /// The node that is asked about the contract.
+    /// The hospital's node.
     #[command(flatten)]
     pub node: NodeArgs,
     /// The minimum number of patients in a reported group
@@ -85,14 +86,13 @@ pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
     let paused = Arc::default();
     let noise = args.epsilon.map(|epsilon| Noise::new(epsilon, args.hours, &args.districts));
     let noise = noise.transpose().map_err(Failure::unusable)?;
-    let fewest = match args.contract {
-        Some(id) => {
-            let (epsilon, paused) =
-                (noise.as_ref().map(|noise| noise.epsilon().micros()), Arc::clone(&paused));
-            syndromes_contract::follow(id, &args.node, args.fewest, epsilon, paused, *console)?
-        }
-        None => args.fewest,
-    };
+    let epsilon = noise.as_ref().map(|noise| noise.epsilon().micros());
+    let contract = args.contract.map(|id| {
+        let paused = Arc::clone(&paused);
+        syndromes_contract::follow(id, &args.node, args.fewest, epsilon, paused, *console)
+    });
+    let contract = contract.transpose()?;
+    let fewest = contract.map_or(args.fewest, |(_, fewest)| fewest);
     let stream = Stream::open(Settings {
         folder: args.out.clone(),
         fewest,
@@ -100,12 +100,18 @@ pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
         silence: TimeDelta::minutes(args.silence),
         language: console.language(),
         random: *random()?,
-        now: || Local::now().fixed_offset(),
+        now: syndromes_clock::now,
         past: past(args, console)?,
         map: args.map.as_deref().map(read_map).transpose()?,
         held: paused,
     });
-    let stream = stream.map_err(failed)?;
+    let mut stream = stream.map_err(failed)?;
+    if let Some((contract, _)) = contract {
+        let (client, outbox) = (args.node.client()?, stream.outbox().map_err(failed)?);
+        let (sender, console) = (Sender { client, contract, epsilon, outbox }, *console);
+        // It ends with the program.
+        std::thread::spawn(move || sender.run(&console));
+    }
     let fail = |address: SocketAddr| move |error| Failure::unusable(format!("{address}: {error}"));
     let listener = TcpListener::bind(args.listen).map_err(fail(args.listen))?;
     let address = listener.local_addr().map_err(fail(args.listen))?;

@@ -8,12 +8,12 @@ use medveil_client::{Client, HttpLedger};
 use medveil_custodian::ledger::latest;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::freeze::Freeze;
-use medveil_ledger::terms::{ConsentMode, Terms};
-use medveil_ledger::vocabulary::Purpose;
+use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, ObjectRef, Text};
-use medveil_node::clock;
+use medveil_node::custody::surveillance::{is_for_surveillance, is_within_budget};
 
 use super::consortium::references::IdOrLabel;
+use super::syndromes_clock;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -23,7 +23,7 @@ use crate::node_failure::IntoFailure as _;
 const LOOK: Duration = Duration::from_secs(2);
 
 /// Reads the contract, and keeps `paused` set whenever it does not hold or the node cannot tell.
-/// Returns the minimum number of patients that are told together: the contract's, or more.
+/// Returns its id, and the minimum size of a group: the contract's, or more.
 /// `epsilon` is that of the noise, in millionths, if counts are told with noise.
 pub(super) fn follow(
     contract: IdOrLabel,
@@ -32,13 +32,13 @@ pub(super) fn follow(
     epsilon: Option<u64>,
     paused: Arc<AtomicBool>,
     console: Console,
-) -> Result<u64, Failure> {
+) -> Result<(ContractId, u64), Failure> {
     let client = node.client()?;
     let chain = client.status().map_err(|error| error.failure(&console))?.chain;
     let (id, ledger) = (contract.contract(chain), HttpLedger::new(client.clone(), chain));
     let terms = in_force(&client, &ledger, id, &console)?;
     let fewest = fewest.max(terms.min_cohort.into());
-    let holds = move |terms: Terms| match fault(&terms, fewest, epsilon, clock::now_ms()) {
+    let holds = move |terms: Terms| match fault(&terms, fewest, epsilon, now_ms()) {
         Some(fault) => Err(Failure::Refused(fault.in_language(console.language()).to_owned())),
         None => Ok(()),
     };
@@ -58,7 +58,7 @@ pub(super) fn follow(
             }
         }
     });
-    Ok(fewest)
+    Ok((id, fewest))
 }
 
 /// The terms of a contract that is open, by a node that follows the chain.
@@ -70,6 +70,9 @@ fn in_force(
 ) -> Result<Terms, Failure> {
     let ready = client.send("GET", "/readyz", ("accept", "application/json"), &[], 2 * LOOK);
     ready.map_err(|error| error.failure(console))?;
+    syndromes_clock::observe_block(
+        client.status().map_err(|error| error.failure(console))?.time_ms,
+    );
     let contract = latest::<Contract>(ledger, &id).map_err(Failure::unusable)?;
     let freeze = latest::<Freeze>(ledger, &ObjectRef::contract(id)).map_err(Failure::unusable)?;
     let is_frozen = freeze.is_some_and(|freeze| freeze.value.since.is_some());
@@ -87,9 +90,7 @@ fn in_force(
 
 /// Why terms do not cover counts in groups of `fewest` now, or else those with noise.
 fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Option<Text> {
-    let is_for_health = terms.purposes.iter().any(|it| Purpose::HealthSurveillance.is_within(*it));
-    // A stream counts everybody: it does not know the handles of patients.
-    let (en, zh) = if !is_for_health || !matches!(terms.consent, ConsentMode::Waiver { .. }) {
+    let (en, zh) = if !is_for_surveillance(terms) {
         (
             "the contract does not allow health surveillance without consent",
             "该合同不是免于同意的健康监测合同",
@@ -110,20 +111,15 @@ fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Optio
     Some(Text { en, zh })
 }
 
-/// Whether the budgets hold even for a patient who comes on every day of the term. A day is taken
-/// for one request.
-fn is_within_budget(terms: &Terms, epsilon: u64) -> bool {
-    // The term may begin and end within a day.
-    let days = terms.term.until_ms.saturating_sub(terms.term.from_ms).div_ceil(86_400_000) + 1;
-    let budget = terms.epsilon;
-    epsilon <= budget.per_request
-        && epsilon.saturating_mul(days) <= budget.total.min(budget.per_recipient)
+fn now_ms() -> u64 {
+    syndromes_clock::now().timestamp_millis().cast_unsigned()
 }
 
 #[cfg(test)]
 mod tests {
     use medveil_ledger::bounded::BoundedSet;
     use medveil_ledger::template::{Particulars, Template};
+    use medveil_ledger::terms::ConsentMode;
     use medveil_ledger::{DatasetId, Digest, OrganisationId};
 
     use super::*;

@@ -39,7 +39,7 @@ const COMMANDS: &[Group] = &[
         "隐私计算",
         "enclave script job study linkage genomics proof budget",
     ),
-    Group::new("Public health", "公共卫生", "syndromes outbreaks"),
+    Group::new("Public health", "公共卫生", "syndromes surveillance outbreaks"),
     Group::new(
         "Oversight",
         "监管与审计",

@@ -34,6 +34,7 @@
 //! | `secrets` | this member's key, share and seeds |
 //! | `shards`, `shard_exchange` | the shards of this member; access to those of the others |
 //! | `studies`, `evaluation`, `sums` | making the keys of studies; using this member's shares |
+//! | `surveillance` | syndrome counts, from hospitals to the health office |
 //! | `upkeep` | regular checks and repairs |
 
 pub mod auth;
@@ -65,6 +66,8 @@ mod shards;
 mod statements;
 mod studies;
 mod sums;
+#[doc(hidden)]
+pub mod surveillance;
 mod upkeep;
 
 use std::{
@@ -152,6 +155,7 @@ struct Inner {
     care: care::Care,
     preview: previews::Running,
     documents: DocumentStore,
+    surveillance: surveillance::Surveillance,
     tickets: Mutex<recipient::Tickets>,
     /// Files that no member had, with the time of the search.
     failed_searches: Mutex<BTreeMap<medveil_ledger::Digest, std::time::Instant>>,
@@ -230,6 +234,7 @@ impl Custody {
             care: care::Care::default(),
             preview: previews::Running::default(),
             documents: DocumentStore::new(config.data.with_file_name("documents")),
+            surveillance: surveillance::Surveillance::new(&config.data.with_file_name("documents")),
             tickets: Mutex::default(),
             failed_searches: Mutex::default(),
             checks,
@@ -242,6 +247,7 @@ impl Custody {
             ("key releases", tokio::spawn(release::run(custody.clone()))),
             ("studies", tokio::spawn(studies::run(custody.clone()))),
             ("care indexes", tokio::spawn(care::run(custody.clone()))),
+            ("surveillance", tokio::spawn(surveillance::run(custody.clone()))),
             ("custody upkeep", tokio::spawn(upkeep::run(custody.clone(), queue))),
         ];
         Ok((custody, tasks))
