@@ -18,6 +18,7 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::keys::suite;
 use crate::ledger::{Ledger, Tip, latest};
+use crate::membership::Cohorts;
 use crate::preview::NO_REQUEST;
 use crate::progress::{Cohort, Progress};
 use crate::project::continuation::{continued_release, predecessor};
@@ -207,11 +208,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (before, found) => before.min(found),
         };
         let id = ReleaseId::derive(request, dataset);
-        let others = self.store.given(dataset.0, grant.request.organisation, id)?;
-        let mut before = Vec::new();
-        for version in 1..version {
-            before.push(self.store.members(id, version)?);
-        }
+        let others = self.store.received(dataset, grant.request.organisation, id)?;
+        let own = Cohorts::read(&self.store.db, id, &Vec::from_iter(1..version))?;
         let continued = match (version, request) {
             (1, NO_REQUEST) => {
                 continued_release(&self.ledger, &grant.request, &grant.obligations, dataset)?
@@ -219,24 +217,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (1, _) => predecessor(&self.ledger, request, dataset)?,
             _ => None,
         };
-        if let Some((continued, _)) = continued {
-            let versions = others.iter().filter(|given| given.release == continued);
-            before.extend(versions.map(|given| given.patients.clone()));
-        }
-        let more = |members: &BTreeSet<String>| {
-            if before.iter().any(|before| members.is_subset(before)) {
-                return 0;
-            }
-            let all = others.iter().map(|given| &given.patients).chain(&before);
-            all.fold(0, |so_far, earlier| note(so_far, members.difference(earlier).count()))
+        let before = match continued {
+            Some((continued, _)) => others.iter().find(|other| other.release == continued),
+            None => (version > 1).then_some(&own),
         };
-        let Some(last) = before.last() else {
-            let added = more(members);
+
+        let to_before = before.map(|before| before.added_by(members)).unwrap_or_default();
+        let mut added = 0;
+        if !to_before.contains(&0) {
+            let to_others = others.iter().flat_map(|other| other.added_by(members));
+            added = to_others.chain(to_before).fold(0, note);
+        }
+        let Some(before) = before else {
             // The recipient has seen who left between two versions, so the latest one counts.
-            let releases = others.chunk_by(|one, other| one.release == other.release);
-            let removed = releases.filter_map(<[Given]>::last).fold(0, |so_far, earlier| {
-                note(so_far, earlier.patients.difference(members).count())
-            });
+            let removed = others.iter().map(|other| other.removed_by(members)).fold(0, note);
             return match [added, removed]
                 .into_iter()
                 .find(|difference| (1..least).contains(difference))
@@ -245,9 +239,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 None => Ok((added, removed)),
             };
         };
-        let mut added = more(members);
         if (1..least).contains(&added) {
-            members.retain(|patient| last.contains(patient));
+            members.retain(|patient| before.is_in_last(patient));
             added = 0;
         }
         Ok((added, 0))

@@ -13,18 +13,19 @@ use medveil_protocol::enrolment::Code;
 use medveil_protocol::front_desk::{PaperForm, PaperOutcome, PatientFile};
 use medveil_protocol::register::RecordedDecision;
 use medveil_protocol::{Inclusion, build};
-use rusqlite::{Connection, OpenFlags, params};
+use rusqlite::{Connection, OpenFlags};
 
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::Never;
 use crate::ledger::{Ledger, latest};
+use crate::membership::is_member;
 use crate::persons::{Issuer, numbers_of};
 use crate::preview::{ReadOnly, visit_patients};
 use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, View, patient_with_handle};
 use crate::settings::Settings;
-use crate::store::{Store, StoreError, Tie, integer, number};
+use crate::store::{Store, StoreError, Tie, number};
 
 /// The lifetime of an enrolment code.
 const INVITATION_MS: u64 = 30 * 86_400_000;
@@ -196,14 +197,12 @@ pub fn inclusions(folder: &Path, handle: AccountId) -> Result<Vec<Inclusion>, Re
     let mut ids = numbers_of(&db, &identity(&patient))?;
     ids.push(patient);
     let mut posted = db.prepare("SELECT release, version FROM given WHERE posted")?;
-    let mut member =
-        db.prepare("SELECT 1 FROM member WHERE release = ?1 AND version = ?2 AND patient = ?3")?;
     let (mut rows, mut inclusions) = (posted.query([])?, Vec::new());
     while let Some(row) = rows.next()? {
         let (release, version) = (ReleaseId(row.get(0)?), number(row, 1)?);
         let (issuer, mut included) = (Issuer::of_release(&db, release)?, false);
         for number in ids.iter().filter_map(|id| issuer.number(id)) {
-            included |= member.exists(params![release.0, integer(version), number])?;
+            included |= is_member(&db, (release, version), number)?;
         }
         inclusions.push(build!(Inclusion { release, version, included }));
     }

@@ -25,6 +25,7 @@ use crate::files::private_file;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, LedgerError, Reader, latest};
 use crate::persons::{Issuer, numbers_of};
+use crate::retry;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
@@ -58,9 +59,6 @@ impl std::fmt::Debug for Payroll {
         f.debug_struct("Payroll").field("settlement", &self.settlement).finish_non_exhaustive()
     }
 }
-
-/// The number of blocks after which a payroll that could not be made or posted is tried again.
-const RETRY_BLOCKS: u64 = 100;
 
 /// The pools of a hospital's patients in a settlement.
 ///
@@ -221,7 +219,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn pay_patients(&mut self) -> Result<(), CustodianError> {
         for (id, tried) in self.store.open_payrolls()? {
             let height = self.ledger.tip()?.height;
-            if tried.is_some_and(|tried| height < tried.unsigned_abs() + RETRY_BLOCKS) {
+            if let Some(tried) = tried
+                && !retry::is_due(&self.ledger, retry::after(tried.unsigned_abs()))?
+            {
                 continue;
             }
             let obstacle = self.distribute(id)?;

@@ -5,9 +5,10 @@ use std::path::Path;
 
 use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, ReleaseId};
-use rusqlite::{Connection, OpenFlags, params};
+use rusqlite::{Connection, OpenFlags};
 
 use crate::files::private_file;
+use crate::membership::members;
 use crate::persons::{Issuer, numbers_of};
 use crate::store::StoreError;
 
@@ -23,11 +24,9 @@ pub fn release_patients(
 ) -> Result<BTreeMap<String, Option<AccountId>>, StoreError> {
     let db = Connection::open_with_flags(private_file(folder), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     let patient = |row: &rusqlite::Row<'_>| row.get(0).map(|id: String| identity(&id).into_owned());
-    let mut members =
-        db.prepare("SELECT patient FROM member WHERE release = ?1 AND version = ?2")?;
     let (issuer, mut patients) = (Issuer::of_release(&db, release)?, BTreeMap::new());
-    for id in members.query_map(params![release.0, version.cast_signed()], patient)? {
-        patients.insert(issuer.id(&id?).into_owned(), None);
+    for id in members(&db, release, version)? {
+        patients.insert(issuer.id(&id).into_owned(), None);
     }
     let mut ties = db.prepare("SELECT patient, handle FROM tie")?;
     for tie in ties.query_map([], |row| Ok((patient(row)?, AccountId(row.get(1)?))))? {

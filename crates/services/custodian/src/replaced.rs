@@ -7,6 +7,7 @@
 use medveil_ledger::action::{Action, CustodyRetire};
 use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::custody::{Custody, Retirement};
+use medveil_ledger::state::destruction::HOLDER_RULES;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{ChallengeId, CustodyId, Outcome, ReleaseId, Versioned};
 
@@ -25,6 +26,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         for (id, number) in self.store.posted()? {
             if number == 1 {
                 continue;
+            }
+            if self.rules()? >= HOLDER_RULES {
+                self.store.fold_members(id, number)?;
             }
             let Some(oldest) = self.oldest_needed(id, number)? else { continue };
             let Some((object, kept)) = self.stored_as(&oldest)? else { continue };

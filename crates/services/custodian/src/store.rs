@@ -621,7 +621,7 @@ pub(crate) fn number(row: &rusqlite::Row<'_>, at: usize) -> rusqlite::Result<u64
 }
 
 /// Returns whether no other connection has prevented it.
-fn truncate_log(db: &Connection) -> rusqlite::Result<bool> {
+pub(crate) fn truncate_log(db: &Connection) -> rusqlite::Result<bool> {
     db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| Ok(row.get::<_, i64>(0)? == 0))
 }
 

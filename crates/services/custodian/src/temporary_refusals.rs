@@ -13,6 +13,7 @@ use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
 use crate::progress::{LedgerRefusal, Progress};
 use crate::reason::Reason;
+use crate::retry;
 use crate::vault::Vault;
 
 /// Refusals of `release.post` with a cause in the state. The custodian can check it before it posts
@@ -27,10 +28,6 @@ const ORGANISATION_INACTIVE: &str = "authority.organisation_inactive";
 /// ended.
 const INVISIBLE: [&str; 3] =
     ["decision.coverage", "authority.account_frozen", "sandbox.not_enrolled"];
-
-/// The number of blocks between two such posts. Each one costs a transaction, and its block causes
-/// another turn.
-const RETRY_BLOCKS: u64 = 100;
 
 /// Whether a refusal may be temporary, so that the release waits. Decisions about the release
 /// itself are final, such as those of the contract's policies (`decision.policy`). They end the
@@ -50,7 +47,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         match &progress.refusal {
             Some(LedgerRefusal { name, at })
                 if INVISIBLE.contains(&name.as_str())
-                    && self.ledger.tip()?.height < at.saturating_add(RETRY_BLOCKS) =>
+                    && !retry::is_due(&self.ledger, retry::after(*at))? =>
             {
                 waits(name)
             }

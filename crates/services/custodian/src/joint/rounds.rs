@@ -23,6 +23,7 @@ use crate::error::CustodianError;
 use crate::files::remove;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::Ledger;
+use crate::membership::Cohorts;
 use crate::vault::Vault;
 
 /// The purposes under which messages are sealed.
@@ -270,8 +271,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let hospital =
             Hospital::for_query(terms, query, name.as_str(), seed, records, key, Some(told));
         let (dataset, recipient) = (part.job.hospitals[&name], part.grant.request.organisation);
-        let given = self.store.given(dataset.0, recipient, ReleaseId::derive(part.id, dataset))?;
-        let released = given.iter().flat_map(|given| &given.patients).map(String::as_str);
+        let given = self.store.received(dataset, recipient, ReleaseId::derive(part.id, dataset))?;
+        let released = given.iter().flat_map(Cohorts::patients).map(String::as_str);
         Ok(hospital.map_err(|error| part.leave(&error))?.with_released(released))
     }
 

@@ -137,7 +137,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         }
         let selected = self.unheld(dataset, grant, tip, selected)?;
         let release = ReleaseId::derive(request, dataset);
-        let earlier = self.store.given(dataset.0, grant.request.organisation, release)?;
+        let earlier = self.store.received(dataset, grant.request.organisation, release)?;
         self.check_columns(&draft, &earlier)?;
         let (key, least) = (&self.dataset(dataset)?.1, grant.obligations.min_cohort);
         let seed = key.subkey(&["committee-preview", &id.to_string()]);

@@ -24,15 +24,13 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
 use crate::progress::Progress;
+use crate::retry;
 use crate::store::Job;
 use crate::vault::Vault;
 
 /// How long a withdrawal may stay untold. A destruction cannot be undone, so a steward has this
 /// time to lift a freeze, or to complete a restore.
 const UNTOLD_MS: u64 = 7 * 24 * 60 * 60 * 1000;
-
-/// The number of blocks after which a refused order is tried again.
-const RETRY_BLOCKS: u64 = 100;
 
 /// What is too costly to repeat in every turn of a long stop.
 #[derive(Default)]
@@ -172,7 +170,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<bool, CustodianError> {
         let own = latest::<Organisation>(&self.ledger, &self.ledger.organisation())?;
         let height = self.ledger.tip()?.height;
-        if own.is_some_and(|own| own.value.status != Status::Active) || height < self.stops.retry_at
+        if own.is_some_and(|own| own.value.status != Status::Active)
+            || !retry::is_due(&self.ledger, self.stops.retry_at)?
         {
             return Ok(false);
         }
@@ -181,7 +180,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(true);
         };
         tracing::warn!(%release, name = %refusal.name, "the deletion was not ordered");
-        self.stops.retry_at = height + RETRY_BLOCKS;
+        self.stops.retry_at = retry::after(height);
         Ok(false)
     }
 

@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use medveil_deid_core::cell::identity;
 use medveil_ledger::ReleaseId;
 use rusqlite::{Connection, OpenFlags, Params, params};
 
 use crate::files::private_file;
+use crate::membership;
 use crate::store::{StoreError, integer, number};
 
 /// These tables are added to older files, whose readers ignore them.
@@ -248,9 +248,7 @@ impl<'a> History<'a> {
     }
 
     fn members(&self, version: u64) -> Result<BTreeSet<String>, StoreError> {
-        let sql = "SELECT patient FROM member WHERE release = ?1 AND version = ?2";
-        let typed = self.texts(sql, params![self.release, integer(version)])?;
-        Ok(typed.iter().map(|patient| identity(patient).into_owned()).collect())
+        Ok(membership::members(self.db, ReleaseId(self.release), version)?)
     }
 
     fn add(&self, pseudonym: &str, patient: &str, version: u64) -> Result<(), StoreError> {

@@ -68,6 +68,9 @@ pub(crate) struct Attempts {
     pub(crate) denials: Vec<AccountId>,
     lost: BTreeMap<(ReleaseId, u64), releases::Lost>,
     pub(crate) lacks_decisions: bool,
+    /// The last turn's connection. While none is open, each new one writes SQLite's index of its
+    /// log to disk again.
+    pub(crate) register: Option<crate::register::Database>,
     /// The height from which a refused batch of decisions is posted again.
     pub(crate) repost_at: u64,
     pub(crate) lost_changes: Vec<LostChange>,

@@ -21,12 +21,10 @@ use crate::project::continuation::predecessor;
 use crate::project::register::frozen_class_size;
 use crate::project::withdrawn::History;
 use crate::reason::Reason;
+use crate::retry;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
 use crate::vault::Vault;
-
-/// The number of blocks between two attempts to rebuild a release.
-const RETRY_BLOCKS: u64 = 100;
 
 const LOST: &str = "custodian.release_lost";
 
@@ -46,7 +44,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let tried_at = self.ledger.tip()?.height;
             let lost = self.recovery.lost.get(&(id, number));
             if !self.datasets.contains_key(dataset)
-                || lost.is_some_and(|lost| tried_at < lost.tried_at + RETRY_BLOCKS)
+                || !retry::is_due(&self.ledger, lost.map_or(0, |lost| retry::after(lost.tried_at)))?
             {
                 continue;
             }

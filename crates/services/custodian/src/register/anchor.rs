@@ -33,6 +33,7 @@ use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, LedgerError, Reader, latest, version};
 use crate::recovery::UNKNOWN_SALT;
+use crate::retry;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
@@ -45,9 +46,6 @@ pub(crate) const TABLES: &str = "
     -- The last entry of the ledger's log of tokens that was compared with `anchor`.
     CREATE TABLE IF NOT EXISTS anchor_cursor (one INTEGER PRIMARY KEY, entry INTEGER NOT NULL);
 ";
-
-/// The number of blocks before a refused action is submitted again.
-const RETRY_BLOCKS: u64 = 100;
 
 /// A change of holds, or a steward's decision, that the ledger knows and the database lacks.
 #[doc(hidden)]
@@ -214,7 +212,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
         // A running import anchors its own holds.
         let (lock, height) = (lock_file(&self.settings.folder)?, self.ledger.tip()?.height);
-        if height < self.recovery.anchor_at || lock.try_lock().is_err() {
+        if !retry::is_due(&self.ledger, self.recovery.anchor_at)? || lock.try_lock().is_err() {
             return Ok(());
         }
         let mut outcomes = Vec::new();
@@ -227,7 +225,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         for outcome in outcomes {
             if let Outcome::Refused(refusal) = outcome {
                 tracing::warn!(name = %refusal.name, "cannot bring holds onto the ledger");
-                self.recovery.anchor_at = height + RETRY_BLOCKS;
+                self.recovery.anchor_at = retry::after(height);
             }
         }
         Ok(())

@@ -43,7 +43,7 @@ const LATER_TABLES: &str = "
     ) WITHOUT ROWID;
 ";
 
-pub(super) struct Database {
+pub(crate) struct Database {
     pub(super) sql: Connection,
     secret: Zeroizing<[u8; 32]>,
 }
@@ -99,6 +99,10 @@ impl Database {
         sql.pragma_update(None, "user_version", VERSION)?;
         sql.pragma_update(None, "journal_mode", "WAL")?;
         drop(sql);
+        // The log of a lost register must not be applied to this one.
+        for extension in ["sqlite-wal", "sqlite-shm"] {
+            let _ = std::fs::remove_file(path.with_extension(extension));
+        }
         partial.persist(&path).map_err(|failed| file_fault(&path)(failed.error))?;
         Self::connect(&path)
     }
@@ -115,6 +119,17 @@ impl Database {
         let secret =
             Zeroizing::new(sql.query_row("SELECT bytes FROM secret", [], |row| row.get(0))?);
         Ok(Self { sql, secret })
+    }
+
+    /// Moves the write-ahead log into the file, as closing the last connection would. It does not
+    /// wait for readers.
+    pub(super) fn empty_log(&self, folder: &Path) -> rusqlite::Result<()> {
+        let log = file(folder).with_extension("sqlite-wal");
+        if log.metadata().is_ok_and(|log| log.len() > 0) {
+            self.sql.busy_timeout(std::time::Duration::ZERO)?;
+            crate::store::truncate_log(&self.sql)?;
+        }
+        Ok(())
     }
 
     pub(super) fn index_key(&self) -> Digest {

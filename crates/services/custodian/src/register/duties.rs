@@ -16,11 +16,9 @@ use crate::error::{CustodianError, JobError};
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, LedgerError, latest};
 use crate::reason::Reason;
+use crate::retry;
 use crate::store::{Store, StoreError, Tie};
 use crate::vault::Vault;
-
-/// The number of blocks before a refused batch is posted again.
-const RETRY_BLOCKS: u64 = 100;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The hospital's latest batch on the ledger.
@@ -49,11 +47,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         match database.last_batch(next).ok().flatten() {
             Some(pending) if pending.batch == next => {
                 let height = self.ledger.tip()?.height;
-                if height >= self.recovery.repost_at
+                if retry::is_due(&self.ledger, self.recovery.repost_at)?
                     && let Outcome::Refused(refusal) = self.act(pending)?
                 {
                     tracing::warn!(name = %refusal.name, "cannot post recorded decisions");
-                    self.recovery.repost_at = height + RETRY_BLOCKS;
+                    self.recovery.repost_at = retry::after(height);
                 }
             }
             stored => {
@@ -61,6 +59,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     stored.map(|stored| stored.root) != posted.map(|posted| posted.value.root);
             }
         }
+        if let Err(error) = database.empty_log(&self.settings.folder) {
+            tracing::debug!(%error, "cannot empty the log of the consent register");
+        }
+        self.recovery.register = Some(database);
         Ok(())
     }
 

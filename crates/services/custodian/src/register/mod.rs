@@ -39,7 +39,7 @@ use std::path::Path;
 #[doc(hidden)]
 pub use anchor::LostChange;
 pub(crate) use anchor::TABLES as ANCHOR_TABLES;
-pub(crate) use database::deciders;
+pub(crate) use database::{Database, deciders};
 pub(crate) use holds::TABLES;
 #[doc(hidden)]
 pub use holds::{Hold, HoldCause};

@@ -222,7 +222,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let exact = self.unheld(draft.dataset, grant, tip, self.members(&draft)?.selected)?.len();
         // Only this check of a release may precede approval: the others depend on patients' data.
         let release = ReleaseId::derive(id, dataset);
-        self.check_columns(&draft, &self.store.given(dataset.0, request.organisation, release)?)?;
+        self.check_columns(&draft, &self.store.received(dataset, request.organisation, release)?)?;
         self.store.charge_count(id, dataset, tip.time_ms)?;
         let seed = self.dataset(dataset)?.1.subkey(&["feasibility", &id.to_string()]);
         Ok(match blurred(exact as u64, grant.obligations.min_cohort, &seed) {

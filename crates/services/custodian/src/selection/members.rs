@@ -19,12 +19,12 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, latest};
+use crate::membership::{Cohorts, Span};
 use crate::models::Models;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::run::Purpose;
 use crate::source::Dataset;
-use crate::store::Given;
 use crate::vault::Vault;
 
 /// The version of a release for which patients are selected.
@@ -46,7 +46,7 @@ pub(crate) struct Members {
 
 impl Members {
     /// Leaves out the patients who are not in the version `before`, and would stand out.
-    fn hold_back_newcomers(&mut self, before: &BTreeSet<String>, others: &[Given], least: usize) {
+    fn hold_back_newcomers(&mut self, before: &BTreeSet<String>, others: &[Cohorts], least: usize) {
         let newcomers =
             Members { selected: &self.selected - before, excluded: &self.excluded - before };
         let excludes_enough = self.excluded.len() >= least;
@@ -60,20 +60,21 @@ impl Members {
     /// Groups the patients by the earlier releases that have them, and cuts each group into those
     /// who are selected and those who are excluded. Any union, intersection or difference of
     /// releases consists of such groups.
-    fn groups(&self, earlier: &[Given]) -> impl Iterator<Item = [Vec<&String>; 2]> {
-        let mut groups = BTreeMap::<Vec<bool>, [Vec<&String>; 2]>::new();
+    fn groups(&self, earlier: &[Cohorts]) -> Vec<[Vec<&String>; 2]> {
+        let mut groups = BTreeMap::<Vec<&[Span]>, [Vec<&String>; 2]>::new();
         for (side, patients) in [&self.selected, &self.excluded].into_iter().enumerate() {
             for patient in patients {
-                let releases = earlier.iter().map(|given| given.patients.contains(patient));
+                let releases = earlier.iter().map(|cohorts| cohorts.spans_of(patient));
                 groups.entry(releases.collect()).or_default()[side].push(patient);
             }
         }
-        groups.into_values()
+        groups.into_values().collect()
     }
 
     /// The size of the smallest part into which the cohort cuts such a group.
-    fn smallest_part(&self, earlier: &[Given]) -> Option<u64> {
-        let parts = self.groups(earlier).filter(|[selected, _]| !selected.is_empty()).flatten();
+    fn smallest_part(&self, earlier: &[Cohorts]) -> Option<u64> {
+        let parts =
+            self.groups(earlier).into_iter().filter(|[selected, _]| !selected.is_empty()).flatten();
         parts.map(|part| part.len() as u64).filter(|size| *size > 0).min()
     }
 }
@@ -160,7 +161,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let selected = evaluation.patients(candidates.clone())?;
         let mut members = Members { excluded: &candidates - &selected, selected };
         if let Some(before) = &before {
-            let others = self.store.given(draft.dataset.0, grant.request.organisation, release)?;
+            let others = self.store.received(draft.dataset, grant.request.organisation, release)?;
             members.hold_back_newcomers(before, &others, grant.obligations.min_cohort as usize);
         }
         Ok(members)
@@ -174,7 +175,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(members.selected);
         }
         let earlier =
-            self.store.given(draft.dataset.0, grant.request.organisation, draft.release())?;
+            self.store.received(draft.dataset, grant.request.organisation, draft.release())?;
         self.check_columns(draft, &earlier)?;
         if draft.selection.is_some_and(Selection::has_criteria) {
             let least = u64::from(grant.obligations.min_cohort);
@@ -193,9 +194,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Releases can be joined by their test results. Age in one and district in another would each
     /// pass the risk limit, and identify patients together. The check ignores whether the cohorts
     /// overlap, or a refusal would reveal that.
-    pub(crate) fn check_columns(&self, draft: &Draft<'_>, earlier: &[Given]) -> Result<(), Stop> {
-        for release in earlier.iter().map(|given| given.release).collect::<BTreeSet<_>>() {
-            let Some(release) = latest::<Release>(&self.ledger, &release)? else { continue };
+    pub(crate) fn check_columns(&self, draft: &Draft<'_>, earlier: &[Cohorts]) -> Result<(), Stop> {
+        for Cohorts { release, .. } in earlier {
+            let Some(release) = latest::<Release>(&self.ledger, release)? else { continue };
             let id = release.value.request;
             let Some(request) = latest::<Request>(&self.ledger, &id)? else { continue };
             let ask = &request.value.ask;
