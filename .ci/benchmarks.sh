@@ -3,13 +3,15 @@
 #
 # PROGRAM is a release build. The script prints each command with its output and cost, and ends with
 # a list of those that failed. The comparisons with other tools have their own scripts, which the
-# page names. Needs Linux, GNU time, 20 GB in TMPDIR, and free ports from 7510 to 7541.
+# page names. Needs Linux, GNU time, 20 GB in TMPDIR, and free ports from 7510 to 7551.
+# `idle` and `ageing` need Python 3.9, and `ageing` needs libfaketime.
 set -euo pipefail
 
 # These report CPU time, so other work on the machine disturbs them little.
 by_cpu_time=(extracts pooling formats quality adult computation delivery)
 # These report waiting times and rates, and need an idle machine.
-by_wall_time=(tables ledger faults consents release referral custody backups streams drills soak)
+by_wall_time=(tables ledger faults consents release referral custody backups streams drills soak
+  idle ageing)
 
 section_extracts() {
   local plan
@@ -164,6 +166,14 @@ section_soak() {
   measure bench soak --minutes 10
 }
 
+section_idle() {
+  python3 -B "$scripts/ageing" "$program" idle
+}
+
+section_ageing() {
+  python3 -B "$scripts/ageing" "$program" years
+}
+
 medveil() {
   "$program" --lang en "$@"
 }
@@ -249,6 +259,7 @@ deliver() {
 }
 
 program=$(realpath "${1:?usage: benchmarks.sh PROGRAM [SECTION...]}")
+scripts=$(realpath "${BASH_SOURCE[0]%/*}")
 shift
 (($# > 0)) || set -- "${by_cpu_time[@]}" "${by_wall_time[@]}"
 for name; do
