@@ -4,7 +4,37 @@
 # shellcheck source=.ci/tutorial.sh
 source "${BASH_SOURCE[0]%/*}/tutorial.sh"
 
+# Each start of the program is listed, so loops and retries count.
+mkdir counter
+cat >counter/medveil <<END
+#!/bin/sh
+echo "\$1 \$2" >>"$PWD/commands.txt"
+exec "$(command -v medveil)" "\$@"
+END
+chmod +x counter/medveil
+PATH=$PWD/counter:$PATH
 eval "$(commands "$1")"
+PATH=${PATH#*:}
+
+# From nothing to the pooled delivery, without making up the data and without this script's pauses.
+count=$(grep -v '^synth \|^node status' commands.txt | awk '/^release fetch/ { n = NR } END { print n }')
+((count <= 25))
+grep -q "run .medveil. $count times" "$1"
+
+# No hospital's release is a draft.
+(($(grep -l '"draft": false' study/*/omop/report.json | wc -l) == 3))
+
+# A command must fail, and say this:  fails_with TEXT COMMAND...
+fails_with() {
+  local said
+  ! said=$("${@:2}" --lang en 2>&1) && [[ $(tr -s '\n ' ' ' <<<"$said") == *"$1"* ]]
+}
+
+# The short ways approve no other quotas, and record no forms for another hospital or issuer.
+fails_with 'other quotas' as east contract countersign north/pooled --approve-quota east=1000
+add=(dataset add data/east --label more --dir net/east --consents data/east-consents.csv)
+fails_with 'owns this folder' as north "${add[@]}"
+fails_with "another system's numbers" as east "${add[@]}" --issuer laboratory
 
 # The cohort, the intervals and the regression are those of the unsplit population.
 (($(wc -l <whole.txt) == 3))

@@ -106,6 +106,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("patient", "知情同意所用患者编号所在的列 [默认：自动推断]"),
             ("schema", "源数据字典（同 `deid --schema`）；将替换 plans/schemas/LABEL.toml"),
             ("plan", "此数据集的新合同默认采用的方案：文件，或内置方案的名称"),
+            ("consents", "随后登记此文件中患者的决定，同 `consent import`；可重复"),
+            ("form_of", "表单文件；未提供摘要的决定使用其 SHA-256"),
             ("classes", "各列的数据类别；该文件将替换 plans/classes/LABEL.toml"),
             ("queries", "用于数据库：SQL 文件或其所在文件夹"),
             ("key", "密钥文件（该标签已用 `dataset register` 登记时）[默认：生成新密钥]"),

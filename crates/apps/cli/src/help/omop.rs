@@ -36,6 +36,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("inputs", "数据源：表或其所在的文件夹"),
             ("schema", "已确认的结构文件，同 `deid --schema` [默认：自动推断]"),
             ("out", "要写入的映射文件"),
+            ("codes", "同时在此新文件夹中给出标准编码的建议，同 `omop propose`"),
         ],
     ),
     ("omop propose", MAPPING),

@@ -23,6 +23,8 @@ use super::dataset::{HashesArg, parse_level};
 use super::dataset_numbers::{self, DeclarationArgs};
 use super::output;
 use super::register::failed;
+use super::register::import::Report;
+use super::register::with_dataset::FormsArgs;
 use crate::command::plan_file::{load_plan, load_schema};
 use crate::command::{key, omop, read_key, write_new};
 use crate::console::Console;
@@ -71,6 +73,8 @@ pub struct AddArgs {
     #[arg(long, value_enum, default_value = "international")]
     hashes: HashesArg,
     #[command(flatten)]
+    forms: FormsArgs,
+    #[command(flatten)]
     texts: DescriptionArgs,
     #[command(flatten)]
     node: NodeArgs,
@@ -112,7 +116,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         let text = console.text("node.toml names no custodian", "node.toml 未指定托管账户");
         return Err(Failure::unusable(text));
     }
-    let mut settings = node.releases.unwrap_or_default();
+    let settings = node.releases.unwrap_or_default();
     if settings.datasets.iter().any(|dataset| dataset.label == label) {
         let text = console.text("the node has this dataset already", "节点已有该数据集");
         return Err(Failure::Refused(format!("`{label}`: {text}")));
@@ -121,28 +125,15 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     let prepare = |description| Publication::new(description, owner, &args.node, console);
     let publication = args.texts.to_description().map(prepare).transpose()?;
     let mut entry = Entry::new(args, console)?;
-    // The whole error would quote the address, which may have a password.
-    let parsed = toml::from_str(&entry.to_toml()?);
-    settings.datasets = vec![parsed.map_err(|error| Failure::unusable(error.message()))?];
-    let settings = settings.within(&args.dir);
+    let settings = with_only(&entry, settings, &args.dir, console)?;
     let dataset = &settings.datasets[0];
-    if matches!(dataset.path, Place::Bucket(_)) {
-        return Err(Failure::unusable(console.text(
-            "a bucket needs access keys: list it in node.toml, under [s3] and [releases]",
-            "存储桶需要访问密钥：请在 node.toml 的 [s3] 和 [releases] 中配置",
-        )));
-    }
     let plan = args.plan.as_deref().map(load_plan).transpose()?;
     // A mapping reads more formats, and reports for itself.
     if let (Source::Path(path), None) = (&entry.path, &args.mapping) {
         crate::command::left_out::report_unregistered(std::slice::from_ref(path));
     }
-    let before = Declaration::read(&settings.plans, label).map_err(source_refusal)?;
-    let mut declaration = args.declaration.change(before);
-    // A column with the hospital's numbers shows that the patient column has others.
-    if declaration.columns.values().any(|issuer| issuer.is_hospital()) {
-        declaration.issuer.get_or_insert(label.into());
-    }
+    let declaration = declare(args, &settings.plans)?;
+    let forms = args.forms.check(&args.dir, &args.node, &declaration, console)?;
     let (contents, roster) = check_source(args, &settings, &declaration)?;
     if let Some(mapped) = &contents.mapped {
         mapped.balance.check_accepted().map_err(Failure::refusal)?;
@@ -170,27 +161,18 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;
-        await_registration(&settings, (chain, owner, label), &file, console)?;
-        note_unmapped(contents.unclassified.values().map(Vec::len).sum(), console);
-        if let Some(mut publication) = publication {
-            redraft(&mut publication.description, &contents, console);
-            let advice = console.text(
-                "registered without a description; use `dataset describe`",
-                "已登记，但说明未发布；请使用 `dataset describe`",
-            );
-            let published = publication.publish(DatasetId::derive(chain, owner, label), console);
-            published.inspect_err(|_| console.note(advice))?;
-        }
+        let id = DatasetId::derive(chain, owner, label);
+        await_registration(&settings, (chain, owner, label), &file, console)
+            .and_then(|()| describe(id, publication, &contents, console))
+            .inspect_err(|_| args.forms.note_unrecorded(console))?;
     }
+    let consents = forms.map(|forms| forms.import(console));
     if !contents.confirmed {
         note_unconfirmed(&contents, &entry, &settings, console);
     }
     if args.json {
         let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
-        let classes: Vec<_> = DataClass::ALL.iter().map(|it| [it.name(), it.chinese()]).collect();
-        return console.json(&json!({
-            "dataset": dataset, "contents": contents, "classes": classes, "numbers": survey,
-        }));
+        return print_json(dataset, &contents, &survey, consents.transpose()?.as_ref(), console);
     }
     // A first dataset with plain numbers has nothing to be compared with.
     let is_plain = registered.datasets.is_empty() && declaration == Declaration::default();
@@ -199,9 +181,86 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             .iter()
             .for_each(|it| console.wrapped(it));
     }
+    print_outcome(args, owner, &contents, console)?;
+    consents.map_or(Ok(()), |report| report?.print(false, console))
+}
+
+/// The node's settings, with this dataset in place of all others.
+fn with_only(
+    entry: &Entry,
+    mut settings: Settings,
+    dir: &Path,
+    console: &Console,
+) -> Result<Settings, Failure> {
+    // The whole error would quote the address, which may have a password.
+    let parsed = toml::from_str(&entry.to_toml()?);
+    settings.datasets = vec![parsed.map_err(|error| Failure::unusable(error.message()))?];
+    let settings = settings.within(dir);
+    let dataset = &settings.datasets[0];
+    if matches!(dataset.path, Place::Bucket(_)) {
+        return Err(Failure::unusable(console.text(
+            "a bucket needs access keys: list it in node.toml, under [s3] and [releases]",
+            "存储桶需要访问密钥：请在 node.toml 的 [s3] 和 [releases] 中配置",
+        )));
+    }
+    Ok(settings)
+}
+
+/// Who issues the dataset's numbers, by the options and any earlier declaration.
+fn declare(args: &AddArgs, plans: &Path) -> Result<Declaration, Failure> {
+    let before = Declaration::read(plans, args.label).map_err(source_refusal)?;
+    let mut declaration = args.declaration.change(before);
+    // A column with the hospital's numbers shows that the patient column has others.
+    if declaration.columns.values().any(|issuer| issuer.is_hospital()) {
+        declaration.issuer.get_or_insert(args.label.into());
+    }
+    Ok(declaration)
+}
+
+/// Notes the columns without a class, and publishes any description of a registered dataset.
+fn describe(
+    dataset: DatasetId,
+    publication: Option<Publication>,
+    contents: &Contents,
+    console: &Console,
+) -> Result<(), Failure> {
+    note_unmapped(contents.unclassified.values().map(Vec::len).sum(), console);
+    let Some(mut publication) = publication else { return Ok(()) };
+    redraft(&mut publication.description, contents, console);
+    let advice = console.text(
+        "registered without a description; use `dataset describe`",
+        "已登记，但说明未发布；请使用 `dataset describe`",
+    );
+    let published = publication.publish(dataset, console);
+    published.inspect_err(|_| console.note(advice))?;
+    Ok(())
+}
+
+fn print_json(
+    dataset: Option<DatasetId>,
+    contents: &Contents,
+    survey: &Survey,
+    consents: Option<&Report<'_>>,
+    console: &Console,
+) -> Result<(), Failure> {
+    let classes: Vec<_> = DataClass::ALL.iter().map(|it| [it.name(), it.chinese()]).collect();
+    console.json(&json!({
+        "dataset": dataset, "contents": contents, "classes": classes, "numbers": survey,
+        "consents": consents,
+    }))?;
+    consents.map_or(Ok(()), Report::outcome)
+}
+
+fn print_outcome(
+    args: &AddArgs,
+    owner: OrganisationId,
+    contents: &Contents,
+    console: &Console,
+) -> Result<(), Failure> {
+    let label = args.label;
     match &contents.mapped {
         Some(mapped) => omop::report(mapped, console),
-        None => print(&contents, console)?,
+        None => print(contents, console)?,
     }
     let patients = console.count(contents.patients, ["patient", "patients", "名患者"]);
     let outcome = if args.dry_run { ("checked", "已检查") } else { ("registered", "已登记") };

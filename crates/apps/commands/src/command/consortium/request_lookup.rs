@@ -90,7 +90,12 @@ impl IdOrContract<ReleaseId> {
     }
 
     /// The named release, or those of a request. Waits for a single one while it is prepared.
-    pub(super) fn releases(self, signer: &Signer, console: &Console) -> Result<Releases, Failure> {
+    pub(super) fn releases(
+        self,
+        wait: Option<Duration>,
+        signer: &Signer,
+        console: &Console,
+    ) -> Result<Releases, Failure> {
         let id = match self.resolve(signer, console)? {
             Resolved::Release(release) => return Ok(Releases::One(release)),
             Resolved::Request(id) => id,
@@ -105,7 +110,7 @@ impl IdOrContract<ReleaseId> {
                 Err(Failure::Refused(format!("request/{id}: {text}")))
             }
             [] => Err(no_single_release(console)),
-            [only] => await_release(id, only.dataset, signer, console).map(Releases::One),
+            [only] => await_release(id, only.dataset, wait, signer, console).map(Releases::One),
             all => Ok(Releases::Several(id, all.iter().map(|part| part.dataset).collect())),
         }
     }
@@ -124,14 +129,16 @@ pub(super) enum Releases {
     Several(RequestId, Vec<DatasetId>),
 }
 
-/// The release of a request's dataset. Waits while its owner prepares it.
+/// The release of a request's dataset. Waits while its owner prepares it, and with `wait` also
+/// while the owner reports a temporary obstacle.
 pub(super) fn await_release(
     id: RequestId,
     dataset: DatasetId,
+    wait: Option<Duration>,
     signer: &Signer,
     console: &Console,
 ) -> Result<ReleaseId, Failure> {
-    let (start, mut has_told) = (Instant::now(), false);
+    let (start, mut told) = (Instant::now(), String::new());
     loop {
         let (request, parts) = deliveries(id, signer, console)?;
         let part = parts.iter().find(|part| part.dataset == dataset);
@@ -139,7 +146,9 @@ pub(super) fn await_release(
         if part.status == DeliveryStatus::Released {
             return Ok(ReleaseId::derive(id, dataset));
         }
-        if part.status != DeliveryStatus::Preparing || start.elapsed() > TIMEOUT {
+        let may_come = part.status == DeliveryStatus::Preparing
+            || part.status == DeliveryStatus::Waiting && wait.is_some();
+        if !may_come || start.elapsed() > wait.unwrap_or(TIMEOUT) {
             let en = part.detail.as_deref().unwrap_or("still being prepared; try again later");
             let zh = part.detail_zh.as_deref().unwrap_or("仍在准备中，请稍后重试");
             let obstacle = format!("request/{id}: {}", console.text(en, zh));
@@ -150,10 +159,12 @@ pub(super) fn await_release(
             console.note(obstacle);
             return Ok(ReleaseId::derive(id, dataset));
         }
-        if !has_told && start.elapsed() > Duration::from_secs(10) {
-            console
-                .note(console.text("waiting for a hospital's release", "正在等待医院生成发布包"));
-            has_told = true;
+        let waiting = console.text("waiting for a hospital's release", "正在等待医院生成发布包");
+        let detail = console.say(part.detail.as_deref(), part.detail_zh.as_deref());
+        let news = detail.map_or_else(|| waiting.to_owned(), |it| format!("{waiting}: {it}"));
+        if news != told && start.elapsed() > Duration::from_secs(10) {
+            console.note(&news);
+            told = news;
         }
         std::thread::sleep(Duration::from_millis(500));
     }
@@ -214,5 +225,5 @@ fn only_request(
     )))
 }
 
-/// The longest wait for a release.
+/// The longest wait for a release, unless the user names another.
 const TIMEOUT: Duration = Duration::from_secs(300);

@@ -1,10 +1,9 @@
 //! `medveil study`: threshold study keys and the hospitals' quotas.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use medveil_ledger::action::{StudyApprove, StudyClose, StudyPropose, StudyReshare};
+use medveil_ledger::action::{StudyClose, StudyPropose, StudyReshare};
 use medveil_ledger::state::study::{StudyTerms, study_id};
 use medveil_ledger::{Digest, OrganisationId, Slug};
 use medveil_node::clock;
@@ -15,6 +14,7 @@ use super::arguments::{ReadOnlyArgs, TransactionArgs, parse_span};
 use super::evidence::time;
 use super::output::{self, decode, get};
 use super::references::IdOrLabel;
+use super::study_approval::{self, approve_proposal, parse_quota};
 use super::study_client::record;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -44,6 +44,7 @@ pub enum StudyCommand {
         label: Slug,
         /// A hospital and its maximum number of evaluations; repeat for each hospital
         #[arg(long, required = true, value_name = "HOSPITAL=N", value_parser = parse_quota)]
+        #[arg(value_delimiter = ',')]
         quota: Vec<(OrganisationId, u64)>,
         /// For a genomic association: the variants, as in a VCF. A quota is then a number of people
         #[arg(long, value_name = "FILE")]
@@ -51,6 +52,9 @@ pub enum StudyCommand {
         /// The validity period of the study's key
         #[arg(long, value_name = "SPAN", default_value = "365d", value_parser = parse_span)]
         term: u64,
+        /// Also approve these terms for your own hospital
+        #[arg(long, conflicts_with_all = ["no_wait", "variants"])]
+        approve: bool,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
@@ -118,35 +122,29 @@ pub fn run(args: &StudyArgs, console: &Console) -> Result<(), Failure> {
     };
     let say = |en, zh| console.text(en, zh).to_owned();
     let (answer, study, common, said) = match &args.command {
-        StudyCommand::Propose { label, quota, variants, term, common } => {
-            let quotas: BTreeMap<_, _> = quota.iter().copied().collect();
-            if quotas.len() < quota.len() {
-                let twice =
-                    console.text("--quota names a hospital twice", "--quota 重复指定了同一医院");
-                return Err(Failure::unusable(twice));
-            }
+        StudyCommand::Propose { label, quota, variants, term, approve, common } => {
+            let quotas = study_approval::quotas(quota, "--quota", console)?;
             let signer = Signer::new(&common.sign, console)?;
             let study = study_id(signer.chain(), signer.state(console)?.organisation, *label);
             let variants = variants.as_ref().map(|path| super::genomics::variants(path, console));
             let variants = variants.transpose()?.map(|(_, digest)| digest);
             let terms =
                 StudyTerms { quotas, until_ms: clock::now_ms().saturating_add(*term), variants };
-            let answer = signer.act(StudyPropose { label: *label, terms }, console)?;
+            let answer =
+                signer.act(StudyPropose { label: *label, terms: terms.clone() }, console)?;
             let en = "the terms wait for the approval of each hospital";
-            (answer, study, common, say(en, "条款已提出，等待各医院批准"))
+            let waiting = say(en, "条款已提出，等待各医院批准");
+            let (answer, said) = if *approve {
+                approve_proposal(study, &terms, &signer, console)
+                    .inspect_err(|_| console.note(&waiting))?
+            } else {
+                (answer, waiting)
+            };
+            (answer, study, common, said)
         }
         StudyCommand::Approve { study, revision, common } => {
             let (signer, study) = signing(study, common)?;
-            let answer = signer.act(StudyApprove { study, revision: *revision }, console)?;
-            // The approval stands even if the study cannot be read, or has moved on meanwhile.
-            let now = answer.height().and_then(|_| record(signer.client(), study, console).ok());
-            let now = now.filter(|now| now.revision == *revision);
-            let terms = now
-                .and_then(|now| now.proposed.or(now.granted.map(|terms| (terms, BTreeSet::new()))));
-            let said = match terms {
-                Some((terms, awaiting)) => approvals(terms.quotas.len(), &awaiting, console),
-                None => say("your hospital approves the terms", "本院同意该条款"),
-            };
+            let (answer, said) = study_approval::approve(study, *revision, &signer, console)?;
             (answer, study, common, said)
         }
         StudyCommand::Reshare { study, common } => {
@@ -182,22 +180,6 @@ pub fn run(args: &StudyArgs, console: &Console) -> Result<(), Failure> {
         }
     };
     done(&answer, json!({ "study": study }), &said, common.json, console)
-}
-
-/// Says how many of the `needed` hospitals have approved, and which have not.
-fn approvals(needed: usize, awaiting: &BTreeSet<OrganisationId>, console: &Console) -> String {
-    let (missing, names) = (awaiting.len(), output::join(awaiting, ", "));
-    let given = needed.saturating_sub(missing);
-    if missing == 0 {
-        return console.say(
-            format!("{given} of {needed} approvals, so the terms are approved"),
-            format!("已有 {given}/{needed} 家医院批准，条款生效"),
-        );
-    }
-    console.say(
-        format!("{given} of {needed} approvals, {missing} more needed ({names})"),
-        format!("已有 {given}/{needed} 家医院批准，还需 {missing} 家（{names}）"),
-    )
 }
 
 fn show(study: &Study, console: &Console) -> Result<(), Failure> {
@@ -264,31 +246,4 @@ fn key(study: &Study, console: &Console) -> String {
         }
     }
     parts.join("; ")
-}
-
-fn parse_quota(text: &str) -> Result<(OrganisationId, u64), String> {
-    let read =
-        |(name, count): (&str, &str)| Some((OrganisationId::new(name).ok()?, count.parse().ok()?));
-    let quota = text.split_once('=').and_then(read);
-    quota.ok_or_else(|| "expected a hospital and a number, such as hospital-1=40000".to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn terms_are_called_approved_only_after_the_last_approval() {
-        let console = Console::new(Some(crate::console::Lang::En));
-        let awaiting =
-            BTreeSet::from(["south", "east"].map(|name| OrganisationId::new(name).unwrap()));
-        assert_eq!(
-            approvals(3, &awaiting, &console),
-            "1 of 3 approvals, 2 more needed (east, south)"
-        );
-        assert_eq!(
-            approvals(3, &BTreeSet::new(), &console),
-            "3 of 3 approvals, so the terms are approved"
-        );
-    }
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use medveil_deid_core::detect;
 use medveil_errors::{Message, message, phrase};
-use medveil_omop::{BUILT_IN, Mapped, Mapping};
+use medveil_omop::{BUILT_IN, Mapped, Mapping, Proposals};
 use medveil_run::Stage;
 use medveil_table::Job;
 
@@ -60,6 +60,9 @@ pub struct DraftArgs {
     /// The file for the mapping
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
+    /// Also propose standard codes in this new folder, like `omop propose`
+    #[arg(long, value_name = "DIR")]
+    codes: Option<PathBuf>,
     /// Replace existing output
     #[arg(long)]
     overwrite: bool,
@@ -139,12 +142,50 @@ fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failu
     let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
     let dictionary = args.schema.as_deref().map(std::path::absolute).transpose();
     let text = medveil_omop::draft(&scan.schema, dictionary.map_err(Failure::invalid)?.as_deref());
+    let stage = args.codes.as_ref().map(|folder| Stage::new(folder, &args.inputs, false));
+    let stage = stage.transpose().map_err(Failure::invalid)?;
     write_new(&args.out, text.as_bytes(), args.overwrite, false)?;
+    if let Some((folder, stage)) = args.codes.as_deref().zip(stage) {
+        let advice = console.text(
+            "the draft is written; correct it, then run `medveil omop propose`",
+            "草稿已写入；请更正后运行 `medveil omop propose`",
+        );
+        add_proposals(args, &text, (folder, stage), job, console)
+            .inspect_err(|_| console.note(advice))?;
+    }
     let next = console.text(
         "a draft; check its rules, then run `medveil omop map`",
         "已生成草稿；请核对规则，再运行 `medveil omop map`",
     );
     console.print(format_args!("{}: {next}", args.out.display()))
+}
+
+/// Proposes codes for a written draft, and names their files in it.
+fn add_proposals(
+    args: &DraftArgs,
+    draft: &str,
+    (folder, stage): (&Path, Stage),
+    job: &Job<'_>,
+    console: &Console,
+) -> Result<(), Failure> {
+    // A bare file name could be that of a built-in mapping.
+    let file = Path::new(".").join(&args.out);
+    let mapping = Mapping::load(&file.to_string_lossy()).map_err(Failure::invalid)?;
+    let files = medveil_omop::propose(&args.inputs, &mapping, stage.path(), job);
+    let files = files.map_err(Failure::invalid)?;
+    if files.is_empty() {
+        console.note(console.text("every code is mapped", "所有编码均已映射"));
+        return Ok(());
+    }
+    stage.publish_raw_data().map_err(Failure::invalid)?;
+
+    let absolute = std::path::absolute(folder).map_err(Failure::invalid)?;
+    let lines = code_maps(&files, folder, &absolute, console);
+    console.note(console.text(
+        "Set mappingStatus to APPROVED in each correct row.",
+        "请将正确各行的 mappingStatus 改为 APPROVED。",
+    ));
+    write_new(&args.out, format!("{draft}{lines}\n").as_bytes(), true, false)
 }
 
 fn propose(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
@@ -160,22 +201,30 @@ fn propose(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failu
         console.note(console.text("every code is mapped", "所有编码均已映射"));
         return Ok(());
     }
+    let lines = code_maps(&files, &args.out, &args.out, console);
+    console.note(console.text(
+        "Set mappingStatus to APPROVED in each correct row. Add standard output to the mapping.",
+        "请将正确各行的 mappingStatus 改为 APPROVED。标准输出的内容须加入映射文件。",
+    ));
+    console.print(lines)
+}
+
+/// Lists the proposals in `out`, and returns the lines that make a mapping read them in `folder`.
+fn code_maps(files: &[Proposals], out: &Path, folder: &Path, console: &Console) -> String {
     let mut lines = String::from("\n[code-maps]");
-    for file in &files {
-        let path = args.out.join(format!("{}.csv", file.table));
+    for file in files {
+        let name = format!("{}.csv", file.table);
+        let path = out.join(&name);
         let (shown, codes, proposed) = (path.display(), file.codes, file.proposed);
         let line = phrase!(
             "{shown}: {codes} local codes, {proposed} with a proposal",
             "{shown}：{codes} 个本地编码，其中 {proposed} 个有建议"
         );
         note_all([line], console);
-        lines += &format!("\n{} = {}", file.table, toml::Value::from(shown.to_string()));
+        let target = toml::Value::from(folder.join(name).display().to_string());
+        lines += &format!("\n{} = {target}", file.table);
     }
-    console.note(console.text(
-        "Set mappingStatus to APPROVED in each correct row. Add standard output to the mapping.",
-        "请将正确各行的 mappingStatus 改为 APPROVED。标准输出的内容须加入映射文件。",
-    ));
-    console.print(lines)
+    lines
 }
 
 fn map(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {

@@ -20,6 +20,7 @@ use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, paths};
+use medveil_table::Job;
 use serde::Serialize;
 use serde_json::json;
 
@@ -48,7 +49,7 @@ pub struct ImportArgs {
 
 // What only the steward can know.
 #[derive(Args, Debug, Default)]
-struct Confirmations {
+pub(super) struct Confirmations {
     /// After a restore, go on although decisions are lost, and declare this on the ledger
     #[arg(long)]
     accept_loss: bool,
@@ -108,7 +109,7 @@ pub struct RetractArgs {
 }
 
 #[derive(Args, Debug)]
-struct BatchArgs {
+pub(super) struct BatchArgs {
     /// The system that has issued the patients' numbers [default: hospital]
     #[arg(long, value_name = "NAME")]
     issuer: Option<Issuer>,
@@ -128,6 +129,13 @@ struct BatchArgs {
     common: TransactionArgs,
 }
 
+impl BatchArgs {
+    /// A batch under the hospital's own numbers.
+    pub(super) fn new(dir: PathBuf, form_of: Option<PathBuf>, common: TransactionArgs) -> Self {
+        Self { issuer: None, form: None, form_of, keep_broader: false, dir, common }
+    }
+}
+
 #[derive(Serialize)]
 struct Finding<'a> {
     #[serde(flatten)]
@@ -137,7 +145,7 @@ struct Finding<'a> {
 }
 
 #[derive(Serialize)]
-struct Report<'a> {
+pub(crate) struct Report<'a> {
     #[serde(flatten)]
     summary: Summary,
     /// The height of the batch's block, if one was posted.
@@ -153,9 +161,20 @@ struct Report<'a> {
 pub fn import(args: &ImportArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
     let job = crate::command::job(&args.run, &never, &|_| ());
-    run(&args.batch, &args.files, &args.confirmations, console, |import| {
+    let report = import_files(&args.files, &args.batch, &args.confirmations, &job, console)?;
+    report.print(args.batch.common.json, console)
+}
+
+pub(super) fn import_files<'a>(
+    files: &'a [PathBuf],
+    batch: &BatchArgs,
+    confirmations: &Confirmations,
+    job: &Job<'_>,
+    console: &Console,
+) -> Result<Report<'a>, Failure> {
+    run(batch, files, confirmations, console, |import| {
         // Every file is read, so that the refusals in all of them hold releases if one fails.
-        let results: Vec<_> = args.files.iter().map(|path| import.read(path, &job)).collect();
+        let results: Vec<_> = files.iter().map(|path| import.read(path, job)).collect();
         results.into_iter().collect()
     })
 }
@@ -173,7 +192,8 @@ pub fn record(args: &RecordArgs, console: &Console) -> Result<(), Failure> {
     fields.class = args.class.as_deref().unwrap_or_default();
     fields.commerce = args.commerce.as_deref().unwrap_or_default();
     fields.until = args.until.as_deref().unwrap_or_default();
-    run(&args.batch, &[], &Confirmations::default(), console, |import| import.enter(&fields))
+    run(&args.batch, &[], &Confirmations::default(), console, |import| import.enter(&fields))?
+        .print(args.batch.common.json, console)
 }
 
 /// Takes back the consents under an id.
@@ -202,13 +222,13 @@ pub fn retract(args: &RetractArgs, console: &Console) -> Result<(), Failure> {
     ))
 }
 
-fn run(
+fn run<'a>(
     args: &BatchArgs,
-    files: &[PathBuf],
+    files: &'a [PathBuf],
     confirmations: &Confirmations,
     console: &Console,
     read: impl FnOnce(&mut Import<'_>) -> Result<(), RegisterError>,
-) -> Result<(), Failure> {
+) -> Result<Report<'a>, Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     signer.require_rules(3, console)?;
     let hospital = Hospital::for_signer(&args.dir, &signer, console)?;
@@ -290,7 +310,7 @@ fn run(
         None => note_other_issuers(&found, &hospital, &store, console)?,
     }
     let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
-    Report { summary, height, issues, skipped, holds }.print(args.common.json, console)
+    Ok(Report { summary, height, issues, skipped, holds })
 }
 
 /// The members and studies that the ledger knows.
@@ -523,7 +543,7 @@ impl Finding<'_> {
 }
 
 impl Report<'_> {
-    fn print(&self, as_json: bool, console: &Console) -> Result<(), Failure> {
+    pub(crate) fn print(&self, as_json: bool, console: &Console) -> Result<(), Failure> {
         let Summary { batch, recorded, duplicates, contradictory, missing_batches, .. } =
             self.summary;
         self.issues.iter().for_each(|finding| finding.print(console));
@@ -547,6 +567,11 @@ impl Report<'_> {
                 format!("新增 {recorded} 条，重复 {duplicates} 条；第 {batch} 批"),
             ))?;
         }
+        self.outcome()
+    }
+
+    /// Fails if the steward still has to correct or resolve something.
+    pub(crate) fn outcome(&self) -> Result<(), Failure> {
         if self.issues.iter().any(|finding| matches!(finding.issue, Issue::UnmatchedRefusal(_))) {
             return Err(Failure::refusal(message!(
                 "consent.unmatched",

@@ -5,6 +5,7 @@ pub(super) mod holds;
 pub mod import;
 pub(super) mod persons;
 pub mod verify;
+pub(super) mod with_dataset;
 
 use std::path::Path;
 
