@@ -65,6 +65,14 @@ groups:
           summary: "{{ $value }} validators are away, as {{ $labels.instance }} sees it"
           description: "`medveil node status` names them and says how many more may fail: call them before nobody may."
 
+      - alert: MedveilNoSpareValidator
+        expr: medveil_validators_spare == 0 and medveil_validators > 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The chain halts if one more validator stops, as {{ $labels.instance }} sees it"
+          description: "`medveil node status` names the validators that do not vote. Stop no other node."
+
       - alert: MedveilDiskFillsUp
         expr: predict_linear(medveil_disk_free_bytes[1d], 14 * 86400) < 0
         for: 1h

@@ -13,6 +13,7 @@ suite=$2 package=$3 earlier=${4-}
 scripts=$(dirname "$(realpath "$0")")
 founders=(hospital-1 hospital-2 hospital-3 regulator)
 nodes=("${founders[@]}")
+proposals=0
 umask 022
 # shellcheck source=.ci/hosts/hosts.sh
 source "$scripts/hosts.sh"
@@ -27,15 +28,18 @@ main() {
   step start_load
   step add_delay
   if [[ -n $earlier ]]; then
+    step export_evidence earlier.evidence
     for host in "${founders[@]}"; do step upgrade "$host"; done
     step roll_back hospital-1
     step upgrade hospital-1
+    step adopt_rules
   fi
   step cut_off_holder
   step cut_off_source
   step freeze_holder
   step refer_patient
   step stop_load
+  step check_rest
   step admit_newcomer
   step check_transactions
   step check_deliveries
@@ -126,20 +130,45 @@ refuse_outsiders() {
   eventually "${status[@]}" https://hospital-1.example:7002
 }
 
-# Votes a member in by its card:  admit HOST PROPOSAL
-admit() {
+# Proposes a measure, and has it approved:  enact MEASURE...
+enact() {
   local voter
-  install -m 644 "$1/srv/medveil/$1/card.toml" "hospital-1/srv/medveil/$1.toml"
-  as hospital-1 governance propose admit "$1.toml"
+  ((++proposals))
+  as hospital-1 governance propose "$@"
   for voter in hospital-2 regulator; do
-    eventually api "$voter" "proposals/$2"
-    as "$voter" governance vote "$2" --approve
+    eventually api "$voter" "proposals/$proposals"
+    as "$voter" governance vote "$proposals" --approve
   done
+}
+
+# Votes a member in by its card.
+admit() {
+  install -m 644 "$1/srv/medveil/$1/card.toml" "hospital-1/srv/medveil/$1.toml"
+  enact admit "$1.toml"
+}
+
+adopt_rules() {
+  enact change-parameters rules=5 idle-interval-ms=60000
+}
+
+# An idle chain makes no block for longer than a stall takes, and its nodes stay ready.
+check_rest() {
+  local host
+  eventually tip_is_older_than 25
+  for host in "${founders[@]}"; do is_ready "$host" >/dev/null; done
+}
+
+tip_is_older_than() {
+  api hospital-1 status | jq -e "now - .tip.time_ms / 1000 > $1"
+}
+
+export_evidence() {
+  as regulator audit export "release/$(jq -r .release fetched.json)" --out "$1"
 }
 
 start_study() {
   as institute node card institute --name Institute --role research --genesis genesis.toml
-  admit institute 1
+  admit institute
   echo "a signed paper" | tee {hospital-1,institute}/srv/medveil/paper.pdf >/dev/null
   as hospital-1 synth --patients 60 --seed 1 --formats csv --out extract
   mapfile -t patients < <(tail -n +2 hospital-1/srv/medveil/extract/patients.csv | cut -d, -f1)
@@ -244,6 +273,7 @@ cut_off_holder() {
   local before
   cut_off hospital-3
   eventually fails_with 'no_quorum' is_ready hospital-3
+  fails_with hospital-3 as hospital-2 node can-stop --dir hospital-2
   before=$(acknowledged hospital-3)
   withdraw_patient
   receive_delivery
@@ -315,7 +345,7 @@ admit_newcomer() {
   nodes+=(hospital-4)
   install_package hospital-4 "$package"
   follow hospital-4 card "--genesis genesis.toml"
-  admit hospital-4 2
+  admit hospital-4
   for host in "${nodes[@]}"; do follow "$host" firewall; done
   follow hospital-4 join "--node https://regulator.example:7002"
   eventually is_ready hospital-4
@@ -354,9 +384,10 @@ check_deliveries() {
   for host in "${nodes[@]}"; do
     api "$host" releases | jq -e "[.items[].versions] == [$delivery]" >/dev/null
   done
-  as regulator audit export "release/$(jq -r .release fetched.json)" --out release.evidence
+  export_evidence release.evidence
   cut_off regulator
   as regulator verify release.evidence --genesis genesis.toml
+  [[ -z $earlier ]] || as regulator verify earlier.evidence --genesis genesis.toml
   echo "each of $delivery deliveries arrived once"
 }
 

@@ -75,7 +75,11 @@ async fn node(app: &App, registry: &mut Registry) {
         Warning::MembersAway { away, .. } => *away,
         _ => 0,
     });
-    gauge("validators_away", "Validators that are offline or far behind", away.sum());
+    gauge("validators_away", "Validators that are offline or do not vote", away.sum());
+    if let Some(voting) = app.node().voting().await {
+        gauge("validators_voting", "Validators that vote", voting.voting);
+        gauge("validators_spare", "Further validators that may fail", voting.spare);
+    }
     let count = (warnings.len() + app.node().undelivered().len()) as u64
         + u64::from(app.node().backlog_warning().is_some());
     gauge("warnings", "Active warnings, as listed by /readyz", count);

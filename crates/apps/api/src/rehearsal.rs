@@ -82,8 +82,9 @@ impl Rehearsal {
                 .sign(&signer);
         let party = RelyingParty { id: String::new(), origins: Vec::new() };
         let signed = Verified::check(signed, &party).map_err(|_| Problem::of("node.not_ready"))?;
-        let mut block =
-            BlockContext { chain, height, epoch: tip.epoch, time_ms: tip.time, epoch_end: false };
+        // The tip of a resting chain is older than the next block will be.
+        let time_ms = tip.time.max(medveil_node::clock::now_ms());
+        let mut block = BlockContext { chain, height, epoch: tip.epoch, time_ms, epoch_end: false };
         loop {
             match execute_block(&block, std::slice::from_ref(&signed), &self) {
                 Ok(done) => {

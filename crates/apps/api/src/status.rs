@@ -18,11 +18,13 @@ pub(crate) async fn get(State(app): State<App>, uri: Uri) -> Result<Response, Pr
     if let Some(tip) = &report.tip {
         app.note_read(tip.height);
     }
+    let voting = app.node().voting().await;
     Ok(reply::json(&build!(NodeStatus {
         report,
         genesis_digest: app.node().chain_genesis().digest().to_string(),
         indexed: progress.height,
-        indexed_since: progress.since
+        indexed_since: progress.since,
+        voting
     })))
 }
 

@@ -66,6 +66,8 @@ impl Rehearsal {
     /// Begins with the present state.
     pub(crate) async fn begin(visit: &Visit) -> Result<Self, Fault> {
         let (chain, Tip { height, epoch, time_ms, .. }) = visit.tip().await?;
+        // The tip of a resting chain is older than the next block will be.
+        let time_ms = time_ms.max(medveil_protocol::internal::now_ms());
         let block = BlockContext { chain, height: height + 1, epoch, time_ms, epoch_end: false };
         // This key signs nothing outside of rehearsals, so everybody may know it.
         let key = SigningKey::ed25519([7; 32]);

@@ -15,6 +15,10 @@ messages! {
         pub indexed: u64,
         /// The height from which lists are complete.
         pub indexed_since: u64,
+        /// Which validators vote. Older nodes omit it.
+        #[doc(hidden)]
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub voting: Option<crate::Voting>,
     }
 
     /// The response of a running process.

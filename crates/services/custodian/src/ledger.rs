@@ -37,6 +37,10 @@ pub trait Ledger: Reader {
         true
     }
 
+    /// Asks a resting chain for blocks, so that the ledger's time keeps up with a deadline.
+    #[doc(hidden)]
+    fn wake(&self) {}
+
     /// Signs an action with the custodian's account, submits it, and waits until it is final.
     ///
     /// # Errors

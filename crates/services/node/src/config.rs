@@ -470,7 +470,7 @@ open = false
 [pacing]
 # When this node makes blocks, in milliseconds.
 # Left out, the ledger's parameters say it, also when a vote changes them.
-# idle-ms = 1000                   # between two blocks when nothing happens
+# idle-ms = 60000                  # between two blocks when nothing happens
 # busy-ms = 250                    # between two blocks at least
 
 [blocks]
@@ -604,7 +604,7 @@ mod tests {
         assert_ne!(all, text);
         assert_eq!((explicit.peers.len(), explicit.followers.len()), (1, 1));
         assert_eq!(explicit.retention.blocks.map(Bounded::get), Some(100_000));
-        assert_eq!(explicit.pacing.idle_ms.map(Bounded::get), Some(1000));
+        assert_eq!(explicit.pacing.idle_ms.map(Bounded::get), Some(60_000));
         assert_eq!(
             explicit.custody.store.as_ref().map(store::Address::bucket),
             Some("hospital-1-shards")
@@ -629,7 +629,7 @@ mod tests {
         for (was, is, fault) in [
             ("# threads = 2", "threads = 0", "0 is not between 1 and 64"),
             ("# threads = 2", "thread = 2", "unknown field `thread`"),
-            ("# idle-ms = 1000", "idle-ms = 1", "1 is not between 100 and 600000"),
+            ("# idle-ms = 60000", "idle-ms = 1", "1 is not between 100 and 600000"),
             ("# drift-ms = 5000", "drift-ms = \"5 s\"", "invalid type"),
             ("# regulator-1", "regulator-1 = \"nowhere\" #", ""),
             ("# format = \"text\"", "format = \"xml\" #", "unknown variant `xml`"),

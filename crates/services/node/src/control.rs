@@ -11,15 +11,20 @@ use std::{
 };
 
 use medveil_errors::{Language, phrase, recall};
+use medveil_protocol::Voting;
 use medveil_words::Words;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _},
     net::UnixListener,
 };
 use tracing::{info, warn};
 
-use crate::{Folder, Node, Refusal, status::Report};
+use crate::{
+    Folder, Node, Refusal,
+    status::Report,
+    voting::{ROLL_CALL, estimate_voting},
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "kebab-case", deny_unknown_fields)]
@@ -54,6 +59,28 @@ pub enum Response {
     },
     /// The request was not carried out.
     Refused(Reason),
+}
+
+/// A request for [`Voters`].
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(tag = "command", rename_all = "kebab-case")]
+pub enum Poll {
+    /// Who has voted for recent blocks.
+    Voting,
+    /// Who votes for new blocks. This takes a few seconds.
+    RollCall,
+}
+
+/// The answer to a [`Poll`].
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Voters {
+    /// The key of the node that answers.
+    pub key: String,
+    pub voting: Voting,
+    /// False for an older node, which knows only who is connected and up to date.
+    pub is_observed: bool,
 }
 
 /// A reason with a name, in both languages.
@@ -121,6 +148,10 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
     let mut reading = tokio::io::BufReader::new(tokio::io::AsyncReadExt::take(reading, MAX_LINE));
     // A client that sends nothing is disconnected.
     tokio::time::timeout(TIMEOUT, reading.read_line(&mut line)).await??;
+    if let Ok(poll) = serde_json::from_str(&line) {
+        let answer = serde_json::to_string(&voters(&node, poll).await)? + "\n";
+        return writing.write_all(answer.as_bytes()).await;
+    }
     let request = serde_json::from_str(&line);
     let response = match &request {
         Ok(Request::Status) => match node.report().await {
@@ -159,6 +190,15 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
     sent
 }
 
+async fn voters(node: &Node, poll: Poll) -> Option<Voters> {
+    let voting = match poll {
+        Poll::Voting => node.voting().await?,
+        Poll::RollCall => node.roll_call().await?,
+    };
+    let key = node.engine().status().await?.key.to_string();
+    Some(Voters { key, voting, is_observed: true })
+}
+
 async fn snapshot(node: &Node, path: &Path) -> Response {
     if path.symlink_metadata().is_ok() {
         return refused(&Refusal::Exists { path: path.display().to_string() });
@@ -191,6 +231,32 @@ fn refused(refusal: &Refusal) -> Response {
 /// # Errors
 /// [`Refusal::NotRunning`] if no node runs on it. Otherwise the system's error.
 pub fn ask(folder: &Folder, request: &Request, timeout: Duration) -> Result<Response, Refusal> {
+    exchange(folder, request, timeout)
+}
+
+/// Asks the node that runs on a folder who votes. `None` if it has halted or has no block.
+///
+/// # Errors
+/// Those of [`ask`].
+#[doc(hidden)]
+pub fn ask_voters(folder: &Folder, poll: Poll) -> Result<Option<Voters>, Refusal> {
+    if let Ok(voters) = serde_json::from_value(exchange(folder, &poll, TIMEOUT + ROLL_CALL)?) {
+        return Ok(voters);
+    }
+
+    // During an upgrade, the running node is older than this program, and refuses the request.
+    let Response::Status { report, .. } = ask(folder, &Request::Status, TIMEOUT)? else {
+        return Ok(None);
+    };
+    let voting = estimate_voting(&report);
+    Ok(voting.map(|voting| Voters { key: report.key, voting, is_observed: false }))
+}
+
+fn exchange<T: DeserializeOwned>(
+    folder: &Folder,
+    request: &impl Serialize,
+    timeout: Duration,
+) -> Result<T, Refusal> {
     let path = folder.control_socket();
     let fail = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::NotFound | std::io::ErrorKind::ConnectionRefused => {
@@ -199,7 +265,7 @@ pub fn ask(folder: &Folder, request: &Request, timeout: Duration) -> Result<Resp
         _ => Refusal::file(&path, error),
     };
     let mut stream = with_short_path(&path, |short| UnixStream::connect(short)).map_err(fail)?;
-    let mut exchange = || -> std::io::Result<Response> {
+    let mut exchange = || -> std::io::Result<T> {
         stream.set_read_timeout(Some(timeout))?;
         let mut line = serde_json::to_vec(request)?;
         line.push(b'\n');

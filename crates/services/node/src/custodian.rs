@@ -34,13 +34,21 @@ use crate::{
 pub struct NodeLedger {
     agent: Agent,
     runtime: Handle,
+    /// Whether reading the tip wakes a resting chain, and waits for its next block.
+    is_prompt: bool,
 }
 
 /// The longest time after which the index has a block that the engine has.
 const INDEXED: Duration = Duration::from_secs(5);
 
-/// The interval of the checks of the sources while nothing becomes final.
-const SOURCE_INTERVAL: Duration = Duration::from_secs(10);
+/// The age up to which a tip counts as the present.
+const FRESH_MS: u64 = 1_500;
+
+/// The longest wait for the first block after a rest.
+const WAKING: Duration = Duration::from_secs(10);
+
+/// The interval at which sources and the steward's decisions are checked between blocks.
+const SOURCE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How long nothing must be written to a folder with changed records before it counts as an export.
 const QUIET_TIME: Duration = Duration::from_secs(3);
@@ -58,7 +66,22 @@ fn fault(error: &dyn std::fmt::Display) -> LedgerError {
 impl NodeLedger {
     /// The ledger of the agent's node. Call it within a tokio runtime.
     pub fn new(agent: Agent) -> Self {
-        Self { agent, runtime: Handle::current() }
+        Self { agent, runtime: Handle::current(), is_prompt: false }
+    }
+
+    /// The ledger for a person's request. The tip of a resting chain may be minutes old, so this
+    /// one gets a new block before it tells the time.
+    pub(crate) fn prompt(agent: Agent) -> Self {
+        Self { is_prompt: true, ..Self::new(agent) }
+    }
+
+    /// Waits for the block after this one. A chain that has halted makes none.
+    async fn next_tip(&self, height: u64) -> Option<Tip> {
+        let engine = self.agent.node().engine();
+        engine.wake();
+        let mut blocks = engine.blocks(height + 1).await;
+        let block = tokio::time::timeout(WAKING, blocks.next()).await.ok()??;
+        Some(Tip { height: block.header().height, time_ms: block.header().time })
     }
 }
 
@@ -70,7 +93,15 @@ impl Reader for NodeLedger {
     fn tip(&self) -> Result<Tip, LedgerError> {
         let read = self.agent.node().engine().get(Vec::new());
         let (header, _) = self.runtime.block_on(read).map_err(|error| fault(&error))?;
-        Ok(Tip { height: header.height, time_ms: header.time })
+        let tip = Tip { height: header.height, time_ms: header.time };
+        if !self.is_prompt || now_ms() <= tip.time_ms + FRESH_MS {
+            return Ok(tip);
+        }
+
+        // Permissions must end on time, also while no block comes.
+        let waits = self.agent.node().engine().is_resting();
+        let next = waits.then(|| self.runtime.block_on(self.next_tip(tip.height))).flatten();
+        Ok(next.unwrap_or(Tip { time_ms: now_ms(), ..tip }))
     }
 
     fn time_ms(&self, height: u64) -> Result<u64, LedgerError> {
@@ -124,6 +155,10 @@ impl Ledger for NodeLedger {
         });
         let rows = self.runtime.block_on(read).map_err(|error| fault(&error))?;
         Ok(rows.into_iter().map(|row| (row.place.number() as u64, row.event)).collect())
+    }
+
+    fn wake(&self) {
+        self.agent.node().engine().wake();
     }
 
     fn has_all_events(&self) -> bool {
@@ -358,6 +393,10 @@ fn work<V: Vault>(
         // A node that catches up would repeat work that later blocks have settled.
         let index = agent.node().index();
         let is_current = index.time_of(index.height()).is_ok_and(|time| time >= Some(started_ms));
+        if !is_current {
+            // A resting chain would make the next block only in a minute.
+            ledger.wake();
+        }
         let lock = crate::backup::try_lock(&settings.folder);
         let turned = match &mut custodian {
             Some(_) if !is_current || matches!(lock, Ok(None)) => Ok(()),

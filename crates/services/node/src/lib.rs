@@ -32,6 +32,7 @@
 //! | [`node`], [`rules`] | a running node; the ledger as the engine's state machine |
 //! | [`read`], [`index`] | records of the state; lists and searches of everything on the chain |
 //! | [`readiness`], [`clock`] | whether the node follows the chain and has the right time |
+//! | `voting`, `open_challenges` | which validators vote; deadlines that keep the chain awake |
 //! | [`warnings`] | problems that will soon stop the node |
 //! | `backup`, [`Degraded`] | backups of a folder; losses that a restore has left |
 //! | [`status`], [`control`] | reports of the node; commands from its own machine |
@@ -80,6 +81,7 @@ pub mod network;
 pub mod node;
 mod notifications;
 pub mod oidc;
+mod open_challenges;
 pub mod read;
 pub mod readiness;
 mod records;
@@ -91,6 +93,7 @@ pub mod staff;
 mod start_count;
 pub mod status;
 pub mod stores;
+mod voting;
 pub mod warnings;
 
 pub use account_key::{AccountKey, TokenPlace};

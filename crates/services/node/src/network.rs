@@ -51,7 +51,7 @@ pub struct Members {
     #[serde(default)]
     pub thresholds: Thresholds,
     /// The initial parameters. The rules are the newest, unless the list names others.
-    #[serde(default = "Parameters::newest", deserialize_with = "first_parameters")]
+    #[serde(default = "default_parameters", deserialize_with = "first_parameters")]
     pub parameters: Parameters,
     /// The certificates of certification authorities that are admitted from the beginning, in PEM,
     /// or in DER as hexadecimal digits.
@@ -79,8 +79,14 @@ enum SuiteName {
     National,
 }
 
+/// A new chain rests while it is idle. The ledger's own default must stay, since a genesis that
+/// omits a parameter depends on it.
+fn default_parameters() -> Parameters {
+    Parameters { idle_interval_ms: 60_000, ..Parameters::newest() }
+}
+
 fn first_parameters<'de, D: Deserializer<'de>>(text: D) -> Result<Parameters, D::Error> {
-    let mut parameters = Parameters::newest();
+    let mut parameters = default_parameters();
     for (parameter, value) in BTreeMap::<Parameter, u64>::deserialize(text)? {
         parameters.set(parameter, value);
     }

@@ -6,13 +6,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use medveil_engine::{Engine, Status};
+use medveil_chain::PublicKey;
+use medveil_engine::{Engine, PeerStatus, Status, Turnout};
 use medveil_words::reasons;
 use tracing::{error, info};
 
 use crate::{
     clock::{ClockWatch, Observation, now_ms},
     index::{Index, Progress},
+    open_challenges::OpenChallenges,
     warnings::Monitor,
 };
 
@@ -53,8 +55,8 @@ reasons! {
             /// The number of validators that are needed.
             needed: u64
         } = "node.no_quorum",
-            "{heard} of {validators} validators are reachable, {needed} are needed",
-            "{validators} 个验证者中可联系到 {heard} 个，需要 {needed} 个";
+            "{heard} of {validators} validators are reachable and vote, {needed} are needed",
+            "{validators} 个验证者中有 {heard} 个在线并投票，需要 {needed} 个";
         /// The node hears enough validators, but no block comes.
         Stalled {
             /// The milliseconds since the last block.
@@ -100,11 +102,11 @@ reasons! {
 
 /// The number of blocks by which a node may be behind its peers, and the read model behind the
 /// node.
-const BEHIND: u64 = 20;
+pub(crate) const BEHIND: u64 = 20;
 
 /// The number of milliseconds after which a silent member counts as away. Members report their
 /// height every two seconds.
-const SILENCE: u64 = 10_000;
+pub(crate) const SILENCE: u64 = 10_000;
 
 /// The node's observations of itself over time.
 #[derive(Debug)]
@@ -122,14 +124,14 @@ struct Noticed {
     /// The height of the tip, now and at the start.
     height: u64,
     first: Option<u64>,
-    /// The time of the last change of the tip.
+    /// The last time at which the tip changed, or the chain was resting.
     since: Instant,
 }
 
 impl Watch {
     /// Watches a node as long as the watch is in use. `drift` is the allowed difference of the
-    /// clock, to which `offset` milliseconds are added. After `stall_timeout` without a block, the
-    /// chain counts as stalled.
+    /// clock, to which `offset` milliseconds are added. The chain counts as stalled if a block has
+    /// been due for `stall_timeout`.
     pub(crate) fn start(
         (engine, index): (Engine, Index),
         monitor: Monitor,
@@ -154,13 +156,18 @@ impl Watch {
     }
 
     /// The reasons why the node is not ready; empty if it is.
-    pub(crate) fn judge(&self, status: Option<&Status>, index: &Progress) -> Vec<Unready> {
+    pub(crate) fn judge(
+        &self,
+        status: Option<&Status>,
+        turnout: &Turnout,
+        index: &Progress,
+    ) -> Vec<Unready> {
         let (silent, off_by, height, moved) = {
             let noticed = self.noticed.lock().unwrap_or_else(PoisonError::into_inner);
             let moved = noticed.first.is_some_and(|first| noticed.height > first);
             (noticed.since.elapsed(), noticed.clock.off_by(), noticed.height, moved)
         };
-        let mut reasons = judge(status, index);
+        let mut reasons = judge(status, index, |validator| turnout.is_voting(validator));
         if !moved && reasons.is_empty() && silent <= self.stall_timeout {
             reasons.push(Unready::Starting { height });
         }
@@ -211,7 +218,11 @@ fn compare(clocks: &[i64], drift_ms: u64) -> Option<Unready> {
 }
 
 /// The present reasons.
-fn judge(status: Option<&Status>, index: &Progress) -> Vec<Unready> {
+fn judge(
+    status: Option<&Status>,
+    index: &Progress,
+    votes: impl Fn(&PublicKey) -> bool,
+) -> Vec<Unready> {
     let mut reasons = Vec::new();
     if let Some(error) = &index.halted {
         reasons.push(Unready::IndexHalted { error: error.clone() });
@@ -224,13 +235,14 @@ fn judge(status: Option<&Status>, index: &Progress) -> Vec<Unready> {
     if height == 0 {
         reasons.push(Unready::NoBlock {});
     }
-    let there = |silent: Option<u64>| silent.is_some_and(|silent| silent <= SILENCE);
-    let heard = status.peers.iter().filter(|peer| there(peer.silent_for));
+    let heard = status.peers.iter().filter(|peer| is_heard(peer));
     let best = heard.clone().filter_map(|peer| peer.height).max().unwrap_or(0);
     if best > height + BEHIND {
         reasons.push(Unready::Behind { height, best });
     }
-    let others = heard.filter(|peer| status.validators.contains(&peer.key)).count() as u64;
+    let others = heard
+        .filter(|peer| status.validators.contains(&peer.key) && votes(&peer.key))
+        .count() as u64;
     let (heard, validators) =
         (others + u64::from(status.validator && !status.abstains), status.validators.len() as u64);
     let needed = quorum(validators);
@@ -243,19 +255,28 @@ fn judge(status: Option<&Status>, index: &Progress) -> Vec<Unready> {
     reasons
 }
 
+pub(crate) fn is_heard(peer: &PeerStatus) -> bool {
+    peer.silent_for.is_some_and(|silent| silent <= SILENCE)
+}
+
 /// The number of validators that a block needs: more than two thirds.
-fn quorum(validators: u64) -> u64 {
+pub(crate) fn quorum(validators: u64) -> u64 {
     validators - validators.saturating_sub(1) / 3
 }
 
 /// Checks the tip regularly.
 async fn keep_watch(watch: Weak<Watch>, engine: Engine, index: Index) {
     let mut told: Option<Instant> = None;
+    let mut challenges = OpenChallenges::default();
     loop {
         tokio::time::sleep(Duration::from_millis(250)).await;
         let Some(status) = engine.status().await else { return };
         let Some(watch) = watch.upgrade() else { return };
         watch.monitor.update(&engine, &index).await;
+        challenges.update(&engine, &index).await;
+        if challenges.any() {
+            engine.wake();
+        }
         let Some(tip) = status.tip else { continue };
         let seen = Observation {
             now_ms: now_ms().saturating_add_signed(watch.offset),
@@ -269,6 +290,12 @@ async fn keep_watch(watch: Weak<Watch>, engine: Engine, index: Index) {
             noticed.first.get_or_insert(tip.height);
             if tip.height > noticed.height {
                 (noticed.height, noticed.since) = (tip.height, Instant::now());
+                // It takes several blocks in a row to tell a wrong clock from a delay.
+                if Duration::from_millis(seen.now_ms.abs_diff(tip.time)) > watch.drift {
+                    engine.wake();
+                }
+            } else if engine.is_resting() {
+                noticed.since = Instant::now();
             }
             noticed.clock.off_by()
         };
@@ -294,7 +321,7 @@ async fn keep_watch(watch: Weak<Watch>, engine: Engine, index: Index) {
 #[cfg(test)]
 mod tests {
     use medveil_chain::Digest;
-    use medveil_engine::{MempoolStatus, NodeKey, PeerStatus};
+    use medveil_engine::{MempoolStatus, NodeKey};
 
     use super::*;
 
@@ -325,7 +352,7 @@ mod tests {
     fn each_reason_is_told_by_its_name() {
         let index = Progress { since: 1, height: 0, halted: None };
         let names = |status: Option<&Status>, index: &Progress| -> Vec<_> {
-            judge(status, index).iter().map(Unready::name).collect()
+            judge(status, index, |_| true).iter().map(Unready::name).collect()
         };
         assert_eq!(names(Some(&status(4, 0)), &index), ["node.no_block"]);
         assert_eq!(names(Some(&status(3, 0)), &index), ["node.no_block", "node.no_quorum"]);
@@ -338,11 +365,18 @@ mod tests {
     fn one_that_was_not_heard_lately_is_away() {
         let mut away = status(4, 0);
         away.peers[0].silent_for = Some(SILENCE + 1);
-        let reasons = judge(Some(&away), &Progress::default());
+        let reasons = judge(Some(&away), &Progress::default(), |_| true);
         assert!(
             reasons.contains(&Unready::NoQuorum { heard: 4, validators: 7, needed: 5 }),
             "{reasons:?}"
         );
+    }
+
+    #[test]
+    fn a_connected_validator_that_does_not_vote_is_missing_from_the_quorum() {
+        let status = status(4, 0);
+        let reasons = judge(Some(&status), &Progress::default(), |key| *key != status.peers[0].key);
+        assert!(reasons.contains(&Unready::NoQuorum { heard: 4, validators: 7, needed: 5 }));
     }
 
     #[test]

@@ -9,8 +9,8 @@ use std::{
 
 use medveil_chain::{Bytes, PublicKey};
 use medveil_engine::{
-    BlockContext, Executed, Key, Missing, Mode, Pacing, Peer, Refusal, StateMachine, StateSnapshot,
-    Stop, TransactionInfo,
+    AWAKE_INTERVAL, BlockContext, Executed, Key, Missing, Mode, Pacing, Peer, Refusal,
+    StateMachine, StateSnapshot, Stop, TransactionInfo,
 };
 use medveil_ledger::{
     self as ledger, Action, AdmissionError, ChainId, ExecuteError, Genesis, Named, Snapshot,
@@ -19,7 +19,7 @@ use medveil_ledger::{
     state::{
         key::Domain,
         parameters::{Parameters, parameters},
-        validators::{SeatClaim, Validator, ValidatorKey, peers},
+        validators::{SeatClaim, Validator, ValidatorKey, peers, seats_are_changing},
     },
 };
 
@@ -230,7 +230,14 @@ impl StateMachine for Rules {
     fn pacing(&self, state: &dyn StateSnapshot) -> Result<Option<Pacing>, Stop> {
         let parameters = parameters(&Loaded(state))
             .map_err(|missing| Stop::Missing(vec![missing.0.as_ref().to_vec()]))?;
-        Ok(Some(self.own_pacing.over(&parameters)))
+        let mut pacing = self.own_pacing.over(&parameters);
+        let is_changing = seats_are_changing(&Loaded(state))
+            .map_err(|missing| Stop::Missing(vec![missing.0.as_ref().to_vec()]))?;
+        // A resting chain would take most of a day to end the epoch.
+        if is_changing {
+            pacing.idle = pacing.idle.min(AWAKE_INTERVAL);
+        }
+        Ok(Some(pacing))
     }
 
     fn peers(&self, state: &dyn StateSnapshot) -> Result<Vec<Peer>, Stop> {

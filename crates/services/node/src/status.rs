@@ -59,7 +59,7 @@ impl Node {
 
     /// The organisation and address of each validator's key, from the genesis, the present epoch
     /// and the roster. A new member is on the roster before the epoch in which it first validates.
-    async fn seats(&self) -> BTreeMap<[u8; 32], (OrganisationId, String)> {
+    pub(crate) async fn seats(&self) -> BTreeMap<[u8; 32], (OrganisationId, String)> {
         let key = ValidatorSet::head_key(&()).as_ref().to_vec();
         let values =
             self.engine().get(vec![key]).await.map(|(_, values)| values).unwrap_or_default();

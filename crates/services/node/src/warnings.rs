@@ -21,6 +21,7 @@ use medveil_ledger::{
     state::{account::Account, certificate::Certificate},
     x509,
 };
+use medveil_protocol::{VoterState, Voting};
 use medveil_words::reasons;
 use rustix::process::{Resource, getrlimit};
 use tracing::{debug, warn};
@@ -107,7 +108,7 @@ reasons! {
         } = "custodian.sources",
             "the latest export of {count} sources is not in use: the page /sources names them",
             "有 {count} 个数据源的最新导出未被采用：详见 /sources 页面";
-        /// Some validators are silent or far behind.
+        /// Some validators are silent or do not vote.
         MembersAway {
             /// The names of their organisations.
             members: String,
@@ -116,9 +117,9 @@ reasons! {
             /// The number of others that may fail before no more blocks are made.
             spare: u64
         } = "members.away",
-            "{away} validators are offline or far behind: {members}; the chain tolerates at most \
-             {spare} more failures",
-            "{away} 个验证者失联或严重落后：{members}；再有超过 {spare} 个故障时将无法产生区块";
+            "{away} validators are offline or do not vote: {members}; the chain tolerates at \
+             most {spare} more failures",
+            "{away} 个验证者失联或未投票：{members}；再有超过 {spare} 个故障时将无法产生区块";
     }
 }
 
@@ -166,10 +167,8 @@ const SHORT: u64 = 1 << 30;
 /// The maximum number of an organisation's certificates that are checked, the newest first.
 const CERTIFICATES: u32 = 1000;
 
-/// The time after which a silent validator counts as away, and the number of blocks by which one
-/// counts as far behind.
+/// The time after which a silent validator counts as away. A restart takes less.
 const SILENCE_MS: u64 = 600_000;
-const BEHIND: u64 = 1000;
 
 /// Reads the figures and derives the warnings from them.
 #[derive(Debug)]
@@ -412,13 +411,13 @@ impl Monitor {
         work(&mut self.seen().sources)
     }
 
-    /// The validators that are away or far behind. There is no warning until the node has run long
-    /// enough to hear them.
-    pub(crate) fn members_away(&self, report: &Report) -> Option<Warning> {
+    /// The validators that are away or do not vote. There is no warning until the node has run
+    /// long enough to hear them.
+    pub(crate) fn members_away(&self, report: &Report, voting: &Voting) -> Option<Warning> {
         if self.started.elapsed() < Duration::from_millis(SILENCE_MS) {
             return None;
         }
-        members_away(report)
+        members_away(report, voting)
     }
 
     fn seen(&self) -> MutexGuard<'_, MonitorState> {
@@ -426,22 +425,17 @@ impl Monitor {
     }
 }
 
-fn members_away(report: &Report) -> Option<Warning> {
-    let height = report.tip.as_ref().map_or(0, |tip| tip.height);
+fn members_away(report: &Report, voting: &Voting) -> Option<Warning> {
     let mut away = Vec::new();
     for validator in report.validators.iter().filter(|validator| validator.key != report.key) {
         let peer = report.peers.iter().find(|peer| peer.key == validator.key);
-        let is_there = peer.is_some_and(|peer| {
-            peer.silent_ms.is_some_and(|silent| silent < SILENCE_MS)
-                && peer.height.is_some_and(|theirs| theirs + BEHIND >= height)
-        });
-        if !is_there {
+        let is_there =
+            peer.and_then(|peer| peer.silent_ms).is_some_and(|silent| silent < SILENCE_MS);
+        if !is_there || voting.state_of(&validator.key) == Some(VoterState::NotVoting) {
             away.push(validator.organisation.clone().unwrap_or_else(|| validator.key.clone()));
         }
     }
-    let (all, count) = (report.validators.len() as u64, away.len() as u64);
-    let tolerated = all.saturating_sub(1) / 3;
-    let spare = tolerated.saturating_sub(count);
+    let (count, spare) = (away.len() as u64, voting.spare);
     (count > 0).then(|| Warning::MembersAway { members: away.join(", "), away: count, spare })
 }
 
@@ -490,6 +484,8 @@ async fn account_certificates(
 
 #[cfg(test)]
 mod tests {
+    use medveil_protocol::{Voter, build};
+
     use super::*;
     use crate::status::{Member, Mempool, Peer, Tip};
 
@@ -549,7 +545,7 @@ mod tests {
     }
 
     #[test]
-    fn validators_that_are_away_or_behind_are_named_with_what_is_left() {
+    fn validators_that_are_away_or_do_not_vote_are_named_with_what_is_left() {
         let key = |number: u64| number.to_string();
         let validator = |number| Member {
             organisation: (number != 6).then(|| format!("hospital-{number}")),
@@ -575,13 +571,16 @@ mod tests {
             mempool: Mempool { transactions: 0, bytes: 0, accounts: 0 },
             version: String::new(),
         };
-        assert_eq!(members_away(&report), None);
-        report.peers[1].height = Some(3999);
+        let validators =
+            vec![build!(Voter { organisation: None, key: key(2), state: VoterState::Voting })];
+        let mut voting = build!(Voting { validators, voting: 7, needed: 5, spare: 2 });
+        assert_eq!(members_away(&report, &voting), None);
+        (voting.validators[0].state, voting.spare) = (VoterState::NotVoting, 1);
         let told = Warning::MembersAway { members: "hospital-2".into(), away: 1, spare: 1 };
-        assert_eq!(members_away(&report), Some(told));
-        report.peers[5].silent_ms = None;
+        assert_eq!(members_away(&report, &voting), Some(told));
+        (report.peers[5].silent_ms, voting.spare) = (None, 0);
         let told = Warning::MembersAway { members: "hospital-2, 6".into(), away: 2, spare: 0 };
-        assert_eq!(members_away(&report), Some(told));
+        assert_eq!(members_away(&report, &voting), Some(told));
     }
 
     #[test]

@@ -514,7 +514,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("scenario=crash", "负载下强制终止（kill -9）一个节点，再重新启动"),
             ("scenario=down", "七个节点中停止两个、三个；在一个节点停止时更换另一个验证者"),
             ("scenario=backup", "在负载下备份并恢复一条长链"),
-            ("blocks", "用于 backup：链的区块数；空闲一个月约有 2,600,000 个"),
+            ("blocks", "用于 backup：链的区块数；空闲一年约有 526,000 个"),
             ("nodes", "节点数 [默认：4；idle 和 down 为 7]"),
             ("seconds", "负载持续的秒数"),
             ("crypto_suite", "投票、区块和节点间连接所用的密码套件"),

@@ -97,6 +97,18 @@ epoch-length 与 time-ms 的写法同创世文件；issuers = [\"PEM\"] 接纳 S
         ],
     ),
     (
+        "node can-stop",
+        &[
+            ("about", "停止节点前，确认其余验证者的票数足以出块"),
+            (
+                "after",
+                "示例：\n  medveil node can-stop --dir hospital-1\n\n\
+                 若停止本节点后无法出块，退出码为 1。",
+            ),
+            ("dir", "成员的文件夹"),
+        ],
+    ),
+    (
         "node snapshot",
         &[
             ("about", "把运行中节点的状态写入文件，供另一节点以此开始"),

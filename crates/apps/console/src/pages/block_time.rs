@@ -13,6 +13,9 @@ use crate::{
 /// The number of recent blocks whose pace is extrapolated.
 const SAMPLE: u64 = 1000;
 
+/// A chain makes a block at least this often while a challenge waits for its answer.
+const AWAKE_INTERVAL_MS: u64 = 1000;
+
 /// The time of a past block, if the node has it.
 pub(super) async fn past(visit: &Visit, height: u64) -> Option<u64> {
     of(visit, height).await.ok()
@@ -39,7 +42,7 @@ pub(super) async fn deadline(visit: &Visit, height: u64) -> Result<Markup, Fault
         tip.time_ms.checked_sub(then)?.checked_div(tip.height.saturating_sub(from))
     });
     // An outage among the recent blocks must not suggest more time than there is.
-    let pace = pace.unwrap_or(u64::MAX).min(parameters.idle_interval_ms);
+    let pace = pace.unwrap_or(u64::MAX).min(parameters.idle_interval_ms).min(AWAKE_INTERVAL_MS);
     let left = rounded((height - tip.height).saturating_mul(pace));
     Ok(html! {
         span title={ (visit.say("block ", "区块 ")) (height) } {

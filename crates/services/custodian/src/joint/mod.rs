@@ -144,6 +144,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             })?;
             self.interrupt.at(Point::Destroyed)?;
         }
+        if job.end.is_none() && !job.is_held() && running.free_since_ms.is_some() {
+            self.ledger.wake();
+        }
         if now_ms < running.not_before_ms {
             return Ok(());
         }

@@ -199,7 +199,7 @@ impl Custody {
         &self,
         work: impl FnOnce(&mut CareDesk<'_, NodeLedger>) -> Result<T, CareError> + Send + 'static,
     ) -> Result<T, CareError> {
-        let (custody, ledger) = (self.clone(), NodeLedger::new(self.agent().clone()));
+        let (custody, ledger) = (self.clone(), NodeLedger::prompt(self.agent().clone()));
         spawn_blocking(move || {
             let settings = custody.release_settings()?.ok_or(CareError::Unknown)?;
             work(&mut CareDesk::new(settings, &ledger, custody.care_indexes())?)

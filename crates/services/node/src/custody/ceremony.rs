@@ -275,6 +275,10 @@ impl CeremonyMember {
         if !seats.contains(&me) {
             return Ok(None);
         }
+        // Phases and the pauses between ceremonies are counted in blocks.
+        if self.sessions.current.is_some() || self.wants(&seats, u64::MAX) {
+            self.custody.agent().node().engine().wake();
+        }
         let Some(session) = &self.sessions.current else {
             if self.sessions.may_begin(height + 1) && self.wants(&seats, height) {
                 self.asked = Some(height);

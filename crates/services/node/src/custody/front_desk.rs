@@ -22,7 +22,7 @@ impl Custody {
         &self,
         serve: impl FnOnce(&mut Desk<'_>) -> Result<T, RegisterError> + Send + 'static,
     ) -> io::Result<Option<T>> {
-        let (folder, ledger) = (self.0.folder.clone(), NodeLedger::new(self.agent().clone()));
+        let (folder, ledger) = (self.0.folder.clone(), NodeLedger::prompt(self.agent().clone()));
         let mut index = self.0.patients.clone().lock_owned().await;
         spawn_blocking(move || {
             let settings = folder.settings().map_err(io::Error::other)?.releases;

@@ -121,6 +121,10 @@ impl Holder {
                 }
             };
         }
+        if !is_settled {
+            // The deadlines of a ceremony go by the ledger's time.
+            node.engine().wake();
+        }
         self.seen = is_settled.then_some((agenda.changes, now_ms));
         Ok(())
     }

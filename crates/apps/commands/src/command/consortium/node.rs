@@ -13,13 +13,13 @@ use medveil_node::folder::{self, Opened};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::status::Report;
 use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, Warning, clock};
-use medveil_protocol::{Readiness, paths};
+use medveil_protocol::{Readiness, Voting, paths};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
-use super::{node_card, node_join, output};
+use super::{node_card, node_join, node_voting, output};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::logging;
@@ -64,6 +64,10 @@ pub enum NodeCommand {
                             \n  medveil node status --dir consortium/hospital-1\n\n\
                             Exit code 1 if the node is not ready.")]
     Status(StatusArgs),
+    /// Check that enough other validators vote, before you stop a node
+    #[command(after_help = "Example:\n  medveil node can-stop --dir hospital-1\n\n\
+                            Exit code 1 if the chain cannot go on without this node.")]
+    CanStop(node_voting::CanStopArgs),
     /// Write a state snapshot of a running node, to bootstrap another
     #[command(after_help = "Example:\
                             \n  medveil node snapshot --dir consortium/hospital-1 --out \
@@ -186,6 +190,7 @@ pub fn run(args: &NodeCommandArgs, console: &Console) -> Result<(), Failure> {
         NodeCommand::Card(args) => node_card::run(args, console),
         NodeCommand::Join(args) => node_join::run(args, console),
         NodeCommand::Run(args) => run_node(args, console),
+        NodeCommand::CanStop(args) => node_voting::can_stop(args, console),
         NodeCommand::Status(args) => status(args, console),
         NodeCommand::Snapshot(args) => snapshot(args, console),
         NodeCommand::Backup(args) => backup(args, console),
@@ -440,6 +445,12 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
             }
         }
     };
+    if let Some(dir) = &args.dir
+        && let Ok(Some(voters)) = control::ask_voters(&Folder::new(dir), control::Poll::Voting)
+        && voters.is_observed
+    {
+        report["voting"] = json!(voters.voting);
+    }
     let votes_missing = Warning::VotesMissing {}.name();
     let abstains = warnings.iter().any(|warning| warning.name == votes_missing);
     let warnings: Vec<String> = warnings.iter().map(say).collect();
@@ -458,6 +469,7 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
 
 /// Prints the status of a node.
 fn print(report: &Value, abstains: bool, console: &Console) -> Result<(), Failure> {
+    let voting: Option<Voting> = serde_json::from_value(report["voting"].clone()).ok();
     let report: Report = serde_json::from_value(report.clone())
         .map_err(|error| Failure::unusable(format!("invalid response from the node: {error}")))?;
     let line = |name: (&str, &str), value: String| {
@@ -489,6 +501,9 @@ fn print(report: &Value, abstains: bool, console: &Console) -> Result<(), Failur
             )?;
         }
         None => line(("height", "高度"), console.text("no block yet", "尚无区块").to_owned())?,
+    }
+    if let Some(voting) = voting {
+        line(("votes", "投票"), node_voting::summary(&voting, console))?;
     }
     line(("waiting", "待入链"), report.mempool.transactions.to_string())?;
     let columns = console

@@ -48,7 +48,7 @@ pub(super) use terms::{day_of, read_date};
 pub(super) fn routes() -> Router<Console> {
     Router::new()
         .route("/contracts/new", get(begin).post(submit))
-        .route(host::PATH, get(host::page).post(host::page))
+        .route("/contracts/new/host", get(host::page).post(host::page))
         .route("/contracts/new/plan", get(plan::start).post(plan::show))
         .route("/contracts/new/plan/file", post(plan::file))
 }

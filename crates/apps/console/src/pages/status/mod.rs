@@ -10,7 +10,7 @@ use medveil_ledger::{
     OrganisationId,
     state::parameters::{Parameter, Parameters},
 };
-use medveil_protocol::{NodeStatus, Record, internal::now_ms};
+use medveil_protocol::{NodeStatus, Record, VoterState, Voting, internal::now_ms};
 
 use self::checks::Health;
 use super::changes::{parameter_name, parameter_value};
@@ -38,7 +38,7 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
     )?;
     let look = &*visit;
     let title = look.say("Node status", "节点状态");
-    let NodeStatus { report: status, indexed, .. } = status;
+    let NodeStatus { report: status, indexed, voting, .. } = status;
     let (peers, waiting) = (&status.peers, status.mempool.transactions as u64);
     let heard = peers.iter().filter(|peer| peer.silent_ms.is_some_and(|ms| ms < 10_000));
     let heard = heard.count();
@@ -56,21 +56,13 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         let is_self = seat.key == status.key;
         let height = if is_self { Some(tip) } else { peer.and_then(|it| it.height) };
         let silent = peer.and_then(|peer| peer.silent_ms);
+        let unheard = if is_self { look.say("this node", "本节点") } else { "–" };
         vec![
             names.link(seat.organisation.as_deref().and_then(|id| OrganisationId::new(id).ok())),
             html! { code { (seat.address.as_deref().unwrap_or_default()) } },
             html! { (parts::optional_number(height)) },
-            html! { (silent.map_or("–".to_owned(), |ms| format!("{} s", ms / 1000))) },
-            match (is_self, height, silent) {
-                (true, ..) => parts::mark(Tone::Good, look.say("this node", "本节点")),
-                (_, Some(height), _) if height + 10 < tip => {
-                    parts::mark(Tone::Waiting, look.say("behind", "落后"))
-                }
-                (_, _, Some(silent)) if silent < 10_000 => {
-                    parts::mark(Tone::Good, look.say("online", "在线"))
-                }
-                _ => parts::mark(Tone::Bad, look.say("offline", "离线")),
-            },
+            html! { (silent.map_or(unheard.to_owned(), |ms| format!("{} s", ms / 1000))) },
+            voter_mark(look, voting.as_ref().and_then(|voting| voting.state_of(&seat.key))),
         ]
     });
     Ok(visit.page(title).script("figures.js").body(html! {
@@ -81,6 +73,7 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead { bdi { (names.of(status.organisation.as_deref().unwrap_or_default())) } }
         (verdict(look, &health))
+        @if let Some(voting) = &voting { (tolerance(look, voting)) }
         (parts::figures([
             (
                 look.say("Block", "区块高度"), parts::number(tip),
@@ -127,6 +120,35 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
             a href="/metrics" { (look.say("Prometheus metrics", "Prometheus 指标")) }
         }
     }))
+}
+
+fn voter_mark(look: &Look, state: Option<VoterState>) -> Markup {
+    match state {
+        Some(VoterState::Voting) => parts::mark(Tone::Good, look.say("voting", "投票中")),
+        Some(VoterState::NotVoting) => parts::mark(Tone::Waiting, look.say("not voting", "未投票")),
+        Some(VoterState::Offline) => parts::mark(Tone::Bad, look.say("offline", "离线")),
+        None => html! { "–" },
+    }
+}
+
+/// Says how many more failures the chain can bear.
+fn tolerance(look: &Look, voting: &Voting) -> Markup {
+    html! {
+        p {
+            (look.say("Validators that vote: ", "正在投票的验证节点："))
+            (voting.voting) "/" (voting.validators.len()) (look.say(". ", "。"))
+            @if voting.voting < voting.needed {
+                strong { (look.say("That is too few for a block.", "票数不足，无法出块。")) }
+            } @else if voting.spare == 0 {
+                strong {
+                    (look.say("If one more stops, the chain halts.", "再有一个停止就无法出块。"))
+                }
+            } @else {
+                (look.say("Further failures that the chain can bear: ", "还可容忍的故障节点数："))
+                (voting.spare) (look.say(".", "。"))
+            }
+        }
+    }
 }
 
 fn verdict(look: &Look, health: &Health) -> Markup {

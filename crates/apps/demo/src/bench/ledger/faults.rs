@@ -362,7 +362,7 @@ fn replace(
     }
     network.kill(OLD)?;
     let tip = network.height();
-    network.wait_for(new, Duration::from_secs(60), |status| status.height > tip)?;
+    network.wait_for(new, Duration::from_secs(90), |status| status.height > tip)?;
     Ok((name, start.elapsed().as_secs_f64()))
 }
 

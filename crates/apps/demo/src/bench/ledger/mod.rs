@@ -41,7 +41,7 @@ pub struct LedgerArgs {
     /// Nodes [default: 4; 7 for idle and down]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(4..=32))]
     pub nodes: Option<u8>,
-    /// With `backup`: the length of the chain; an idle month has 2,600,000 blocks
+    /// With `backup`: the length of the chain; an idle year has 526,000 blocks
     #[arg(
         long, value_name = "N", default_value_t = 260_000,
         value_parser = clap::value_parser!(u64).range(1..=100_000_000)
