@@ -6,6 +6,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::people::People;
+use crate::sketch::Sketch;
 use crate::span::Basis;
 use crate::told::Told;
 
@@ -53,16 +54,36 @@ impl Told {
 
         // A figure ties the two kinds if it is new to its own, but follows from both together.
         for (kind, mut own) in [("", known), (RESERVED, reserved)] {
-            for ((name, people), exposure) in figures.iter().zip(&mut exposures) {
+            let mut begins_figure = kind == RESERVED;
+            for (at, (name, people)) in figures.iter().enumerate() {
                 if name != kind {
                     continue;
                 }
+                // A figure's total is no tie. An earlier cell than the last one completes it if
+                // the others are reserved already, as when only one arm has the highest score.
+                if begins_figure && let Some(total) = total(&figures[at..]) {
+                    own.insert(&total);
+                }
+                begins_figure = people.role == Some(Role::Last);
+
                 let is_new = own.insert(&people.sketch);
                 if !both.insert(&people.sketch) && people.role != Some(Role::Last) {
-                    *exposure = if is_new { Exposure::New } else { Exposure::Neutral };
+                    exposures[at] = if is_new { Exposure::New } else { Exposure::Neutral };
                 }
             }
         }
         exposures
     }
+}
+
+/// The patients of the figure whose reserved cells come first.
+fn total(cells: &[(String, People)]) -> Option<Sketch> {
+    let mut total = Sketch::default();
+    for (_, people) in cells.iter().take_while(|(name, _)| name == RESERVED) {
+        total.toggle(&people.sketch);
+        if people.role == Some(Role::Last) {
+            return Some(total);
+        }
+    }
+    None
 }

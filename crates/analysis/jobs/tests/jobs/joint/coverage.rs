@@ -180,6 +180,24 @@ fn regressions_cover_the_truth() {
 }
 
 #[test]
+fn a_first_model_is_answered_although_one_arm_alone_has_the_highest_counts() {
+    let text = format!(
+        "title = 't'\nfrom = 'patients'\nkind = 'regression'\n{TERMS}\n\
+         outcome.column = 'falls'\nmodel.family = 'poisson'"
+    );
+    let query = Query::parse(&text).unwrap();
+    let rows = (0..PATIENTS).map(|patient| {
+        let (arm, x) = (["A", "B"][patient as usize % 2], patient % 19);
+        let falls = if patient == 0 { 5 } else { patient % 5 };
+        (0, format!("P{patient:07},{arm},{x},0,0,alive,{falls},1,0"))
+    });
+    let tables = Hospitals::new(HEADER, rows).records_for(0, &query).unwrap().tables;
+    for rules in PRESETS {
+        assert!(answer(&query, &tables, rules, 0).is_ok(), "{}", rules.name);
+    }
+}
+
+#[test]
 fn hospitals_and_repeated_visits_do_not_pass_for_an_effect() {
     let text = format!("kind = 'regression'\n{TERMS}\noutcome.column = 'y'\nbaseline = 'hospital'");
     simulate("within hospitals", &text, Design::Confounded, |answer| terms(answer, SLOPE));
