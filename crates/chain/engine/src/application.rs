@@ -10,7 +10,9 @@ use std::{
 };
 
 use commonware_consensus::{marshal::ancestry::Ancestry, simplex::types::Context as Round};
-use commonware_cryptography::{Digestible as _, Hasher as _, Sha256, certificate::Scheme as _};
+use commonware_cryptography::{
+    Blake3, Digestible as _, Hasher as _, blake3, certificate::Scheme as _,
+};
 use commonware_glue::stateful::{
     self, Finality, Input, Proposed,
     db::{DatabaseSet, Merkleized as _, Unmerkleized as _},
@@ -85,12 +87,13 @@ pub(crate) struct Activity {
     pub(crate) turnout: Mutex<Turnout>,
 }
 
-/// Transactions whose signatures were checked, by the hash of all their bytes.
+/// Transactions whose signatures were checked, by the hash of all their bytes. It never leaves the
+/// process, and is computed several times for each, so it is the fast BLAKE3 under either suite.
 #[derive(Default)]
 struct Verified {
     /// Only used for lookups and never iterated, so its order has no effect.
-    infos: HashMap<Digest, TransactionInfo>,
-    order: VecDeque<Digest>,
+    infos: HashMap<blake3::Digest, TransactionInfo>,
+    order: VecDeque<blake3::Digest>,
 }
 
 impl Core {
@@ -223,7 +226,7 @@ impl Core {
     /// work.
     pub(crate) fn waits(&self, bytes: &Bytes) -> bool {
         let verified = self.verified.lock();
-        let Some(info) = verified.infos.get(&Sha256::hash(&[bytes])) else { return false };
+        let Some(info) = verified.infos.get(&Blake3::hash(&[bytes])) else { return false };
         let id = info.id;
         drop(verified);
         self.mempool.lock().contains(&id)
@@ -235,7 +238,7 @@ impl Core {
         context: &E,
         transactions: &[Bytes],
     ) -> Vec<Result<TransactionInfo, Refusal>> {
-        let hashes: Vec<Digest> = transactions.iter().map(|bytes| Sha256::hash(&[bytes])).collect();
+        let hashes: Vec<_> = transactions.iter().map(|bytes| Blake3::hash(&[bytes])).collect();
         let mut results: Vec<Option<Result<TransactionInfo, Refusal>>> = {
             let verified = self.verified.lock();
             hashes.iter().map(|hash| verified.infos.get(hash).cloned().map(Ok)).collect()
