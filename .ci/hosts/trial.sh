@@ -65,7 +65,7 @@ block() {
 # Runs a block with a host's variables. The options go to `medveil node`:  follow HOST BLOCK [OPTIONS]
 follow() {
   local commands peer peers=
-  commands=$(block "$2" | sed -E "s|medveil node [a-z]+|& ${3-}|")
+  commands=$(block "$2" | sed -E "s|medveil node [a-z-]+|& ${3-}|")
   for peer in "${nodes[@]}"; do
     [[ $peer == "$1" ]] || peers+=${peers:+, }${address[$peer]}
   done

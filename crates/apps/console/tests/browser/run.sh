@@ -58,19 +58,5 @@ done
 MEDVEIL_START=$(grep -o -m1 'http://localhost:.*' "$folder/log")
 if grep -A5 'content is incomplete\|示例内容不完整' "$folder/log" >&2; then exit 1; fi
 
-# In a debug build, an empty block each second costs the seven nodes half a core. Blocks with
-# transactions do not wait for this interval.
-govern() {
-  "$program" governance "${@:2}" --json --node "http://127.0.0.1:$port" \
-    --account "$MEDVEIL_DEMO/$1/keys/administrator.key"
-}
-if [[ ! -e $MEDVEIL_DEMO/paced ]]; then
-  proposal=$(govern regulator-1 propose change-parameters idle-interval-ms=5000 |
-    node -p 'JSON.parse(fs.readFileSync(0)).proposal')
-  for member in hospital-{1..3}; do
-    govern "$member" vote "$proposal" --approve >"$MEDVEIL_DEMO/paced"
-  done
-fi
-
 (($#)) || set -- "$here"/*.test.mjs
 MEDVEIL_START=$MEDVEIL_START run_tests "$@"

@@ -82,6 +82,12 @@ pub(super) async fn run(custody: Custody) {
         };
         match ended {
             Ok(()) | Err(ReleaseServiceError::Act(ActError::Stopped)) => return,
+            // A new member that catches up meets destructions from before its admission.
+            Err(ReleaseServiceError::Act(ActError::NotTaken { code, .. }))
+                if code == "transaction.unknown_account" =>
+            {
+                tracing::info!("the key release service waits for this node's account");
+            }
             Err(fault) => tracing::error!(%fault, "restarting the key release service"),
         }
         tokio::select! {
