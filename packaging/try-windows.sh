@@ -43,6 +43,17 @@ test_packed_tables_and_notes_equal_those_of_linux() {
   both_verify windows/packed/visits.xls packed/visits.xls
 }
 
+# With so little memory, the run holds its temporary files open while it tightens its recoding.
+test_a_release_with_little_memory_equals_that_of_linux() {
+  local national=(deid large/patients.csv --plan gbt-37964-controlled --key hospital.key --study a)
+  "$linux" synth --patients 1200 --seed 1 --formats csv --out large
+  "$linux" "${national[@]}" --out linux
+  rm -r hospital.key.studies
+  "$windows" "${national[@]}" --memory 256K --out windows
+  cmp {linux,windows}/patients.csv
+  both_verify windows large/patients.csv
+}
+
 # Wine stores an ACL as a mode, in which the group gets the rights of the user.
 test_secrets_are_private_in_a_public_folder() {
   "$windows" key new --out new.key 2>said
@@ -199,7 +210,7 @@ export WINEPREFIX=$work/wine WINEDEBUG=-all LC_ALL=C.UTF-8 DISPLAY=
 export WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe='
 drive=$WINEPREFIX/drive_c windows=$work/medveil-steward
 temp="$drive/Shared Temp"
-deid=(deid --plan hipaa-limited-data-set --key hospital.key)
+deid=(deid --plan hipaa-limited-data-set --key hospital.key --memory 1M)
 umask 022
 trap 'wineserver --kill || true; rm -rf "$work"' EXIT
 trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR

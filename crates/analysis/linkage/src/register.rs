@@ -123,7 +123,7 @@ pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients
         // JSON has no zero byte, so with it the file is one record.
         let end = if facts.extent == Extent::Single { 0 } else { b'\n' };
         let failed = |error| DatasetError::File { file: source.name.clone(), error };
-        let mut file = BufReader::new(source.open().map_err(failed)?);
+        let mut file = BufReader::new(source.content().map_err(failed)?);
         let (mut record, longest) = (Vec::new(), job.max_record as u64);
         // A longer record is read in pieces, which are no JSON. The run then names it.
         let mut next = |record: &mut Vec<u8>| {

@@ -2,10 +2,8 @@
 //!
 //! A data frame stays in Python's memory, and the engine gets a Parquet file that names it. Other
 //! tables can be read only once, may not fit the memory, or have nested columns. They are written
-//! into that file, a row group at a time. The file has no name, so nothing of it stays on the disk.
+//! into that file, a row group at a time. The file is temporary and encrypted.
 
-use std::fs::File;
-use std::io::Seek as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,6 +13,7 @@ use arrow_array::ffi_stream::ArrowArrayStreamReader;
 use arrow_array::{RecordBatch, RecordBatchReader};
 use arrow_schema::SchemaRef;
 use medveil_run as dataset;
+use medveil_scratch::{Spool, Spooled};
 use medveil_table::{Lender, Loan};
 use parquet::arrow::arrow_writer::{ArrowWriter, ArrowWriterOptions};
 use parquet::basic::Compression;
@@ -70,11 +69,11 @@ impl Inputs {
             let path = inputs.folder.join(&name);
             if let Some(table) = inputs.cluster.as_ref().and_then(|cluster| cluster.table(&name)) {
                 let (head, _) = file_of(records.open()?, cancelled).map_err(named)?;
-                dataset::stand_in_spread(path.clone(), head, table);
+                dataset::stand_in_spread(path.clone(), head.handle().map_err(no_file)?, table);
             } else {
                 let lent = guarded(|| lend(records, is_in_memory, cancelled));
                 let (file, loan) = lent.map_err(named)?;
-                dataset::stand_in(path.clone(), file);
+                dataset::stand_in(path.clone(), file.handle().map_err(no_file)?);
                 inputs.loans.push(loan);
             }
             inputs.paths.push(path.clone());
@@ -112,11 +111,11 @@ impl Drop for Inputs {
     }
 }
 
-/// Writes a table into a file that has no name, and counts its records.
+/// Writes a table into an encrypted temporary file, and counts its records.
 pub fn file_of(
     table: ArrowArrayStreamReader,
     cancelled: &AtomicBool,
-) -> Result<(File, u64), Fault> {
+) -> Result<(Spooled, u64), Fault> {
     guarded(|| {
         let schema = written_schema(&table.schema())?;
         let (mut writer, mut rows) = (writer(&schema)?, 0);
@@ -129,7 +128,11 @@ pub fn file_of(
 }
 
 /// The file that stands for a table, and the loan that it names.
-fn lend(table: Records, is_in_memory: bool, cancelled: &AtomicBool) -> Result<(File, Loan), Fault> {
+fn lend(
+    table: Records,
+    is_in_memory: bool,
+    cancelled: &AtomicBool,
+) -> Result<(Spooled, Loan), Fault> {
     let is_read_once = !is_in_memory && matches!(table, Records::Stream(_));
     let table = table.open()?;
     let schema = written_schema(&table.schema())?;
@@ -183,8 +186,8 @@ fn each_batch(
     Ok(())
 }
 
-fn writer(schema: &SchemaRef) -> Result<ArrowWriter<File>, Fault> {
-    let file = tempfile::tempfile().map_err(no_file)?;
+fn writer(schema: &SchemaRef) -> Result<ArrowWriter<Spool>, Fault> {
+    let file = Spool::temporary();
     let mut properties = WriterProperties::builder()
         .set_compression(Compression::UNCOMPRESSED)
         .set_key_value_metadata(Some(vec![medveil_table::frame_types(schema)]))
@@ -205,10 +208,8 @@ fn writer(schema: &SchemaRef) -> Result<ArrowWriter<File>, Fault> {
     ArrowWriter::try_new_with_options(file, schema.clone(), options).map_err(unwritable)
 }
 
-fn finish(writer: ArrowWriter<File>) -> Result<File, Fault> {
-    let mut file = writer.into_inner().map_err(unwritable)?;
-    file.rewind().map_err(no_file)?;
-    Ok(file)
+fn finish(writer: ArrowWriter<Spool>) -> Result<Spooled, Fault> {
+    writer.into_inner().map_err(unwritable)?.finish().map_err(no_file)
 }
 
 /// The library panics at some types within lists and records.

@@ -16,14 +16,18 @@ use medveil_table::{Encoding, Hints};
 /// The plan of `review` and `deid`, unless another is named.
 const DEFAULT_PLAN: &str = "research-cohort";
 
+/// The default of `--memory`.
+pub(crate) const AUTO_MEMORY: &str = "auto";
+
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]
 pub struct RunArgs {
     /// Worker threads [default: all cores]
     #[arg(long, value_name = "N")]
     pub threads: Option<NonZeroUsize>,
-    /// Memory for data in flight, such as 200MB
-    #[arg(long, value_name = "SIZE", default_value = "128MB", value_parser = parse_size)]
+    /// Memory for data in flight, such as 200MB. `auto` is 128MB, plus up to a quarter of the
+    /// machine's memory for data that would otherwise wait on the disk
+    #[arg(long, value_name = "SIZE", default_value = AUTO_MEMORY, value_parser = parse_memory)]
     pub memory: usize,
     /// The maximum size of a record
     #[arg(long, value_name = "SIZE", default_value = "4MB", value_parser = parse_size)]
@@ -64,6 +68,11 @@ impl RunArgs {
             clean: false,
         }
     }
+}
+
+/// The size also limits single images and bundles, so it must not depend on the machine.
+fn parse_memory(text: &str) -> Result<usize, String> {
+    parse_size(if text == AUTO_MEMORY { "128MB" } else { text })
 }
 
 /// What is read from the inputs: the formats of files, and the tables of a database.

@@ -3,7 +3,7 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, Seek as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_databases::{Address, AddressError, Database, DatabaseError, Limits, Query, Table};
@@ -11,6 +11,7 @@ use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_errors::{Coded, message};
 use medveil_platform::private::StagedFile;
 use medveil_run::{self as dataset, Stage};
+use medveil_scratch::Spooled;
 use zeroize::Zeroizing;
 
 use crate::args::{DatabaseArgs, RunArgs};
@@ -144,17 +145,18 @@ pub fn read_each<E: Extension>(
         for loss in &losses {
             console.warn(loss.note().in_language(console.language()));
         }
-        extracts.push((query.name(), extract.file));
+        extracts.push((query.name(), extract.parquet));
     }
     if let Some(kept) = kept {
-        for (name, file) in &mut extracts {
+        for (name, extract) in &extracts {
             let path = kept.path().join(format!("{name}.parquet"));
-            save_extract(file, &path)
+            save_extract(extract, &path)
                 .map_err(|error| Failure::invalid(error.located(format!("{name}.parquet"))))?;
         }
         kept.publish_raw_data().map_err(Failure::invalid)?;
     }
-    for (query, (name, file)) in queries.iter().zip(extracts) {
+    for (query, (name, extract)) in queries.iter().zip(extracts) {
+        let file = extract.handle().map_err(Failure::invalid)?;
         let input = PathBuf::from(format!("{address}/{name}"));
         match database.constraints(query, &queries) {
             Ok(constraints) => dataset::stand_in_constrained(input.clone(), file, constraints),
@@ -235,11 +237,10 @@ impl Target {
 }
 
 /// Copies patients' data into a file that only its owner can read.
-fn save_extract(extract: &mut File, path: &Path) -> io::Result<()> {
+fn save_extract(extract: &Spooled, path: &Path) -> io::Result<()> {
     let folder = path.parent().unwrap_or(Path::new("."));
     let mut file = StagedFile::new_in(folder)?;
-    io::copy(extract, &mut file)?;
-    extract.rewind()?;
+    io::copy(&mut extract.open(), &mut file)?;
     file.persist_new(path)
 }
 

@@ -39,7 +39,7 @@ pub struct Groups {
 }
 
 /// The lowest value of `room`.
-const ROOM: usize = 1 << 20;
+const ROOM: usize = 1 << 17;
 
 /// The highest number of pairs of a table that are known exactly: about 16 bytes each.
 const MOST_PAIRS: usize = 1 << 24;
@@ -71,14 +71,11 @@ impl Groups {
         if !under(group, self.level) {
             return;
         }
-        if self.pairs.capacity() == 0 {
-            // Memory that is never written is never taken.
-            self.pairs.reserve_exact(ROOM);
-        }
         if self.pairs.len() >= self.room {
             self.settle();
-            // So at most half of the pairs are repetitions or beyond the limit.
-            self.room = (self.pairs.len() * 2).max(ROOM);
+            // So at most a fifth of many pairs are repetitions or beyond the limit.
+            self.room = self.pairs.len() + (self.pairs.len() / 4).max(ROOM);
+            self.pairs.reserve_exact(self.room - self.pairs.len());
         }
         self.pairs.push((group, member));
     }
@@ -93,9 +90,8 @@ impl Groups {
 
     /// Sorts the pairs, and reduces them to the limit.
     pub fn settle(&mut self) {
-        // The new pairs are sorted first. The stable sort then only merges two sorted parts.
         self.pairs[self.settled..].sort_unstable();
-        self.pairs.sort();
+        merge_at(&mut self.pairs, self.settled);
         self.trim();
         while self.pairs.len() > self.limit {
             match self.most > self.fewest {
@@ -139,9 +135,24 @@ impl Groups {
 
     /// The size of each group, or a lower bound if not all members are known. Members must be
     /// fingerprints.
-    pub fn sizes(mut self) -> Tally {
+    pub fn sizes(self) -> Tally {
+        let (sizes, level) = self.into_sizes();
+        Tally::of(sizes.into_iter(), level)
+    }
+
+    /// The same as a list, which takes the place of the pairs in memory, with its level.
+    #[doc(hidden)]
+    pub fn into_sizes(mut self) -> (Vec<(u64, u64)>, u32) {
         self.settle();
-        Tally::of(self.iter().map(|members| (members[0].0, self.size(members))), self.level)
+        let (mut read, mut written) = (0, 0);
+        while let Some(members) = self.pairs[read..].chunk_by(|a, b| a.0 == b.0).next() {
+            let entry = (members[0].0, self.size(members));
+            read += members.len();
+            self.pairs[written] = entry;
+            written += 1;
+        }
+        self.pairs.truncate(written);
+        (self.pairs, self.level)
     }
 
     fn size(&self, members: &[(u64, u64)]) -> u64 {
@@ -152,6 +163,21 @@ impl Groups {
         let largest = members.last().map_or(u64::MAX, |(_, member)| *member);
         let estimate = (known - 1) as f64 / ((largest as f64 + 1.0) / 2_f64.portable_powi(64));
         ((estimate * (1.0 - 6.0 / (known as f64).sqrt())) as u64).max(known)
+    }
+}
+
+/// Merges the sorted parts before and after `middle`, with a copy of only the second.
+fn merge_at(pairs: &mut [(u64, u64)], middle: usize) {
+    if middle == 0 {
+        return;
+    }
+    let (later, mut unmoved) = (pairs[middle..].to_vec(), middle);
+    for (before, pair) in later.into_iter().enumerate().rev() {
+        while unmoved > 0 && pairs[unmoved - 1] > pair {
+            pairs[unmoved + before] = pairs[unmoved - 1];
+            unmoved -= 1;
+        }
+        pairs[unmoved + before] = pair;
     }
 }
 

@@ -10,8 +10,7 @@
 
 mod column;
 mod encoder;
-mod spill;
 
 pub use crate::column::{EMPTY_CODE, EncodedColumn};
 pub use crate::encoder::ColumnEncoder;
-pub use crate::spill::{SpillStore, StoredBytes};
+pub use medveil_scratch::{SpillStore, StoredBytes};

@@ -11,16 +11,16 @@
 //! record into its rank, so no two ranks are equal.
 //!
 //! Memory is bounded. Records go into buckets by rank, and each bucket is sorted and written by
-//! itself. Data that does not fit waits in unnamed temporary files beside the release. They hold
-//! only data that will be released, and vanish with the process.
+//! itself. Data that does not fit waits in an encrypted temporary file.
 
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 
 use aes::Aes128;
 use aes::cipher::{Array, BlockCipherEncrypt, KeyInit};
+use medveil_scratch::{SpillStore, StoredBytes};
 
 use crate::file_keys::FileKeys;
 use crate::job::Side;
@@ -77,14 +77,15 @@ pub struct Outgoing<'a> {
 
 struct Shuffle<'a> {
     buckets: Vec<Bucket>,
-    /// The highest number of bytes of a bucket that wait in memory. The rest is in its file.
+    /// The highest number of bytes of a bucket that wait in memory. The rest is in the store.
     piece: usize,
     scratch: Option<&'a Scratch<'a>>,
+    store: Option<SpillStore>,
 }
 
 struct Bucket {
     waiting: Vec<u8>,
-    file: Option<File>,
+    stored: Vec<StoredBytes>,
 }
 
 /// The size of a bucket, chosen so that it is sorted in the processor's cache.
@@ -95,7 +96,7 @@ const MOST_ROOM: u64 = 32 << 20;
 /// would only be more memory for the system to clear.
 const LARGEST_PIECE: u64 = 64 << 10;
 
-/// The highest number of buckets. Each may have a file.
+/// The highest number of buckets.
 const MOST_BUCKETS: u64 = 256;
 /// The length of the rank, the leaf and the record length, which stand before each record in a
 /// bucket.
@@ -121,9 +122,10 @@ impl<'a> Outgoing<'a> {
             let piece = (room / buckets).clamp(1 << 12, LARGEST_PIECE);
             (piece as usize, piece)
         };
-        let bucket = || Bucket { waiting: Vec::with_capacity(capacity as usize), file: None };
+        let bucket =
+            || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Vec::new() };
         let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
-        Outgoing { shuffle: Some(Shuffle { buckets, piece, scratch }), ..self }
+        Outgoing { shuffle: Some(Shuffle { buckets, piece, scratch, store: None }), ..self }
     }
 
     /// Whether each record needs a rank.
@@ -172,11 +174,11 @@ impl<'a> Outgoing<'a> {
         if let Some(shuffle) = self.shuffle.take() {
             // Two threads keep the writer busy. More would only hold more buckets.
             let threads = threads.min(const { NonZeroUsize::new(2).unwrap() });
-            let mut buckets = shuffle.buckets.into_iter();
+            let (mut buckets, store) = (shuffle.buckets.into_iter(), shuffle.store);
             pipeline::run(
                 Width { threads, in_flight: threads.saturating_add(1) },
                 || Ok(buckets.next()),
-                Bucket::into_sorted,
+                |bucket: Bucket| bucket.into_sorted(store.as_ref()),
                 |(records, leaves)| {
                     self.tree.extend(&leaves);
                     self.write(&records)
@@ -202,12 +204,12 @@ impl Shuffle<'_> {
         let bucket = &mut self.buckets[at as usize];
         let is_full = bucket.waiting.len() + HEAD + record.len() > self.piece;
         if let Some(scratch) = self.scratch.filter(|_| is_full) {
-            let file = match &mut bucket.file {
-                Some(file) => file,
-                none => none.insert(scratch()?),
+            let store = match &mut self.store {
+                Some(store) => store,
+                none => none.insert(SpillStore::in_file(scratch()?)),
             };
-            file.write_all(&bucket.waiting)?;
-            bucket.waiting.clear();
+            let full = std::mem::replace(&mut bucket.waiting, Vec::with_capacity(self.piece));
+            bucket.stored.push(store.put(full)?);
         }
         bucket.waiting.extend_from_slice(&rank.to_be_bytes());
         bucket.waiting.extend_from_slice(leaf);
@@ -220,11 +222,13 @@ impl Shuffle<'_> {
 
 impl Bucket {
     /// Its records and their leaves, in the order of their ranks.
-    fn into_sorted(self) -> io::Result<(Vec<u8>, Vec<Hash>)> {
+    fn into_sorted(self, store: Option<&SpillStore>) -> io::Result<(Vec<u8>, Vec<Hash>)> {
         let mut buffer = self.waiting;
-        if let Some(mut file) = self.file {
-            file.seek(SeekFrom::Start(0))?;
-            file.read_to_end(&mut buffer)?;
+        if let Some(store) = store {
+            buffer.reserve(self.stored.len() * LARGEST_PIECE as usize);
+            for piece in self.stored {
+                buffer.extend_from_slice(&store.get(&piece)?);
+            }
         }
         let mut places = places(&buffer).ok_or(io::ErrorKind::InvalidData)?;
         places.sort_unstable_by_key(|(rank, _)| *rank);

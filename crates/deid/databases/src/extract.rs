@@ -1,7 +1,7 @@
 //! Writes a query's result set as a Parquet file.
 //!
-//! The file has no name: patients' data do not stay on the disk, even if the process is killed. Its
-//! rows stand in the order in which the database gave them, and its columns keep their types.
+//! The file is encrypted if it is on the disk. Its rows stand in the order in which the database
+//! gave them, and its columns keep their types.
 //!
 //! A driver is told beforehand how much room each value has, and not all know how long their texts
 //! are. So room is given as most texts need it; where a value is cut off, or does not fit its type,
@@ -9,7 +9,6 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::Seek as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, sync_channel};
@@ -17,6 +16,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use arrow_array::{ArrayRef, RecordBatch};
 use arrow_schema::{Schema, SchemaRef};
 use medveil_errors::{Coded as _, Message, phrase, term};
+use medveil_scratch::{Spool, Spooled};
 use odbc_api::buffers::{BufferDesc, ColumnarDynBuffer};
 use odbc_api::{Cursor, DataType, ResultSetMetadata};
 use parquet::arrow::ArrowWriter;
@@ -45,8 +45,16 @@ pub struct Limits<'a> {
 /// The answer to a query.
 #[derive(Debug)]
 pub struct Extract {
-    /// A Parquet file without a name, at its start.
+    /// A Parquet file without a name, at its start. It is not encrypted.
     pub file: File,
+    pub rows: u64,
+}
+
+/// An [`Extract`] without a readable copy on the disk.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct SpooledExtract {
+    pub parquet: Spooled,
     pub rows: u64,
 }
 
@@ -62,7 +70,10 @@ impl Database {
             Some(Loss { table, column, first_row, .. }) => {
                 Err(DatabaseError::Text { place: table, row: first_row, column })
             }
-            None => Ok(extract),
+            None => {
+                let file = extract.parquet.open().into_unencrypted_file()?;
+                Ok(Extract { file, rows: extract.rows })
+            }
         }
     }
 
@@ -75,7 +86,7 @@ impl Database {
         &self,
         query: &Query,
         limits: &Limits<'_>,
-    ) -> Result<(Extract, Vec<Loss>), Message> {
+    ) -> Result<(SpooledExtract, Vec<Loss>), Message> {
         let (extract, losses) = self.read(query, limits).map_err(|error| error.to_message())?;
         self.accepted_loss.check(&losses, extract.rows)?;
         Ok((extract, losses))
@@ -85,7 +96,7 @@ impl Database {
         &self,
         query: &Query,
         limits: &Limits<'_>,
-    ) -> Result<(Extract, Vec<Loss>), DatabaseError> {
+    ) -> Result<(SpooledExtract, Vec<Loss>), DatabaseError> {
         let refused = |said| DatabaseError::Query { place: query.name().to_owned(), said };
         self.echo.check(query.text()).map_err(refused)?;
         let mut forms = Vec::new();
@@ -102,7 +113,7 @@ impl Database {
         query: &Query,
         forms: &mut Vec<Form>,
         limits: &Limits<'_>,
-    ) -> Result<Option<(Extract, Vec<Loss>)>, DatabaseError> {
+    ) -> Result<Option<(SpooledExtract, Vec<Loss>)>, DatabaseError> {
         let place = || query.name().to_owned();
         let fault = |error, place: &str| self.fault(&error, place, query.text());
         let cursor = self.connection.execute(&query.statement(self.dialect), (), None);
@@ -120,11 +131,11 @@ impl Database {
 
         let fields: Vec<_> = columns.iter().map(|column| column.form.field(&column.name)).collect();
         let schema = Arc::new(Schema::new(fields));
-        let mut file = tempfile::tempfile()?;
+        let mut spool = Spool::temporary();
         let (to_writer, batches) = sync_channel(2);
         let mut reading = Reading { table: query.name(), rows: 0, losses: BTreeMap::new() };
+        let (target, kept) = (&mut spool, schema.clone());
         let fits = std::thread::scope(|scope| {
-            let (target, kept) = (file.try_clone()?, schema.clone());
             // Another thread compresses while the driver reads on.
             let writer = scope.spawn(move || write(target, kept, &batches));
             while let Some(rowset) = rowsets.fetch().map_err(|error| {
@@ -150,8 +161,10 @@ impl Database {
             drop(to_writer);
             writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
             Ok(true)
-        })?;
-        if !fits {
+        });
+        // A full disk is no fault of the data.
+        let parquet = spool.finish()?;
+        if !fits? {
             return Ok(None);
         }
         drop(rowsets);
@@ -159,8 +172,8 @@ impl Database {
         if reading.rows == 0 {
             return Err(DatabaseError::Nothing { place: place() });
         }
-        file.rewind()?;
-        Ok(Some((Extract { file, rows: reading.rows }, reading.losses.into_values().collect())))
+        let extract = SpooledExtract { parquet, rows: reading.rows };
+        Ok(Some((extract, reading.losses.into_values().collect())))
     }
 
     /// Asks MySQL whether an answer ended by an error. MariaDB's driver tells an error in the
@@ -295,7 +308,7 @@ const GROUP: usize = 1 << 17;
 const GROUP_BYTES: usize = 64 << 20;
 
 fn write(
-    file: File,
+    file: &mut Spool,
     schema: SchemaRef,
     batches: &Receiver<RecordBatch>,
 ) -> Result<(), ParquetError> {

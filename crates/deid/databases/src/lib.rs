@@ -56,7 +56,7 @@ mod statements;
 pub use address::{Address, AddressError, Ask};
 pub use database::Database;
 pub use error::DatabaseError;
-pub use extract::{Extract, Limits};
+pub use extract::{Extract, Limits, SpooledExtract};
 pub use load::Table;
 #[doc(hidden)]
 pub use loss::Loss;

@@ -2,13 +2,13 @@
 //! module has no stable interface.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use dicom_core::Tag;
 use dicom_dictionary_std::tags;
 use flate2::read::DeflateDecoder;
+use medveil_scratch::Content;
 
 use crate::element::{Encoding, IMPLICIT, ITEM};
 use crate::fault::Fault;
@@ -45,7 +45,7 @@ impl Instance {
     /// # Errors
     /// Only those of the file system.
     pub fn read(path: &Path) -> io::Result<Instance> {
-        let (mut file, mut head) = (File::open(path)?, Vec::new());
+        let (mut file, mut head) = (Content::open(path)?, Vec::new());
         (&mut file).take(FIRST_READ).read_to_end(&mut head)?;
         let Ok(frame) = Frame::of(&head) else { return Ok(Instance::default()) };
         let offset = file.seek(SeekFrom::Start(frame.start as u64))?;

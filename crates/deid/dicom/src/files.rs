@@ -15,6 +15,7 @@ use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_scratch::Content;
 
 use crate::clean::{Executor, Outcome, Released, Scratch};
 use crate::fault::{FilesError, ImageError};
@@ -243,7 +244,7 @@ pub fn hash(key: &Prf, images: &[Image], suite: Suite, job: &Job<'_>) -> Result<
         if job.check().is_err() {
             return Err(FilesError::Interrupted);
         }
-        let file = File::open(&image.path).map_err(|error| image.unreadable(error))?;
+        let file = Content::open(&image.path).map_err(|error| image.unreadable(error))?;
         tree.push(image.leaf(key, Store::File(&file, job.cancelled))?);
         bytes += image.size;
     }

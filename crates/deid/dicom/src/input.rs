@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle::{Hash, LEAF};
 use medveil_deid_core::study::Prf;
+use medveil_scratch::Content;
 
 use crate::fault::{Fault, FilesError};
 use crate::files::Image;
@@ -71,7 +72,7 @@ impl Image {
             // With room for the next image of the series, whose attributes may be a little longer.
             bytes = Vec::with_capacity(size + size / 64 + 1);
         }
-        File::open(&self.path)?.take(self.size).read_to_end(&mut bytes)?;
+        Content::open(&self.path)?.take(self.size).read_to_end(&mut bytes)?;
         Ok(bytes)
     }
 }

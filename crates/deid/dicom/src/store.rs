@@ -1,10 +1,11 @@
 //! The bytes of a Pixel Data element, in memory or in a file.
 
 use std::borrow::Cow;
-use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
+
+use medveil_scratch::Content;
 
 use crate::facts::DataSet;
 use crate::pixels::PIXELS;
@@ -14,7 +15,7 @@ use crate::pixels::PIXELS;
 pub(crate) enum Store<'a> {
     Memory(&'a [u8]),
     /// Reading fails once the flag is set, so that a long pass can be interrupted.
-    File(&'a File, &'a AtomicBool),
+    File(&'a Content, &'a AtomicBool),
 }
 
 /// Receives bytes piece by piece.
@@ -27,7 +28,8 @@ impl<'a> Store<'a> {
             Store::File(_, cancelled) if cancelled.load(Ordering::Relaxed) => {
                 return Err(io::ErrorKind::Interrupted.into());
             }
-            Store::File(mut file, _) => {
+            Store::File(file, _) => {
+                let mut file = file.try_clone()?;
                 let mut bytes = Vec::with_capacity(range.len());
                 file.seek(SeekFrom::Start(range.start as u64))?;
                 file.take(range.len() as u64).read_to_end(&mut bytes)?;

@@ -9,6 +9,7 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use dicom_core::Tag;
+use medveil_scratch::Content;
 
 use crate::clean::Released;
 use crate::cover::Cover;
@@ -24,6 +25,7 @@ use crate::walk::LARGE;
 /// The pixels that were left in a file.
 pub(crate) struct Detached<'a> {
     file: File,
+    content: Content,
     opened: Metadata,
     cancelled: &'a AtomicBool,
     tag: Tag,
@@ -51,7 +53,8 @@ impl<'a> Detached<'a> {
         limit: usize,
         cancelled: &'a AtomicBool,
     ) -> io::Result<Option<(Vec<u8>, Detached<'a>)>> {
-        let (opened, store) = (file.metadata()?, Store::File(&file, cancelled));
+        let content = Content::new(file.try_clone()?)?;
+        let (opened, store) = (file.metadata()?, Store::File(&content, cancelled));
         let (mut bytes, most) = (Vec::new(), size.min(limit));
         let (encoding, tag, header) = loop {
             if let Some(found) = locate(&bytes) {
@@ -78,11 +81,11 @@ impl<'a> Detached<'a> {
             bytes.extend_from_slice(&store.read(end..size)?);
         }
         let (start, value) = (header.start, header.end..end.unwrap_or(size));
-        Ok(Some((bytes, Detached { file, opened, cancelled, tag, start, value, items })))
+        Ok(Some((bytes, Detached { file, content, opened, cancelled, tag, start, value, items })))
     }
 
     pub fn store(&self) -> Store<'_> {
-        Store::File(&self.file, self.cancelled)
+        Store::File(&self.content, self.cancelled)
     }
 
     /// The pixels, unless they are floating-point numbers.

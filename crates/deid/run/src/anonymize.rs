@@ -224,8 +224,8 @@ impl Table {
             false => Packing::Plain,
         };
         let place = staged.as_file().try_clone().map_err(failed)?;
-        let place = Output::new(place, packing, private.path()).map_err(failed)?;
-        let mut output = BufWriter::with_capacity(1 << 20, place.text().map_err(failed)?);
+        let mut place = Output::new(place, packing, private.path()).map_err(failed)?;
+        let mut output = BufWriter::with_capacity(1 << 20, place.text());
         let (input, job) = (open(&self.source)?, &self.source.job(job));
         let recoded = self.source.table()?.recode(input, &mut output, &self.roles, recoding, job);
         let mut recoded = recoded.map_err(|error| in_file(&self.source.path, error))?;
@@ -237,6 +237,7 @@ impl Table {
             ))));
         }
         output.flush().map_err(failed)?;
+        drop(output);
         let path = || out.display().to_string();
         place.finish(private.path()).map_err(|error| SourceError::Sheet { path: path(), error })?;
         if packing != Packing::Plain {

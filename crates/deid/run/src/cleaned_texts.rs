@@ -1,6 +1,5 @@
 //! What remains to say of the cleaned texts: their share in the risk, and those to look at.
 
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
@@ -14,9 +13,10 @@ use medveil_errors::io_error;
 use medveil_report::Warning;
 use medveil_risk::{Column, Grain, Layout, Linker, Record, Role};
 use medveil_schema::ValueType;
+use medveil_scratch::Content;
 use medveil_words::{Text, words};
 
-use crate::discovery::open_text;
+use crate::discovery::open_content;
 use crate::error::DatasetError;
 use crate::formats::{Format, cda};
 use crate::packing::Packing;
@@ -65,8 +65,8 @@ pub(crate) fn measure(
 fn released_text(source: &Source, folder: &Path) -> io::Result<String> {
     let (path, mut bytes) = (folder.join(&source.name), Vec::new());
     let mut file = match source.packing {
-        Packing::Plain => File::open(path)?,
-        _ => open_text(&path).map_err(io_error)?,
+        Packing::Plain => Content::open(path)?,
+        _ => open_content(&path).map_err(io_error)?,
     };
     file.read_to_end(&mut bytes)?;
     Ok(note_text(&bytes, None).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()))

@@ -6,6 +6,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input::List;
+use medveil_scratch::Content;
 
 use crate::intake::{self, Scope, comments};
 use crate::skipped::{Part, Skipped};
@@ -84,7 +85,7 @@ pub fn collect_skipped<T>(work: impl FnOnce() -> T) -> (T, Vec<Skipped>) {
     let (result, lists) = List::collect_workbooks(work);
     let mut skipped = REPORTED.replace(outer).unwrap_or_default();
     for (path, hidden_sheets) in lists {
-        let comments = comments::may_exist(File::open(&path)).then_some(Part::Comments);
+        let comments = comments::may_exist(Content::open(&path)).then_some(Part::Comments);
         let parts = hidden_sheets.into_iter().map(Part::HiddenSheet).chain(comments);
         skipped.extend(parts.map(|part| Skipped::in_workbook(&path, part, None)));
     }
@@ -103,6 +104,14 @@ thread_local! {
 /// The errors of [`Discovery::new`], and a workbook with several tables.
 pub fn open_text(path: &Path) -> Result<File, SourceError> {
     only(path)?.open().map_err(|error| read_error(path, error))
+}
+
+/// The same, without a readable copy on the disk.
+///
+/// # Errors
+/// Those of [`open_text`].
+pub fn open_content(path: &Path) -> Result<Content, SourceError> {
+    only(path)?.content().map_err(|error| read_error(path, error))
 }
 
 /// The only table or resource of a file.

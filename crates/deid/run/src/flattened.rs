@@ -6,7 +6,8 @@
 
 use std::collections::BTreeSet;
 use std::hash::BuildHasher;
-use std::io::{self, Read, Seek, Write};
+use std::io;
+use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use foldhash::HashSet;
@@ -17,11 +18,12 @@ use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::flat::{Row, Rows, Sink, Table};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::{Plan, Rule};
 use medveil_fhir::recode::Recoder;
 use medveil_risk::{Column, Grain, Layout, Linker, Record, Role, Topic};
 use medveil_schema::ValueType;
-use tempfile::SpooledTempFile;
+use medveil_scratch::{SpillStore, StoredBytes};
 
 use crate::spool::SpoolError;
 
@@ -44,7 +46,7 @@ pub(crate) struct FlatAccount<'a> {
 }
 
 /// Gives rows the labels that their records get.
-pub(crate) trait LabelledRows {
+pub(crate) trait LabelledRows: Sync {
     /// The code of an omitted entry becomes [`OMITTED`].
     fn relabel(&self, table: Table, encoded: &str) -> Rows;
 
@@ -115,6 +117,7 @@ impl FlatRecords {
         plan: &Plan,
         labels: Option<&impl LabelledRows>,
         linker: &mut Linker,
+        threads: NonZeroUsize,
     ) -> Result<FlatAccount<'_>, SpoolError> {
         let mut account = FlatAccount::default();
         let patients = self
@@ -126,12 +129,12 @@ impl FlatRecords {
             labels.map_or_else(|| medveil_table::visit_id(keys[1]), |labels| labels.visit(keys))
         };
         for (table, layout, formats) in patients.chain(events) {
-            let mut seen = HashSet::default();
+            let (seen, shared) = (Mutex::default(), &*linker);
             for format in formats {
-                format.tables[table as usize].read(|block| {
+                format.tables[table as usize].read_on(threads, &|block| {
                     let rows = labels.map(|labels| labels.relabel(table, block));
                     let block = rows.as_ref().map_or(block, |rows| rows.encoded(table));
-                    add_block(linker, &layout, block, &visit, &mut seen);
+                    add_block(shared, &layout, block, &visit, &seen);
                 })?;
             }
             linker.end_table(&title(table));
@@ -174,13 +177,13 @@ fn add_block<'a>(
     layout: &'a Layout,
     block: &'a str,
     visit: &dyn Fn([&str; 2]) -> u64,
-    seen: &mut HashSet<u64>,
+    seen: &Mutex<HashSet<u64>>,
 ) {
     let is_event = layout.grain != Grain::Patient;
     linker.add_block(layout, &mut |reader| {
         let (mut keys, mut ids) = (["", ""], (None, None));
         Rows::decode(block, |row| {
-            if !is_event && !seen.insert(FixedState::default().hash_one((row.patient, row.cells))) {
+            if !is_event && !is_new(row, seen) {
                 return;
             }
             if keys != [row.patient, row.visit] {
@@ -205,6 +208,11 @@ fn add_block<'a>(
             });
         });
     });
+}
+
+fn is_new(row: Row<'_, '_>, seen: &Mutex<HashSet<u64>>) -> bool {
+    let fingerprint = FixedState::default().hash_one((row.patient, row.cells));
+    seen.lock().unwrap_or_else(PoisonError::into_inner).insert(fingerprint)
 }
 
 fn patient(row: Row<'_, '_>) -> Option<u64> {
@@ -259,53 +267,76 @@ fn column(plan: &Plan, kind: Option<Kind>, role: Role) -> Column {
     Column { kind, role, topic: None, is_named, is_shifted, value_type, date_order: None }
 }
 
-/// Encoded rows, in memory or else in a file without a name.
+/// Encoded rows, in memory or else in an encrypted file.
 #[derive(Clone)]
 struct RowSpool(Arc<Mutex<SpooledBlocks>>);
 
 struct SpooledBlocks {
-    file: SpooledTempFile,
-    lengths: Vec<usize>,
-    /// The first failure to write.
+    store: SpillStore,
+    blocks: Vec<StoredBytes>,
+    last: String,
+    /// A failure to write.
     error: Option<io::Error>,
 }
 
 impl Default for RowSpool {
     fn default() -> Self {
-        let file = SpooledTempFile::new(IN_MEMORY);
-        RowSpool(Arc::new(Mutex::new(SpooledBlocks { file, lengths: Vec::new(), error: None })))
+        let (store, last) = (SpillStore::temporary(IN_MEMORY), String::new());
+        let blocks = SpooledBlocks { store, blocks: Vec::new(), last, error: None };
+        RowSpool(Arc::new(Mutex::new(blocks)))
     }
 }
 
 impl RowSpool {
     fn write(&self, rows: &str) {
-        let SpooledBlocks { file, lengths, error } = &mut *self.lock();
-        if !rows.is_empty() && error.is_none() {
-            *error = file.write_all(rows.as_bytes()).err();
-            match lengths.last_mut().filter(|length| **length < BLOCK) {
-                Some(length) => *length += rows.len(),
-                None => lengths.push(rows.len()),
+        let SpooledBlocks { store, blocks, last, error } = &mut *self.lock();
+        last.push_str(rows);
+        if last.len() >= BLOCK {
+            match store.put(std::mem::take(last).into_bytes()) {
+                Ok(block) => blocks.push(block),
+                Err(failure) => *error = Some(failure),
             }
         }
     }
 
     fn read(&self, mut each: impl FnMut(&str)) -> Result<(), SpoolError> {
-        let SpooledBlocks { file, lengths, error } = &mut *self.lock();
-        error.take().map_or_else(|| file.rewind(), Err).map_err(SpoolError)?;
-        let mut block = String::new();
-        for length in lengths {
-            block.clear();
-            Read::take(&mut *file, *length as u64)
-                .read_to_string(&mut block)
-                .map_err(SpoolError)?;
-            each(&block);
+        let SpooledBlocks { store, blocks, last, error } = &mut *self.lock();
+        error.take().map_or(Ok(()), Err).map_err(SpoolError)?;
+        for block in &*blocks {
+            let block = store.get(block).map_err(SpoolError)?;
+            each(as_text(&block));
+        }
+        if !last.is_empty() {
+            each(last);
         }
         Ok(())
+    }
+
+    /// Shows the blocks on several threads, in any order.
+    fn read_on(
+        &self,
+        threads: NonZeroUsize,
+        each: &(dyn Fn(&str) + Sync),
+    ) -> Result<(), SpoolError> {
+        let SpooledBlocks { store, blocks, last, error } = &mut *self.lock();
+        error.take().map_or(Ok(()), Err).map_err(SpoolError)?;
+        if !last.is_empty() {
+            each(last);
+        }
+        let store = &*store;
+        let results = pipeline::map(threads, &blocks[..], |block| {
+            store.get(block).map(|block| each(as_text(&block)))
+        });
+        results.into_iter().collect::<io::Result<()>>().map_err(SpoolError)
     }
 
     fn lock(&self) -> MutexGuard<'_, SpooledBlocks> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn as_text(block: &[u8]) -> &str {
+    std::str::from_utf8(block).expect("the store returns the text that it took")
 }
 
 pub(crate) const OMITTED: &str = "\0";

@@ -48,6 +48,7 @@ mod fingerprint;
 mod flattened;
 pub mod formats;
 mod identity;
+mod input_versions;
 mod intake;
 pub mod key_file;
 mod kinds;
@@ -92,6 +93,7 @@ mod stream;
 mod studies;
 mod study_record;
 mod succession;
+mod table_cache;
 mod tables;
 #[doc(hidden)]
 pub mod temporary;
@@ -112,7 +114,7 @@ pub use deidentify::{deidentify, deidentify_and_deliver};
 pub use deidentify::{deidentify_with_outcome, questions};
 pub use dictionary::describe_table;
 #[doc(hidden)]
-pub use discovery::{Discovery, collect_skipped, open_text};
+pub use discovery::{Discovery, collect_skipped, open_content, open_text};
 pub use distinct::{distinct_values, distinct_values_in};
 pub use error::DatasetError;
 pub use file_names::is_generic_name;

@@ -1,16 +1,17 @@
 //! The containers in which data arrives and is released: a workbook, gzip or Zstandard.
 
 use std::fs::File;
-use std::io::{self, BufReader, Read, Seek, Write};
+use std::io::{self, BufReader, Read, Write};
 use std::path::Path;
 
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 use medveil_errors::{Coded, message};
+use medveil_scratch::{Content, SpillStore, Spool, Spooled};
 use medveil_sheets::SheetError;
 
-use crate::source::{in_temporary_folder, invalid};
+use crate::source::invalid;
 
 /// The container of a file's data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -86,7 +87,7 @@ impl Packing {
     }
 
     /// The content of a compressed file, without any limit.
-    pub(super) fn decoder(self, packed: File) -> io::Result<Box<dyn Read>> {
+    pub(super) fn decoder(self, packed: Content) -> io::Result<Box<dyn Read>> {
         let packed = BufReader::with_capacity(1 << 16, packed);
         Ok(match self {
             Packing::Gzip => Box::new(MultiGzDecoder::new(packed)),
@@ -95,11 +96,11 @@ impl Packing {
         })
     }
 
-    /// Unpacks a compressed file into a file without a name.
-    pub(super) fn unpack(self, packed: File) -> Result<File, UnpackError> {
-        let size = packed.metadata().map_err(UnpackError::File)?.len();
+    /// Unpacks a compressed file.
+    pub(super) fn unpack(self, packed: Content) -> Result<Spooled, UnpackError> {
+        let size = packed.size().map_err(UnpackError::File)?;
         let mut content = self.decoder(packed).map_err(UnpackError::File)?;
-        let mut file = tempfile::tempfile().map_err(UnpackError::File)?;
+        let mut file = Spool::temporary();
         let mut left = ANY + size.saturating_mul(RATIO);
         let (mut buffer, mut line) = (vec![0; 1 << 18], 0);
         loop {
@@ -117,18 +118,15 @@ impl Packing {
                     "某行超过 1 GiB"
                 ))));
             }
-            file.write_all(&buffer[..read])
-                .map_err(in_temporary_folder)
-                .map_err(UnpackError::File)?;
+            file.write_all(&buffer[..read]).map_err(UnpackError::File)?;
         }
-        file.rewind().map_err(UnpackError::File)?;
-        Ok(file)
+        file.finish().map_err(UnpackError::File)
     }
 
     /// Packs a text into `out`. The same text gives the same bytes.
     fn pack(
         self,
-        text: File,
+        text: Content,
         typed: &[String],
         scratch: &Path,
         mut out: &File,
@@ -154,6 +152,9 @@ impl Packing {
 /// Tells a sound frame with a large window (RFC 8878, 3.1.1.1.2) from damage. The library reports
 /// that only in its message.
 fn decoding_fault(error: &io::Error) -> UnpackError {
+    if error.to_string().contains("not enough memory") {
+        return UnpackError::File(io::ErrorKind::OutOfMemory.into());
+    }
     if !error.to_string().contains("too much memory") {
         return UnpackError::Damaged;
     }
@@ -169,7 +170,7 @@ fn decoding_fault(error: &io::Error) -> UnpackError {
 pub(super) struct Output {
     place: File,
     /// The unpacked text, if the file is packed at the end.
-    text: Option<File>,
+    text: Option<Spool>,
     packing: Packing,
     /// The columns of a sheet that get numbers and dates, by name.
     pub(super) typed: Vec<String>,
@@ -180,39 +181,40 @@ impl Output {
     pub(super) fn new(place: File, packing: Packing, scratch: &Path) -> io::Result<Output> {
         let text = match packing {
             Packing::Plain => None,
-            _ => Some(tempfile::tempfile_in(scratch)?),
+            _ => Some(Spool::new(SpillStore::new(0, scratch)?)),
         };
         Ok(Output { place, text, packing, typed: Vec::new() })
     }
 
-    /// The file that the text is written to.
-    pub(super) fn text(&self) -> io::Result<File> {
-        self.text.as_ref().unwrap_or(&self.place).try_clone()
+    /// Where the text is written.
+    pub(super) fn text(&mut self) -> &mut (dyn Write + Send) {
+        match &mut self.text {
+            Some(text) => text,
+            None => &mut self.place,
+        }
     }
 
     /// Packs the text that was written.
     pub(super) fn finish(self, scratch: &Path) -> Result<(), SheetError> {
-        let Some(mut text) = self.text else { return Ok(()) };
-        text.rewind()?;
-        self.packing.pack(text, &self.typed, scratch, &self.place)
+        let Some(text) = self.text else { return Ok(()) };
+        self.packing.pack(text.finish()?.open(), &self.typed, scratch, &self.place)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::Seek as _;
+
     use super::*;
 
-    fn file(bytes: &[u8]) -> File {
-        let mut file = tempfile::tempfile().unwrap();
-        file.write_all(bytes).unwrap();
-        file.rewind().unwrap();
-        file
+    fn file(bytes: &[u8]) -> Content {
+        Spooled::in_memory(bytes).open()
     }
 
     fn packed(packing: Packing, content: &[u8]) -> Vec<u8> {
         let (scratch, place) = (tempfile::tempdir().unwrap(), tempfile::tempfile().unwrap());
-        let output = Output::new(place.try_clone().unwrap(), packing, scratch.path()).unwrap();
-        output.text().unwrap().write_all(content).unwrap();
+        let mut output = Output::new(place.try_clone().unwrap(), packing, scratch.path()).unwrap();
+        output.text().write_all(content).unwrap();
         output.finish(scratch.path()).unwrap();
         let (mut place, mut bytes) = (place, Vec::new());
         place.rewind().unwrap();
@@ -228,7 +230,7 @@ mod tests {
             assert_eq!(Packing::of_head(&bytes), packing);
             assert_eq!(bytes, packed(packing, text.as_bytes()), "other bytes the second time");
             let mut back = String::new();
-            packing.unpack(file(&bytes)).unwrap().read_to_string(&mut back).unwrap();
+            packing.unpack(file(&bytes)).unwrap().open().read_to_string(&mut back).unwrap();
             assert_eq!(back, text);
             let cut = packing.unpack(file(&bytes[..bytes.len() - 9]));
             assert!(matches!(cut, Err(UnpackError::Damaged)));

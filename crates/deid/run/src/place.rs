@@ -18,12 +18,12 @@ pub(super) struct Place<'a>(pub(super) &'a Path);
 /// smallest block of a [`Job`](medveil_deid_core::job::Job).
 const SMALL_WRITES: usize = 32 << 10;
 
-impl Place<'_> {
+impl<'a> Place<'a> {
     /// Writes the release of a source by `write`. What it writes is packed as the source was.
     pub(super) fn write<T>(
         self,
         source: &Source,
-        write: impl FnOnce(&mut BufWriter<File>) -> Result<T, DatasetError>,
+        write: impl FnOnce(&mut (dyn Write + Send)) -> Result<T, DatasetError>,
     ) -> Result<T, DatasetError> {
         let fail = |error| DatasetError::File { file: source.name.clone(), error };
         let path = paths::join(self.0, &source.name);
@@ -31,18 +31,25 @@ impl Place<'_> {
             std::fs::create_dir_all(folder).map_err(fail)?;
         }
         let file = File::create_new(path).map_err(fail)?;
-        let mut file = Output::new(file, source.packing, self.0).map_err(fail)?;
+        let mut file = Output::new(file, source.packing, self.scratch_folder()).map_err(fail)?;
         file.typed.clone_from(&source.typed_names);
-        let mut output = BufWriter::with_capacity(SMALL_WRITES, file.text().map_err(fail)?);
+        let mut output = BufWriter::with_capacity(SMALL_WRITES, file.text());
         let done = write(&mut output)?;
         output.flush().map_err(fail)?;
-        file.finish(self.0)
+        drop(output);
+        file.finish(self.scratch_folder())
             .map_err(|error| SourceError::Sheet { path: source.name.clone(), error })?;
         Ok(done)
     }
 
-    /// Makes a temporary file. It holds data of the release, so it is in the same folder.
+    /// The private folder around the release. Temporary files are there, on the release's disk,
+    /// because Windows and NFS cannot empty a folder that holds an open file.
+    pub(super) fn scratch_folder(self) -> &'a Path {
+        self.0.parent().unwrap_or(self.0)
+    }
+
+    /// Makes the file for a store.
     pub(super) fn scratch(self) -> io::Result<File> {
-        tempfile::tempfile_in(self.0)
+        tempfile::tempfile_in(self.scratch_folder())
     }
 }

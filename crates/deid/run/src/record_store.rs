@@ -1,12 +1,13 @@
-//! Keeps the patients' records, with which texts are cleaned, within the run's memory.
+//! Keeps the identifiers, and the patients' records with which texts are cleaned, within the run's
+//! memory.
 
 use std::borrow::Cow;
 use std::io;
 use std::sync::Arc;
 
-use medveil_columns::{SpillStore, StoredBytes};
 use medveil_deid_core::job::Job;
-use medveil_schema::{Identifiers, Page, PatientRecords};
+use medveil_schema::{Identifiers, Page};
+use medveil_scratch::{SpillStore, StoredBytes};
 
 use crate::spool::SpoolError;
 
@@ -22,9 +23,14 @@ pub(crate) fn limit(identifiers: &mut Identifiers, job: &Job<'_>) -> Result<(), 
     Ok(())
 }
 
-/// Stops a run whose texts may have been cleaned without their records.
+/// The same for the identifiers, once all are added.
+pub(crate) fn complete(identifiers: &mut Identifiers, job: &Job<'_>) -> Result<(), SpoolError> {
+    identifiers.spill(job.memory / 16).map_err(SpoolError)
+}
+
+/// Stops a run whose searches may have lacked some identifiers or records.
 pub(crate) fn check(identifiers: &Identifiers) -> Result<(), SpoolError> {
-    match identifiers.records.as_ref().and_then(PatientRecords::failure) {
+    match identifiers.failure() {
         Some(kind) => Err(SpoolError(kind.into())),
         None => Ok(()),
     }

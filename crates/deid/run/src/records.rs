@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::fs::File;
 use std::sync::Arc;
 
 use medveil_deid_core::account::Amendments;
@@ -17,6 +16,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::relabel::Labeller;
 use medveil_report::{FileReport, RuleCounts, Warning};
+use medveil_scratch::Content;
 use medveil_words::Words;
 
 use crate::error::DatasetError;
@@ -25,7 +25,7 @@ use crate::formats::Format;
 use crate::place::Place;
 use crate::recoding::RecodableFormat;
 use crate::request::Request;
-use crate::source::{Source, open};
+use crate::source::{Source, content};
 
 /// A format of such files in one run.
 pub(super) trait RecordFormat {
@@ -78,7 +78,7 @@ impl SourceTask<'_> {
         &self,
         ordered: bool,
         job: &Job<'_>,
-        write: impl FnOnce(File, Outgoing<'_>, Option<&Order>) -> Result<T, DatasetError>,
+        write: impl FnOnce(Content, Outgoing<'_>, Option<&Order>) -> Result<T, DatasetError>,
     ) -> Result<T, DatasetError> {
         let (source, scratch) = (self.source, || self.place.scratch());
         let shuffles = ordered && self.request.plan.shuffles();
@@ -88,7 +88,7 @@ impl SourceTask<'_> {
             if order.is_some() {
                 outgoing = outgoing.shuffled(source.size, job.memory, Some(&scratch));
             }
-            write(open(source)?, outgoing, order.as_ref())
+            write(content(source)?, outgoing, order.as_ref())
         })
     }
 }

@@ -6,13 +6,14 @@
 //! and a run whose study is such a label binds its input as the registration does. Its released
 //! records are the same either way.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
+use medveil_scratch::{Spool, Spooled};
 use medveil_table::{ParquetTable, Written};
 
 use crate::error::DatasetError;
@@ -82,18 +83,18 @@ pub(crate) fn side(
 }
 
 /// The file itself, or the plain copy that is [registered](crate::Converted) in its place.
-fn registered_file(source: &Source, table: &ParquetTable) -> io::Result<File> {
+fn registered_file(source: &Source, table: &ParquetTable) -> io::Result<Spooled> {
     // A registration knows nothing of the run's `--time-zone`.
     let table = match source.is_joined {
         true => table.clone(),
         false => ParquetTable::new(vec![source.as_part()], None)?,
     };
     if !source.is_joined && !table.needs_plain_copy() {
-        return source.open();
+        return Ok(source.content()?.into_shared());
     }
-    let mut copy = tempfile::tempfile()?;
+    let mut copy = Spool::temporary();
     table.write_plain_copy(&mut copy).map_err(invalid)?;
-    Ok(copy)
+    copy.finish()
 }
 
 fn list_of(key: &Path) -> PathBuf {

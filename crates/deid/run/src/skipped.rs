@@ -1,10 +1,10 @@
 //! The parts of an input that are not read as data.
 
-use std::fs::File;
-use std::io::{self, Seek as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_errors::{Coded as _, Message, phrase};
+use medveil_scratch::Content;
 use medveil_sheets::Workbook;
 
 use crate::intake::comments;
@@ -77,17 +77,19 @@ impl Skipped {
     /// What it says, with commas between cells; `None` if that cannot be told.
     pub fn text(&self) -> Option<String> {
         let open = |copy: &Option<SpoolFile>| {
-            copy.as_ref().map_or_else(|| File::open(&self.file), SpoolFile::open)
+            copy.as_ref().map_or_else(|| Content::open(&self.file), |copy| Ok(copy.open()))
         };
         match (&self.content, self.sheet()) {
             (SkippedContent::Unknown, _) => None,
             (SkippedContent::Text(text), _) => Some(text.clone()),
             (SkippedContent::Workbook(copy), None) => comments::read(open(copy).ok()?).ok(),
             (SkippedContent::Workbook(copy), Some(name)) => {
-                let mut book = Workbook::open(&|| open(copy)).ok()?;
+                let mut book = Workbook::open_content(&|| open(copy)).ok()?;
                 let sheet = book.sheets().iter().find(|sheet| sheet.name == name)?.clone();
-                let Some(mut table) = book.table(&sheet).ok()? else { return Some(String::new()) };
-                table.text.rewind().and_then(|()| io::read_to_string(table.text)).ok()
+                let Some(table) = book.spooled_table(&sheet).ok()? else {
+                    return Some(String::new());
+                };
+                io::read_to_string(table.text.open()).ok()
             }
         }
     }

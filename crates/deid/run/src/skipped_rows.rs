@@ -50,7 +50,7 @@ impl Source {
     /// Every row of delimited text, with commas between its cells. A `sep=;` line is empty.
     fn raw_rows(&self, job: &Job<'_>) -> Result<impl Iterator<Item = String> + use<>, TableError> {
         const HEAD: usize = 1 << 20;
-        let (mut file, mut head, mut text) = (self.open()?, Vec::new(), Vec::new());
+        let (mut file, mut head, mut text) = (self.content()?, Vec::new(), Vec::new());
         let is_whole = file.by_ref().take(HEAD as u64).read_to_end(&mut head)? < HEAD;
         let dialect = Dialect::detect(&head, is_whole, self.hints(job.hints))?;
         TextReader::new(file, head, dialect.encoding).read_to_end(&mut text)?;

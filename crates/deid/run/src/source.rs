@@ -13,9 +13,10 @@ use medveil_deid_core::kind::Kind;
 use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_errors::{Coded, Message};
-use medveil_platform::paths::{self, TEMP_VARIABLE};
+use medveil_platform::paths;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
+use medveil_scratch::{Content, in_temporary_folder};
 use medveil_sheets::{Fault, SheetError};
 use medveil_table::{
     CachedCsv, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableFormat,
@@ -30,7 +31,7 @@ use crate::intake;
 use crate::intake::Scope;
 use crate::packing::{Packing, UnpackError};
 use crate::skipped::Skipped;
-use crate::spool::{NamedCopies, SpoolFile};
+use crate::spool::{NamedHandles, SpoolFile};
 
 /// One input: a file, or a table inside a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +65,8 @@ pub struct Source {
     pub(super) cached: Option<Arc<CachedCsv>>,
     /// The records of a table, while a run passes over them.
     pub(super) stored: Option<Arc<StoredTable>>,
+    /// What FHIR NDJSON lacks, as the latest run has found.
+    pub(super) outline: medveil_fhir::Outline,
     /// Where the variables of a table are, unless each is a plain column.
     pub(super) located: Option<Arc<Located>>,
     /// How the passes before the release read those variables.
@@ -105,10 +108,17 @@ pub struct Source {
     /// The names of the columns that keep these types in the release.
     pub(super) typed_names: Vec<String>,
     /// Keeps the images that were unpacked from archives.
-    pub(super) unpacked_images: NamedCopies,
+    pub(super) unpacked_images: NamedHandles,
 }
 
-/// Opens a source for the operations of its format.
+/// Opens the bytes of a source.
+pub(super) fn content(source: &Source) -> Result<Content, DatasetError> {
+    source
+        .content()
+        .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
+}
+
+/// Opens a table for the operations of its [`TableFormat`].
 pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
     source
         .input()
@@ -159,6 +169,7 @@ impl Source {
             binds_as_registered: false,
             cached: None,
             stored: None,
+            outline: medveil_fhir::Outline::default(),
             located: None,
             shape: None,
             is_joined: false,
@@ -181,7 +192,7 @@ impl Source {
             uncut: None,
             corrected: None,
             rows_above: None,
-            unpacked_images: NamedCopies::default(),
+            unpacked_images: NamedHandles::default(),
         }
     }
 
@@ -207,23 +218,30 @@ impl Source {
         &self.images
     }
 
-    /// Opens the content at its start.
+    /// Opens the content at its start. Content that was unpacked or converted is copied into a
+    /// temporary file, which has no name but is not encrypted.
     pub fn open(&self) -> std::io::Result<File> {
-        match &self.text {
-            Some(text) => text.open(),
-            None if self.is_joined => self.input(),
-            None => File::open(&self.path),
+        self.content()?.into_unencrypted_file()
+    }
+
+    /// Opens the content at its start, without such a copy.
+    #[doc(hidden)]
+    pub fn content(&self) -> std::io::Result<Content> {
+        match (&self.text, &self.parquet) {
+            (Some(text), _) => Ok(text.open()),
+            (None, Some(table)) if self.is_joined => Content::new(table.open()?),
+            (None, _) => Content::open(&self.path),
         }
     }
 
-    /// The input for the operations of its format.
+    /// The input for the operations of its [`TableFormat`]. It may be a mere handle.
     pub(super) fn input(&self) -> std::io::Result<File> {
-        self.parquet.as_ref().map_or_else(|| self.open(), ParquetTable::open)
+        self.parquet.as_ref().map_or_else(|| self.content()?.into_handle(), ParquetTable::open)
     }
 
     pub(super) fn as_part(&self) -> ParquetPart {
         let source = self.clone();
-        ParquetPart::new(move || source.open())
+        ParquetPart::new(move || source.content()?.into_handle())
     }
 
     /// The source as a single table.
@@ -452,7 +470,7 @@ pub struct Sources {
     pub(super) unlisted: Vec<Source>,
     /// Images. They become one source when all of them are found.
     pub(super) images: Vec<Image>,
-    pub(super) unpacked_images: NamedCopies,
+    pub(super) unpacked_images: NamedHandles,
     /// Files in folders that cannot be read, by name.
     pub(super) unreadable: Vec<(String, SourceError)>,
     /// Why files were skipped although they may hold data, by name.
@@ -519,7 +537,12 @@ impl Sources {
 /// Lists the data of `inputs`: single files, folders with all their content, and workbooks with
 /// each of their tables. `visits.xlsx/Inpatients` names one sheet.
 pub fn discover(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
-    intake::list(inputs, Scope::ByName)?.strict()
+    let sources = intake::list(inputs, Scope::ByName)?.strict()?;
+    for source in &sources.files {
+        let written = source.unpacked_images.write_unencrypted();
+        written.map_err(|error| read_error(&source.path, error))?;
+    }
+    Ok(sources)
 }
 
 /// Lists the files of `inputs` that contain data without a container. Workbooks in folders are
@@ -642,21 +665,6 @@ pub(super) fn invalid(fault: impl Coded) -> std::io::Error {
 
 pub(super) fn read_error(path: &Path, error: std::io::Error) -> SourceError {
     SourceError::Read { path: path.display().to_string(), error: in_temporary_folder(error) }
-}
-
-/// Names the temporary folder if the disk is full, since reading writes nowhere else.
-pub(super) fn in_temporary_folder(error: std::io::Error) -> std::io::Error {
-    if !matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) {
-        return error;
-    }
-    let folder = std::env::temp_dir().display().to_string();
-    let message = medveil_errors::message!(
-        "io.disk_full",
-        "the temporary folder `{folder}` is full; free some space, or set {TEMP_VARIABLE} to \
-         another folder",
-        "临时文件夹 `{folder}` 空间不足；请释放空间，或将 {TEMP_VARIABLE} 设为其他文件夹"
-    );
-    std::io::Error::new(error.kind(), message)
 }
 
 #[cfg(test)]

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
-use std::ops::Range;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_schema::Constraints;
+use medveil_scratch::{Content, Spool, Spooled};
 use medveil_table::Spread;
 
 use crate::temporary::PrivateFolder;
@@ -16,13 +16,10 @@ use crate::temporary::PrivateFolder;
 #[derive(Debug)]
 pub(crate) struct SpoolError(pub(crate) io::Error);
 
-/// A temporary file without a name. So no patient data stays on the disk, even if the process is
-/// killed.
+/// The content of an input that does not lie at its path.
 #[derive(Clone, Debug)]
 pub(super) struct SpoolFile {
-    file: Arc<Mutex<File>>,
-    /// The place of the text, if it shares the file with others.
-    range: Option<Range<u64>>,
+    data: Spooled,
     /// The whole table, if the file holds only its first records.
     pub(super) spread: Option<Arc<Spread>>,
     /// The keys of a table from a database.
@@ -30,94 +27,65 @@ pub(super) struct SpoolFile {
 }
 
 impl SpoolFile {
-    /// Keeps a file that has no name.
-    pub(super) fn new(file: File) -> SpoolFile {
-        SpoolFile { file: Arc::new(Mutex::new(file)), range: None, spread: None, constraints: None }
+    pub(super) fn new(data: Spooled) -> SpoolFile {
+        SpoolFile { data, spread: None, constraints: None }
+    }
+
+    /// Keeps a file of the caller, or the data that it is the handle of.
+    fn of_file(file: File) -> SpoolFile {
+        SpoolFile::new(Spooled::of_file(file))
+    }
+
+    /// Keeps a copy of all that a reader gives.
+    pub(super) fn copy_of(content: impl io::Read) -> io::Result<SpoolFile> {
+        Spool::temporary().fill(content).map(SpoolFile::new)
     }
 
     pub(super) fn size(&self) -> io::Result<u64> {
-        match &self.range {
-            Some(range) => Ok(range.end - range.start),
-            None => Ok(self.lock().metadata()?.len()),
-        }
+        self.data.size()
     }
 
-    /// Opens the file at its start, with a reading position of its own.
-    pub(super) fn open(&self) -> io::Result<File> {
-        #[cfg(target_os = "linux")]
-        if self.range.is_none() {
-            use std::os::fd::AsRawFd as _;
-            if let Ok(file) = File::open(format!("/proc/self/fd/{}", self.lock().as_raw_fd())) {
-                return Ok(file);
-            }
-        }
-        self.copy()
-    }
-
-    /// Copies the text, if it shares its file or the system cannot open that file again.
-    fn copy(&self) -> io::Result<File> {
-        // Readers never use the position of the first file, so it can be moved here.
-        let (mut from, range) = (self.lock(), self.range.clone().unwrap_or(0..u64::MAX));
-        from.seek(SeekFrom::Start(range.start))?;
-        let mut copy = tempfile::tempfile()?;
-        io::copy(&mut (&*from).take(range.end - range.start), &mut copy)?;
-        copy.rewind()?;
-        Ok(copy)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, File> {
-        self.file.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Opens the content at its start, with a reading position of its own.
+    pub(super) fn open(&self) -> Content {
+        self.data.open()
     }
 }
 
-/// One file for many small texts. An archive may have more members than a process can keep open.
-pub(super) struct SpoolPool(SpoolFile);
-
-impl SpoolPool {
-    pub(super) fn new() -> io::Result<SpoolPool> {
-        Ok(SpoolPool(SpoolFile::new(tempfile::tempfile()?)))
-    }
-
-    /// Keeps a text of about `size` bytes.
-    pub(super) fn add(&self, mut text: impl Read, size: u64) -> io::Result<SpoolFile> {
-        // A shared text is copied each time it is opened.
-        const LARGEST_SHARED: u64 = 16 << 20;
-        if size > LARGEST_SHARED {
-            let mut file = tempfile::tempfile()?;
-            io::copy(&mut text, &mut file)?;
-            return Ok(SpoolFile::new(file));
-        }
-        let mut file = self.0.lock();
-        let start = file.seek(SeekFrom::End(0))?;
-        let length = io::copy(&mut text, &mut *file)?;
-        Ok(SpoolFile { range: Some(start..start + length), ..self.0.clone() })
-    }
-}
-
-/// Copies for readers that need a path. Only this user can read them, and they are deleted with the
-/// last clone.
+/// Handles for readers that need a path. They are deleted with the last clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NamedCopies(Option<Arc<PrivateFolder>>);
+pub(super) struct NamedHandles {
+    folder: Option<Arc<PrivateFolder>>,
+    files: Arc<Vec<(PathBuf, Spooled)>>,
+}
 
-impl NamedCopies {
+impl NamedHandles {
     pub(super) fn add(&mut self, content: &SpoolFile) -> io::Result<PathBuf> {
-        let folder = match &self.0 {
+        let folder = match &self.folder {
             Some(folder) => folder,
-            None => self.0.insert(Arc::new(PrivateFolder::new()?)),
+            None => self.folder.insert(Arc::new(PrivateFolder::new()?)),
         };
         let (mut file, path) = tempfile::NamedTempFile::new_in(folder.path())?.keep()?;
-        io::copy(&mut content.open()?, &mut file)?;
+        content.data.write_handle(&mut file)?;
+        Arc::make_mut(&mut self.files).push((path.clone(), content.data.clone()));
         Ok(path)
     }
-}
 
-impl PartialEq for NamedCopies {
-    fn eq(&self, other: &NamedCopies) -> bool {
-        self.0.as_ref().map(Arc::as_ptr) == other.0.as_ref().map(Arc::as_ptr)
+    /// Replaces each handle by a readable copy, for callers that open the paths themselves.
+    pub(super) fn write_unencrypted(&self) -> io::Result<()> {
+        for (path, data) in &*self.files {
+            io::copy(&mut data.open(), &mut File::create(path)?)?;
+        }
+        Ok(())
     }
 }
 
-impl Eq for NamedCopies {}
+impl PartialEq for NamedHandles {
+    fn eq(&self, other: &NamedHandles) -> bool {
+        self.files == other.files
+    }
+}
+
+impl Eq for NamedHandles {}
 
 /// The data from the standard input. It is read once, however often it is requested.
 pub(super) fn of_stdin() -> io::Result<SpoolFile> {
@@ -125,29 +93,29 @@ pub(super) fn of_stdin() -> io::Result<SpoolFile> {
     if let Some(text) = given.get(Path::new(STDIN)) {
         return Ok(text.clone());
     }
-    let mut file = tempfile::tempfile()?;
-    io::copy(&mut io::stdin().lock(), &mut file)?;
-    Ok(given.entry(STDIN.into()).or_insert(SpoolFile::new(file)).clone())
+    let text = SpoolFile::copy_of(io::stdin().lock())?;
+    Ok(given.entry(STDIN.into()).or_insert(text).clone())
 }
 
 /// Gives an input that is no file its content, such as the answer to a query. It is then read under
 /// the path `input`, and released under the last part of it.
 pub fn stand_in(input: PathBuf, content: File) {
-    GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, SpoolFile::new(content));
+    GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, SpoolFile::of_file(content));
 }
 
 /// Like [`stand_in`], for a table on a cluster. `head` holds its first records as Parquet. A
 /// release gets an empty file in the table's place, which the caller replaces by the cluster's
 /// files.
 pub fn stand_in_spread(input: PathBuf, head: File, table: Spread) {
-    let spool = SpoolFile { spread: Some(Arc::new(table)), ..SpoolFile::new(head) };
+    let spool = SpoolFile { spread: Some(Arc::new(table)), ..SpoolFile::of_file(head) };
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, spool);
 }
 
 /// Like [`stand_in`], for a table of a database with its keys. They travel beside the file, since
 /// the order of a release depends on the file's size.
 pub fn stand_in_constrained(input: PathBuf, content: File, constraints: Constraints) {
-    let spool = SpoolFile { constraints: Some(Arc::new(constraints)), ..SpoolFile::new(content) };
+    let spool =
+        SpoolFile { constraints: Some(Arc::new(constraints)), ..SpoolFile::of_file(content) };
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, spool);
 }
 
@@ -169,29 +137,8 @@ static GIVEN: Mutex<BTreeMap<PathBuf, SpoolFile>> = Mutex::new(BTreeMap::new());
 
 impl PartialEq for SpoolFile {
     fn eq(&self, other: &SpoolFile) -> bool {
-        Arc::ptr_eq(&self.file, &other.file) && self.range == other.range
+        self.data == other.data
     }
 }
 
 impl Eq for SpoolFile {}
-
-#[cfg(test)]
-mod tests {
-    use std::io::Write as _;
-
-    use super::*;
-
-    #[test]
-    fn each_reader_has_a_place_of_its_own() {
-        let mut file = tempfile::tempfile().unwrap();
-        file.write_all(b"id,sex").unwrap();
-        let spool = SpoolFile::new(file);
-        for open in [SpoolFile::open, SpoolFile::copy] {
-            let (mut one, mut other) = (open(&spool).unwrap(), open(&spool).unwrap());
-            let (mut head, mut all) = ([0; 2], String::new());
-            one.read_exact(&mut head).unwrap();
-            other.read_to_string(&mut all).unwrap();
-            assert_eq!((&head[..], all.as_str()), (&b"id"[..], "id,sex"));
-        }
-    }
-}

@@ -113,11 +113,11 @@ impl Stage {
         let absolute = std::path::absolute(destination).map_err(write_error)?;
         let parent = absolute.parent().unwrap_or(Path::new("/")).to_owned();
         std::fs::create_dir_all(&parent).map_err(write_error)?;
-        let parent = parent.canonicalize().map_err(write_error)?;
+        let parent = resolved(&parent);
         let output = parent.join(absolute.file_name().unwrap_or_default());
-        let output = output.canonicalize().unwrap_or(output);
-        for input in inputs {
-            let Ok(input) = input.canonicalize() else { continue };
+        let output = resolved(&output);
+        for input in inputs.iter().filter(|input| input.exists()) {
+            let input = resolved(input);
             if output.starts_with(&input) || input.starts_with(&output) {
                 return Err(StageError::Overlap { output: shown(), input: paths::display(&input) });
             }
@@ -244,6 +244,18 @@ pub(crate) fn sync_folder(folder: &Path) {
     let _ = File::open(folder).and_then(|folder| folder.sync_all());
 }
 
+/// Does the longest part of [`Stage::sync`] ahead of it.
+pub(crate) fn sync_large_files(folder: &Path) -> io::Result<()> {
+    const LARGE: u64 = 4 << 20;
+    for entry in folder.read_dir()? {
+        let path = paths::join(folder, entry?.file_name());
+        if path.metadata().is_ok_and(|file| file.is_file() && file.len() >= LARGE) {
+            File::options().write(true).open(path)?.sync_data()?;
+        }
+    }
+    Ok(())
+}
+
 fn sync_tree(root: &Path) -> io::Result<()> {
     // A file system commits simultaneous requests together, which matters for many images.
     const THREADS: usize = 32;
@@ -291,6 +303,11 @@ fn check_replaceable(folder: &Path) -> io::Result<()> {
 
 const READY: &str = "ready";
 const OLD: &str = "old";
+
+/// The path without links. Windows cannot tell that on a share with an unreadable parent folder.
+fn resolved(path: &Path) -> PathBuf {
+    path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned())
+}
 
 #[cfg(test)]
 mod tests {

@@ -103,7 +103,8 @@ fn remove(outer: &Path, lock: Option<File>) -> io::Result<()> {
     sharing::remove_folder(outer)
 }
 
-fn remove_stale(parent: &Path) {
+/// Removes the folders that dead processes have left in `parent`.
+pub fn remove_stale(parent: &Path) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let name = entry.file_name();
         let name = name.to_string_lossy();

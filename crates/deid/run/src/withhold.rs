@@ -17,6 +17,7 @@ use medveil_report::Warning;
 use medveil_words::{Words, counted};
 
 use crate::error::{DatasetError, is_malformed};
+use crate::input_versions::InputVersions;
 use crate::intake::Scope;
 use crate::request::{Request, RunOutcome};
 use crate::scan::{Scanned, scan_checked, scan_sources};
@@ -38,8 +39,12 @@ pub(super) fn release_readable(
     }
     let mut withheld = sources.take_unreadable();
     let mut is_probed = false;
+    let versions = InputVersions::new(&sources.files);
     let mut outcome = loop {
-        let error = match pipeline::run(request, &mut sources, record, folder, job) {
+        let attempt = pipeline::run(request, &mut sources, record, folder, job);
+        // A file that is being written may also seem malformed.
+        versions.check()?;
+        let error = match attempt {
             Ok(outcome) => break outcome,
             Err(error) => error,
         };

@@ -6,26 +6,26 @@
 //!
 //! Values are held as 64-bit hashes. An automaton over a large hospital's would take gigabytes.
 
+use std::io;
 use std::ops::Range;
 
 use medveil_identifiers::code::division;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, name};
 
+use crate::identifier_set::IdentifierSet;
 use crate::journal::{Journal, Lookups};
 use crate::parts::Packed;
 use crate::records::PatientRecords;
-use crate::sample::{Map, SEED, hash, mix};
+use crate::sample::{SEED, hash, mix};
 use crate::text;
 
 /// The identifiers of the people in a run.
 #[derive(Default)]
 pub struct Identifiers {
-    pub(crate) values: Map<u64, Kind>,
-    /// Further values, which were packed or come from the shards of a cluster.
+    pub(crate) values: IdentifierSet,
+    /// Further values, which come from the shards of a cluster.
     pub(crate) packed: Packed,
-    /// A Bloom filter of `packed`, or empty. So many values fill the filter of prefixes up.
-    pub(crate) packed_filter: Vec<u64>,
     /// A Bloom filter of the values' prefixes, which ends most searches early.
     pub(crate) prefixes: Vec<u64>,
     /// A Bloom filter of the shortest prefixes. Unlike `prefixes`, it fits the processor's cache.
@@ -33,6 +33,8 @@ pub struct Identifiers {
     openings: Vec<u64>,
     /// The cells of the last record. A patient's rows mostly repeat them.
     last: Vec<u64>,
+    /// Recent cells with their patients. Other tables repeat those of the table of patients.
+    recent_cells: Vec<u64>,
     /// Hashes of recent words that are East Asian names. Few doctors sign many records.
     recent_names: Vec<u64>,
     /// What is not yet in `prefixes` and `values`. These exceed the processor's cache, and the
@@ -91,37 +93,57 @@ impl Identifiers {
         for state in self.new_prefixes.drain(..) {
             self.prefixes[(state >> 32) as usize % FILTER_WORDS] |= filter_bits(state);
         }
-        for (key, kind) in self.new_values.drain(..) {
-            self.values.entry(key).or_insert(kind);
-        }
+        self.values.extend(self.new_values.drain(..));
     }
 
-    /// Holds the values so far in a third of the memory, if they are many.
+    /// Prepares for many searches, once all values are added.
     #[doc(hidden)]
     pub fn pack(&mut self) {
-        if self.packed.is_empty() && self.values.len() > PACKED_FROM {
-            let words = self.values.len() / 4;
-            self.packed_filter = vec![0; words];
-            for hash in self.values.keys() {
-                self.packed_filter[(hash >> 32) as usize % words] |= filter_bits(*hash);
-            }
-            self.packed = Packed::new(std::mem::take(&mut self.values));
-        }
+        self.recent_cells = Vec::new();
+        self.values.pack();
+    }
+
+    /// The same, but what exceeds `budget` bytes waits in an encrypted temporary file. The caller
+    /// must ask for a [`failure`](Self::failure) after its searches.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    #[doc(hidden)]
+    pub fn spill(&mut self, budget: usize) -> io::Result<()> {
+        self.recent_cells = Vec::new();
+        self.values.spill(budget)
+    }
+
+    /// Why a temporary file has failed, if one has. Values may then have been missed.
+    #[doc(hidden)]
+    pub fn failure(&self) -> Option<io::ErrorKind> {
+        self.values.failure().or_else(|| self.records.as_ref()?.failure())
     }
 
     /// Like [`add`](Self::add), but they are found only after a [`flush`](Self::flush).
     pub(crate) fn add_deferred(&mut self, patient: &str, values: &[(Kind, &str)]) {
         let owner = owner(patient);
         self.last.resize(values.len(), 0);
+        if self.recent_cells.is_empty() {
+            self.recent_cells = vec![0; RECENT_CELLS];
+        }
         let mut has_new_name = false;
         for (at, (kind, value)) in values.iter().enumerate() {
             let seen = mix(hash(value) ^ *kind as u64, owner.unwrap_or(0));
             if std::mem::replace(&mut self.last[at], seen) == seen {
                 continue;
             }
+            let slot = &mut self.recent_cells[seen as usize % RECENT_CELLS];
+            if *slot == seen {
+                has_new_name |= *kind == Kind::PersonName;
+                continue;
+            }
             let value = cell::identity(value);
+            if cell::is_missing(&value) {
+                continue;
+            }
+            *slot = seen;
             match kind {
-                _ if cell::is_missing(&value) => {}
                 Kind::PersonName => {
                     has_new_name = true;
                     self.add_name(&value, owner);
@@ -130,10 +152,15 @@ impl Identifiers {
                 _ => self.add_number(*kind, &value, owner),
             }
         }
-        // Given name and surname often have a column each.
+        if has_new_name {
+            self.add_joined_names(values, owner);
+        }
+    }
+
+    /// Given name and surname often have a column each.
+    fn add_joined_names(&mut self, values: &[(Kind, &str)], owner: Option<u64>) {
         let is_part = |(kind, value): &&(Kind, &str)| {
-            has_new_name
-                && *kind == Kind::PersonName
+            *kind == Kind::PersonName
                 && value.len() >= 2
                 && !value.trim().contains(|c| c == ' ' || name::is_han(c))
                 && !name::is_title(value)
@@ -172,9 +199,7 @@ impl Identifiers {
     }
 
     pub(crate) fn kind_of(&self, hash: u64) -> Option<Kind> {
-        let word = ((hash >> 32) as usize).checked_rem(self.packed_filter.len());
-        let may_be_packed = word.is_none_or(|at| filter_bits(hash) & !self.packed_filter[at] == 0);
-        self.values.get(&hash).copied().or_else(|| may_be_packed.then(|| self.packed.get(hash))?)
+        self.values.get(hash).or_else(|| self.packed.get(hash))
     }
 
     /// Passes each run of words that the filter lets through to `confirm`, with its hash.
@@ -233,10 +258,7 @@ impl Identifiers {
     fn add_name(&mut self, value: &str, owner: Option<u64>) {
         if value.contains(name::is_eastern) {
             for part in text::words(value).filter(|part| !part.is_ascii()) {
-                let length = part.chars().count();
-                if length >= 2 && self.is_eastern_name(part) {
-                    self.insert(Kind::PersonName, part, length >= 3, owner);
-                }
+                self.add_eastern_name(part, owner);
             }
             return;
         }
@@ -261,14 +283,21 @@ impl Identifiers {
         }
     }
 
-    fn is_eastern_name(&mut self, word: &str) -> bool {
+    fn add_eastern_name(&mut self, word: &str, owner: Option<u64>) {
         self.recent_names.resize(RECENT_NAMES, 0);
-        let hash = hash(word);
-        let slot = &mut self.recent_names[hash as usize % RECENT_NAMES];
-        if *slot != hash && name::whole(word).is_some() && !text::is_common(word) {
+        let (hash, length) = (hash(word), word.chars().count());
+        let (slot, is_distinctive) =
+            (&mut self.recent_names[hash as usize % RECENT_NAMES], length >= 3);
+        let is_needed = if *slot == hash {
+            // Only a short name is added once for each patient.
+            !is_distinctive
+        } else {
+            length >= 2 && name::whole(word).is_some() && !text::is_common(word)
+        };
+        if is_needed {
             *slot = hash;
+            self.insert(Kind::PersonName, word, is_distinctive, owner);
         }
-        *slot == hash
     }
 
     /// Adds the street and house. A town alone is no address.
@@ -296,10 +325,13 @@ impl Identifiers {
 
     fn add_number(&mut self, kind: Kind, value: &str, owner: Option<u64>) {
         let digits = text::count_digits(value);
-        let length = value.bytes().filter(u8::is_ascii_alphanumeric).count();
-        let variety = (value.bytes().filter(u8::is_ascii_alphanumeric))
-            .fold(0_u128, |seen, byte| seen | 1 << byte)
-            .count_ones();
+        let (mut length, mut seen) = (0, 0_u64);
+        for byte in value.bytes() {
+            let bit = ALPHANUMERIC_BITS[usize::from(byte)];
+            length += usize::from(bit != 0);
+            seen |= bit;
+        }
+        let variety = seen.count_ones();
         if value.contains('@') && length >= 5 {
             self.insert(kind, value, true, owner);
         } else if length >= 5 && digits >= 3 && variety >= 2 {
@@ -422,11 +454,24 @@ fn is_figure(text: &str, span: Range<usize>, kind: Kind) -> bool {
             || crate::dates::mentions_day(found))
 }
 
+/// A bit of its own for each ASCII letter and digit.
+static ALPHANUMERIC_BITS: [u64; 256] = {
+    let (mut bits, mut byte, mut next) = ([0; 256], 0_u8, 1);
+    while byte.is_ascii() {
+        if byte.is_ascii_alphanumeric() {
+            bits[byte as usize] = next;
+            next <<= 1;
+        }
+        byte += 1;
+    }
+    bits
+};
+
 /// In bytes.
 const SHORTEST: usize = 3;
 const LONGEST: usize = 200;
-const RECENT_NAMES: usize = 1 << 12;
-const PACKED_FROM: usize = if cfg!(test) { 1 << 8 } else { 1 << 20 };
+const RECENT_CELLS: usize = 1 << 19;
+const RECENT_NAMES: usize = 1 << 14;
 pub(crate) const FILTER_WORDS: usize = 1 << 18;
 const OPENING_WORDS: usize = 1 << 12;
 /// In characters.
@@ -461,7 +506,6 @@ mod tests {
         let mut identifiers = Identifiers::default();
         (0..3000).step_by(2).for_each(|at| identifiers.add("", &[(Kind::Phone, &phone(at))]));
         identifiers.pack();
-        assert!(identifiers.values.is_empty());
         assert!((0..3000).all(|at| identifiers.find(&phone(at), "").is_some() == (at % 2 == 0)));
     }
 

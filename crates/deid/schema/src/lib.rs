@@ -49,6 +49,7 @@
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
 //! | `journal` | results from other records, for an auditor of single ones |
 
+mod block_dates;
 mod block_patients;
 mod classifier;
 #[doc(hidden)]
@@ -65,6 +66,7 @@ mod frozen;
 mod gendered;
 mod header;
 mod hosts;
+mod identifier_set;
 mod identifiers;
 mod index;
 mod infer;
@@ -119,6 +121,8 @@ pub use journal::{Journal, Lookups};
 pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
 #[doc(hidden)]
 pub use period::Period;
+#[doc(hidden)]
+pub use profile::FirstProfile;
 pub use profile::{Cells, Profile};
 #[doc(hidden)]
 pub use record_pages::{Page, PageStore};

@@ -247,9 +247,7 @@ impl Identifiers {
     /// Splits the values that were added or absorbed.
     pub fn split(&self, shards: usize) -> Vec<IdentifierShard> {
         let mut split = vec![IdentifierShard::default(); shards];
-        let mut values: Vec<_> = self.values.iter().map(|(hash, kind)| (*hash, *kind)).collect();
-        values.sort_unstable();
-        for (hash, kind) in values {
+        for (hash, kind) in self.values.sorted() {
             split[shard(hash, shards)].values.push(hash, kind);
         }
         for (at, word) in (0_u32..).zip(&self.prefixes).filter(|(_, word)| **word != 0) {
@@ -266,9 +264,7 @@ impl Identifiers {
 
     /// Adds the identifiers of later records.
     pub fn absorb(&mut self, later: &IdentifierShard) {
-        for (hash, kind) in later.values.entries().iter().map(unpack) {
-            self.values.entry(hash).or_insert(kind);
-        }
+        self.values.extend(later.values.entries().iter().map(unpack));
         self.add_filter_and_records(later);
     }
 
@@ -276,7 +272,6 @@ impl Identifiers {
     pub fn append(&mut self, next: &IdentifierShard) {
         if self.packed.entries().last() < next.values.entries().first() {
             self.packed.0.extend_from_slice(&next.values.0);
-            self.packed_filter.clear();
             self.add_filter_and_records(next);
         } else {
             self.absorb(next);
@@ -285,7 +280,7 @@ impl Identifiers {
 
     /// The identifiers that a search of these texts, without a patient, could find.
     pub fn occurring_in(self, texts: &[String]) -> IdentifierShard {
-        let values = RefCell::new(Map::default());
+        let values = RefCell::new(Vec::<(u64, Kind)>::new());
         for text in texts {
             self.search(text, |hash, _| {
                 values.borrow_mut().extend(self.kind_of(hash).map(|kind| (hash, kind)));
@@ -293,7 +288,7 @@ impl Identifiers {
             });
         }
         let mut found = Identifiers::default();
-        found.values = values.into_inner();
+        found.values.extend(values.into_inner());
         if !found.is_empty() {
             found.prefixes = self.prefixes;
         }
@@ -328,14 +323,6 @@ impl Packed {
         let near = self.near(hash);
         let at = near.binary_search_by_key(&hash, |entry| unpack(entry).0).ok()?;
         Some(unpack(&near[at]).1)
-    }
-
-    /// Sorts these values.
-    pub(crate) fn new(values: Map<u64, Kind>) -> Packed {
-        let mut packed = Packed(Vec::with_capacity(9 * values.len()));
-        values.into_iter().for_each(|(hash, kind)| packed.push(hash, kind));
-        packed.0.as_chunks_mut::<9>().0.sort_unstable_by_key(|entry| unpack(entry).0);
-        packed
     }
 
     /// The entries among which a hash would be. Hashes are spread evenly, so a few estimates of its

@@ -5,11 +5,11 @@
 //! sheets. The text of the few others is written a second time.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::ops::Range;
 
 use medveil_errors::term;
+use medveil_scratch::{Spool, Spooled};
 use memchr::{memchr_iter, memchr3};
 
 use crate::error::{Fault, Place, SheetError};
@@ -19,7 +19,7 @@ use crate::write::COLUMNS;
 
 /// A sheet while it becomes text.
 pub(crate) struct Grid {
-    out: BufWriter<File>,
+    out: Spool,
     /// Rows that are held back.
     first: Vec<u8>,
     /// Whether some rows have been written.
@@ -58,7 +58,7 @@ pub(crate) struct Merged {
 
 /// The finished text of a sheet.
 pub(crate) struct Filled {
-    pub(crate) text: File,
+    pub(crate) text: Spooled,
     /// The columns that the text contains.
     pub(crate) columns: Range<u32>,
     /// The highest number of cells in a row.
@@ -84,7 +84,7 @@ impl Grid {
     pub(crate) fn new(mut merged: Vec<Merged>, limit: u64) -> io::Result<Grid> {
         merged.sort_unstable_by(|a, b| b.cmp(a));
         Ok(Grid {
-            out: BufWriter::with_capacity(1 << 18, tempfile::tempfile()?),
+            out: Spool::temporary(),
             first: Vec::new(),
             settled: false,
             spans: Vec::new(),
@@ -158,14 +158,12 @@ impl Grid {
         }
         self.settle()?;
         let Some((_, columns)) = self.spans.last().cloned() else { return Ok(None) };
-        let mut text = self.out.into_inner().map_err(io::IntoInnerError::into_error)?;
+        let mut text = self.out.finish()?;
         if self.spans.len() > 1 {
-            text.seek(SeekFrom::Start(0))?;
-            let mut out = BufWriter::with_capacity(1 << 18, tempfile::tempfile()?);
-            widen(&mut BufReader::with_capacity(1 << 18, text), &self.spans, &mut out)?;
-            text = out.into_inner().map_err(io::IntoInnerError::into_error)?;
+            let mut out = Spool::temporary();
+            widen(&mut BufReader::new(text.open()), &self.spans, &mut out)?;
+            text = out.finish()?;
         }
-        text.seek(SeekFrom::Start(0))?;
         let balances = self.typed.iter().skip(columns.start as usize).enumerate();
         let typed = balances.filter(|(_, balance)| **balance > 0).map(|(at, _)| at).collect();
         Ok(Some(Filled { text, columns, widest: self.widest, typed }))

@@ -37,5 +37,5 @@ mod workbook;
 mod write;
 
 pub use error::{Fault, Place, SheetError};
-pub use workbook::{Sheet, Table, Workbook};
+pub use workbook::{Sheet, SpooledTable, Table, Workbook};
 pub use write::{write, write_typed};

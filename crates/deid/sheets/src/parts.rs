@@ -1,11 +1,11 @@
 //! Reads facts from the parts of an Excel workbook that the library for cells does not provide:
 //! sizes, hidden columns and merged cells.
 
-use std::fs::File;
 use std::io::{BufRead, BufReader, Cursor, Read, Write as _};
 use std::rc::Rc;
 
 use medveil_errors::term;
+use medveil_scratch::Content;
 use memchr::memmem::Finder;
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::reader::Reader;
@@ -19,7 +19,7 @@ use crate::quick::Texts;
 
 /// The parts of a workbook.
 pub(crate) struct Parts {
-    zip: ZipArchive<BufReader<File>>,
+    zip: ZipArchive<BufReader<Content>>,
     /// The names of the sheets' parts, in the order of the sheets.
     sheets: Vec<String>,
     /// The shared texts of cells, once they have been read. The inner `None` means that they are
@@ -36,7 +36,7 @@ const MERGED: usize = 4 << 20;
 
 impl Parts {
     /// Checks the sizes of the parts before any of them is read completely.
-    pub(crate) fn open(file: File) -> Result<Parts, SheetError> {
+    pub(crate) fn open(file: Content) -> Result<Parts, SheetError> {
         let mut zip = ZipArchive::new(BufReader::new(file)).map_err(|_| damaged())?;
         let mut binary = false;
         for at in 0..zip.len() {

@@ -8,6 +8,7 @@ use calamine::{
     XlsError, XlsOptions, Xlsx, XlsxError,
 };
 use medveil_errors::term;
+use medveil_scratch::{Content, Spooled};
 
 use crate::error::{Fault, Place, SheetError, letters};
 use crate::grid::{Grid, Merged, limit};
@@ -39,7 +40,7 @@ pub struct Sheet {
 /// The text of a sheet.
 #[derive(Debug)]
 pub struct Table {
-    /// The text: UTF-8 with commas. The file has no name.
+    /// The text: UTF-8 with commas. The file has no name, but is not encrypted.
     pub text: File,
     /// Hidden columns that have cells, by their letters.
     pub hidden_columns: Vec<String>,
@@ -47,10 +48,21 @@ pub struct Table {
     pub widest: usize,
 }
 
+/// A [`Table`] whose text is encrypted if it is on the disk.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct SpooledTable {
+    pub text: Spooled,
+    pub hidden_columns: Vec<String>,
+    pub widest: usize,
+    /// The indexes of the columns that hold numbers, dates or truth values.
+    pub typed: Vec<usize>,
+}
+
 enum Book {
-    Excel { book: Box<Xlsx<BufReader<File>>>, parts: Box<Parts> },
-    OldExcel(Box<Xls<BufReader<File>>>),
-    OpenDocument(Box<Ods<BufReader<File>>>),
+    Excel { book: Box<Xlsx<BufReader<Content>>>, parts: Box<Parts> },
+    OldExcel(Box<Xls<BufReader<Content>>>),
+    OpenDocument(Box<Ods<BufReader<Content>>>),
 }
 
 /// The most cells of a workbook that is read as a whole, including blank ones between others.
@@ -63,13 +75,22 @@ impl Workbook {
     /// # Errors
     /// A password, damage, or a part that would take too much memory.
     pub fn open(open: &dyn Fn() -> io::Result<File>) -> Result<Workbook, SheetError> {
+        Workbook::open_content(&|| Content::new(open()?))
+    }
+
+    /// The same for content that need not be a file.
+    ///
+    /// # Errors
+    /// Those of [`open`](Workbook::open).
+    #[doc(hidden)]
+    pub fn open_content(open: &dyn Fn() -> io::Result<Content>) -> Result<Workbook, SheetError> {
         catch_panics(|| Workbook::read(open))
     }
 
-    fn read(open: &dyn Fn() -> io::Result<File>) -> Result<Workbook, SheetError> {
+    fn read(open: &dyn Fn() -> io::Result<Content>) -> Result<Workbook, SheetError> {
         let mut head = [0; 256];
         let mut file = open()?;
-        let (read, limit) = (file.read(&mut head)?, limit(file.metadata()?.len()));
+        let (read, limit) = (file.read(&mut head)?, limit(file.size()?));
         let reader = || open().map(BufReader::new);
         let zip = head.starts_with(b"PK");
         let open_document = head[..read].windows(MARK.len()).any(|window| window == MARK);
@@ -125,6 +146,18 @@ impl Workbook {
         &mut self,
         sheet: &Sheet,
     ) -> Result<Option<(Table, Vec<usize>)>, SheetError> {
+        let Some(table) = self.spooled_table(sheet)? else { return Ok(None) };
+        let SpooledTable { text, hidden_columns, widest, typed } = table;
+        let text = text.open().into_unencrypted_file()?;
+        Ok(Some((Table { text, hidden_columns, widest }, typed)))
+    }
+
+    /// The same, without a readable copy on the disk.
+    ///
+    /// # Errors
+    /// The first fault, with its cell.
+    #[doc(hidden)]
+    pub fn spooled_table(&mut self, sheet: &Sheet) -> Result<Option<SpooledTable>, SheetError> {
         let (name, limit) = (&sheet.name, self.limit);
         let table = catch_panics(|| match &mut self.book {
             Book::Excel { book, parts } => of_excel(book, parts, sheet, self.limit),
@@ -154,11 +187,11 @@ impl Workbook {
 const MARK: &[u8] = b"mimetypeapplication/vnd.oasis.opendocument.spreadsheet";
 
 fn of_excel(
-    book: &mut Xlsx<BufReader<File>>,
+    book: &mut Xlsx<BufReader<Content>>,
     parts: &mut Parts,
     sheet: &Sheet,
     limit: u64,
-) -> Result<Option<(Table, Vec<usize>)>, SheetError> {
+) -> Result<Option<SpooledTable>, SheetError> {
     let hidden = parts.hidden(sheet.at)?;
     let table = book.defined_names().iter().find(|(name, _)| name == TABLE);
     let whole = table.and_then(|(_, range)| end_of(range));
@@ -211,12 +244,20 @@ fn of_excel(
     let Some(filled) = grid.finish()? else { return Ok(None) };
     let hidden = |column: &u32| hidden.iter().any(|(from, to)| (*from..=*to).contains(column));
     let hidden_columns = filled.columns.clone().filter(hidden).map(letters).collect();
-    Ok(Some((Table { text: filled.text, hidden_columns, widest: filled.widest }, filled.typed)))
+    Ok(Some(SpooledTable {
+        text: filled.text,
+        hidden_columns,
+        widest: filled.widest,
+        typed: filled.typed,
+    }))
 }
 
 /// Refuses the first formula without a value, which would pass for a blank cell. This takes a pass
 /// of its own, because calamine tells either the style of a cell or its formula.
-fn refuse_uncalculated(book: &mut Xlsx<BufReader<File>>, sheet: &Sheet) -> Result<(), SheetError> {
+fn refuse_uncalculated(
+    book: &mut Xlsx<BufReader<Content>>,
+    sheet: &Sheet,
+) -> Result<(), SheetError> {
     let mut cells = book.worksheet_cells_reader(&sheet.name).map_err(of_xlsx)?;
     while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(of_xlsx)? {
         if cell.formula.is_some() && matches!(cell.value, DataRef::Empty) {
@@ -265,18 +306,18 @@ fn of_range(
     range: &Range<Data>,
     merged: Vec<Merged>,
     limit: u64,
-) -> Result<Option<(Table, Vec<usize>)>, SheetError> {
+) -> Result<Option<SpooledTable>, SheetError> {
     let mut grid = Grid::new(merged, limit)?;
     let (top, left) = range.start().unwrap_or_default();
     for (row, column, data) in range.used_cells() {
         grid.cell((top + row as u32, left + column as u32), &Value::from(data), Shown::default())?;
     }
     let filled = grid.finish()?;
-    Ok(filled.map(|filled| {
-        (
-            Table { text: filled.text, hidden_columns: Vec::new(), widest: filled.widest },
-            filled.typed,
-        )
+    Ok(filled.map(|filled| SpooledTable {
+        text: filled.text,
+        hidden_columns: Vec::new(),
+        widest: filled.widest,
+        typed: filled.typed,
     }))
 }
 

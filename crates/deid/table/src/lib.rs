@@ -21,6 +21,7 @@
 //! | `reading`, `adapters` | detects the spelling of values; lets actions read it |
 //! | `watch` | identifiers in kept columns |
 //! | `copied_columns` | kept columns that repeat a protected one |
+//! | `disputes` | tests the kept columns without a release |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
 //! | `register` | the patients and the frozen labels of a study's deliveries |
@@ -42,6 +43,7 @@ mod contributions;
 mod copied_columns;
 mod copy;
 pub mod csv;
+mod disputes;
 mod distinct;
 mod execute;
 mod fate;
@@ -109,11 +111,13 @@ pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
 #[doc(hidden)]
 pub use crate::local::{
-    Band, Conflict, Labelling, Tightening, Timelines, TraitOutcome, Waiting, WayOut,
+    Band, Conflict, Labelling, Recoder, Tightening, Timelines, TraitOutcome, Waiting, WayOut,
 };
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
+#[doc(hidden)]
+pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;
 pub use crate::parquet::format::Parquet;
 pub use crate::parquet::loan::{Lender, Loan};

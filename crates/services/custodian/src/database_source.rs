@@ -50,7 +50,7 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<Vec<Mess
     let limits = Limits { memory: MEMORY, longest: MAX_RECORD, cancelled: &AtomicBool::new(false) };
     let mut notes = Vec::new();
     for query in queries(source)? {
-        let (mut extract, losses) = database
+        let (extract, losses) = database
             .extract_with_losses(&query, &limits)
             .map_err(|error| Reason::Source { fault: format!("{}: {error}", source.address) })?;
         for loss in &losses {
@@ -58,8 +58,8 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<Vec<Mess
             notes.push(loss.note());
         }
         let path = folder.join(format!("{}.parquet", query.name()));
-        let written =
-            File::create_new(&path).and_then(|mut file| io::copy(&mut extract.file, &mut file));
+        let written = File::create_new(&path)
+            .and_then(|mut file| io::copy(&mut extract.parquet.open(), &mut file));
         written.map_err(file_fault(&path))?;
     }
     Ok(notes)

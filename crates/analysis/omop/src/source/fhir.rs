@@ -172,7 +172,7 @@ impl<'a> Loader<'a> {
     }
 
     fn file(&mut self, file: &Source, job: &Job<'_>) -> Result<(), Message> {
-        let mut reader = BufReader::new(file.open().map_err(|error| error.to_message())?);
+        let mut reader = BufReader::new(file.content().map_err(|error| error.to_message())?);
         let mut text = String::new();
         for record in 1.. {
             check_interrupt(job)?;

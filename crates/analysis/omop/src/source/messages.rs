@@ -74,7 +74,7 @@ fn index(files: &[Source], job: &Job<'_>) -> Result<PatientIndex, Message> {
     let mut linker = Linker::new(None);
     for file in files {
         medveil_hl7::link(
-            file.open().map_err(|it| it.located(&file.name))?,
+            file.content().map_err(|it| it.located(&file.name))?,
             None,
             job,
             &mut linker,
@@ -161,7 +161,7 @@ fn each_message(
     job: &Job<'_>,
     mut each: impl FnMut(&[u8]) -> Result<(), Message>,
 ) -> Result<(), Message> {
-    let (mut reader, mut bytes) = (file.open().map_err(|error| error.to_message())?, Vec::new());
+    let (mut reader, mut bytes) = (file.content().map_err(|error| error.to_message())?, Vec::new());
     loop {
         check_interrupt(job)?;
         let read = reader.by_ref().take(CHUNK).read_to_end(&mut bytes);

@@ -132,7 +132,7 @@ fn help_of_a_command_is_asked_for_in_three_ways() {
             "{help}"
         );
         assert!(
-            help.contains("密钥文件 [默认：临时密钥，用后即弃]") && help.contains("[默认：128MB]"),
+            help.contains("密钥文件 [默认：临时密钥，用后即弃]") && help.contains("[默认：auto]"),
             "{help}"
         );
     }

@@ -16,6 +16,7 @@ use std::{
 use medveil_platform::{paths, private::TempFolder};
 use medveil_run::{Format, Source};
 use medveil_schema::{Schema, Table, table_name};
+use medveil_scratch::Content;
 use medveil_table::Job;
 
 use crate::{
@@ -69,7 +70,8 @@ fn write_source(source: &Source, folder: &Path, job: &Job<'_>) -> Result<PathBuf
     if source.format == Format::Dicom {
         for (number, image) in source.images().iter().enumerate() {
             job.check().map_err(|_| Failed::stopped())?;
-            fs::copy(&image.path, folder.join(format!("{number:07}.dcm")))?;
+            let mut copy = File::create(folder.join(format!("{number:07}.dcm")))?;
+            io::copy(&mut Content::open(&image.path)?, &mut copy)?;
         }
         return Ok(folder.to_owned());
     }
@@ -81,7 +83,7 @@ fn write_source(source: &Source, folder: &Path, job: &Job<'_>) -> Result<PathBuf
     // A document keeps its container.
     let own = own.filter(|own| source.format == Format::Text && !["gz", "zst"].contains(own));
     let (path, mut file) = create(folder, source, own.unwrap_or(source.format.facts().endings[0]))?;
-    io::copy(&mut source.open()?, &mut file)?;
+    io::copy(&mut source.content()?, &mut file)?;
     Ok(path)
 }
 

@@ -3,11 +3,12 @@
 //! A shuffle within each partition would show which records came together, such as those of one
 //! week. So the order is that of the whole table, and each file gets one range of it.
 
-use std::fs::File;
 use std::sync::Arc;
 
 use arrow_array::{ArrayRef, RecordBatch, RecordBatchReader, UInt64Array};
 use arrow_schema::{ArrowError, DataType, Field, Schema, SchemaRef};
+use medveil_scratch::Spooled;
+use medveil_table::ParquetChunks;
 use parquet::arrow::arrow_reader::{ParquetRecordBatchReader, ParquetRecordBatchReaderBuilder};
 use serde::Deserialize;
 
@@ -32,12 +33,12 @@ impl Ranked {
     /// `ranks` are those of shuffled records. Others are ranked by their place from `first` on,
     /// among `total`.
     pub(super) fn new(
-        file: File,
+        file: Spooled,
         ranks: Vec<u128>,
         layout: Layout,
         (first, total): (u64, u64),
     ) -> Result<Ranked, Fault> {
-        let records = ParquetRecordBatchReaderBuilder::try_new(file)
+        let records = ParquetRecordBatchReaderBuilder::try_new(ParquetChunks(file.into()))
             .and_then(|builder| builder.with_batch_size(8192).build())
             .map_err(|_| Fault::data("the released records cannot be read again"))?;
         let marks = ["file", "high", "low"].map(|it| Field::new(it, DataType::UInt64, false));

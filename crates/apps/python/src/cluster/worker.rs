@@ -2,8 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, BufWriter, Write as _};
+use std::io;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
@@ -11,6 +10,7 @@ use std::sync::atomic::AtomicBool;
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
 use medveil_deid_core::study::MasterKey;
 use medveil_run::{compare_patients, file_keys};
+use medveil_scratch::{Spool, Spooled};
 use medveil_table::exchange::Executor;
 use medveil_table::{Answers, Job, Partition, Persons, TableContext, TableError, Terms};
 use serde::Deserialize;
@@ -68,12 +68,12 @@ impl Worker {
         let brief: Option<Brief> = serde_json::from_slice(&message[..end]).map_err(Fault::data)?;
         let run = brief.zip(self.key.as_ref()).map(|(brief, key)| brief.open(key)).transpose()?;
         let running = Running { worker: self, run, sent: RefCell::default() };
-        let file = match table {
+        let input = match table {
             Some(table) => file_of(table, cancelled)?.0,
-            None => temporary(content).map_err(Fault::coded)?,
+            None => Spool::temporary().fill(content).map_err(Fault::coded)?,
         };
         let job = Job { threads: self.threads, ..self.reading.job(cancelled)? };
-        let served = running.serve(&message[end + 1..], file, &job);
+        let served = running.serve(&message[end + 1..], &input, &job);
         let (released, ranks) = served.map_err(|error| Fault::coded(error).map(in_python))?;
         let ranked = |layout| Ranked::new(released, ranks, layout, (self.first, self.total));
         Ok((running.sent.take(), self.layout.map(ranked).transpose()?))
@@ -85,9 +85,9 @@ impl Running<'_> {
     fn serve(
         &self,
         command: &[u8],
-        file: File,
+        input: &Spooled,
         job: &Job<'_>,
-    ) -> Result<(File, Vec<u128>), TableError> {
+    ) -> Result<(Spooled, Vec<u128>), TableError> {
         let (worker, run, beside) = (self.worker, self.run.as_ref(), TableContext::default());
         let keys = run.map(|run| file_keys(&run.study, &worker.file, &run.output_leaf_key));
         let terms = run.zip(keys.as_ref()).map(|(run, keys)| Terms {
@@ -96,12 +96,10 @@ impl Running<'_> {
             keys,
             beside,
         });
-        let released = tempfile::tempfile()?;
-        let (mut output, mut ranks) = (BufWriter::with_capacity(1 << 20, &released), Vec::new());
+        let (file, mut output, mut ranks) = (input.handle()?, Spool::temporary(), Vec::new());
         let partition = Partition { file, first: worker.first, total: worker.total, terms };
         let answer = partition.serve_on(Some(self), command, &mut output, &mut ranks, job)?;
-        output.flush()?;
-        drop(output);
+        let released = output.finish()?;
         self.send(&worker.answers, Some(0), &answer)?;
         Ok((released, ranks))
     }
@@ -134,10 +132,4 @@ impl Executor for Running<'_> {
     fn compare(&self, question: &[u8], patients: &[Persons]) -> Result<Vec<u8>, TableError> {
         Ok(compare_patients(question, patients)?)
     }
-}
-
-fn temporary(content: &[u8]) -> io::Result<File> {
-    let mut file = tempfile::tempfile()?;
-    file.write_all(content)?;
-    Ok(file)
 }

@@ -41,7 +41,7 @@ pub fn run(args: &ReidentifyArgs, console: &Console) -> Result<(), Failure> {
     if args.out.exists() && !args.overwrite {
         return Err(fail(&args.out, &"exists; choose another name, or use --overwrite"));
     }
-    let input = dataset::open_text(&args.input).map_err(Failure::unusable)?;
+    let input = dataset::open_content(&args.input).map_err(Failure::unusable)?;
     let folder = args.out.parent().filter(|f| !f.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // The file stays private after it is complete, since it contains identities.
     let private = PrivateFolder::new_in(folder).map_err(|error| fail(&args.out, &error))?;

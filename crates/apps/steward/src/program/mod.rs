@@ -2,8 +2,11 @@
 
 pub(crate) mod inputs;
 pub mod manual;
+mod memory;
 mod overwrite;
 mod processor;
+#[cfg(target_os = "linux")]
+mod supervisor;
 
 use std::process::ExitCode;
 
@@ -47,6 +50,11 @@ pub fn main<P: Program>() -> ExitCode {
     if let Err(failure) = overwrite::check(&matches) {
         return fail(&failure, &console);
     }
+    #[cfg(target_os = "linux")]
+    if let Some(outcome) = supervisor::run(&matches) {
+        return outcome.unwrap_or_else(|failure| fail(&failure, &console));
+    }
+    memory::use_spare(&matches);
     signals::install();
     if program.hashes() {
         processor::check(&console);

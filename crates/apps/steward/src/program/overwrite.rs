@@ -13,7 +13,7 @@ use medveil_run::key_file;
 use crate::failure::Failure;
 
 /// The options that name a file to write.
-const OUTPUTS: [&str; 6] =
+pub(super) const OUTPUTS: [&str; 6] =
     ["out", "report", "steward_report", "refused_report", "explain", "write_plan"];
 
 /// Checks the existing files that a command would replace.

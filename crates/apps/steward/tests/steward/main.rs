@@ -23,6 +23,8 @@ mod privacy;
 mod program;
 mod recoding;
 mod reports;
+#[cfg(target_os = "linux")]
+mod resources;
 mod sheets;
 mod stored;
 mod tampering;

@@ -526,6 +526,9 @@ enum Count {
     Patients(Groups),
 }
 
+/// A list, since a map of many classes would take twice the memory.
+type ClassSizes = (Vec<(u64, u64)>, u32);
+
 impl Count {
     fn new(spec: &Spec) -> Count {
         match spec.whose {
@@ -550,10 +553,11 @@ impl Count {
         }
     }
 
-    fn finish(self) -> Tally {
+    /// Each followed class with its size, and their level.
+    fn finish(self) -> ClassSizes {
         match self {
-            Count::Records(tally) => tally,
-            Count::Patients(groups) => groups.sizes(),
+            Count::Records(tally) => (tally.iter().collect(), tally.level()),
+            Count::Patients(groups) => groups.into_sizes(),
         }
     }
 }
@@ -679,7 +683,7 @@ impl Assessor {
     }
 
     /// Computes the figures, and returns the classes of the original table with them.
-    fn finish_with_classes(self) -> (Assessment, Tally) {
+    fn finish_with_classes(self) -> (Assessment, ClassSizes) {
         let Assessor {
             spec,
             records,
@@ -730,8 +734,8 @@ impl Assessor {
     /// [counted in](Assessment::count_in) a population, or be a population itself.
     pub fn finish_counted(mut self) -> Assessment {
         let wanted = self.wanted.take().map(Wanted::finish);
-        let (mut assessment, own) = self.finish_with_classes();
-        let classes = wanted.unwrap_or(own);
+        let (mut assessment, (own, level)) = self.finish_with_classes();
+        let classes = wanted.unwrap_or_else(|| Tally::of(own.into_iter(), level));
         if let Some(risk) = &mut assessment.before {
             risk.counted = Some(population::Counted::new(classes));
         }
@@ -759,22 +763,24 @@ impl Side {
     }
 
     /// The risk figures, and the counts behind them.
-    fn risk(self, spec: &Spec, records: u64) -> (Option<Risk>, Tally) {
+    fn risk(self, spec: &Spec, records: u64) -> (Option<Risk>, ClassSizes) {
         let by_patient = matches!(self.classes, Count::Patients(_));
-        let tally = self.classes.finish();
+        let (counts, level) = self.classes.finish();
+        let mut sizes: Vec<u64> = counts.iter().map(|(_, size)| *size).collect();
+        sizes.sort_unstable();
         let persons = match by_patient {
-            true => tally.total(),
+            true => sizes.iter().copied().fold(0, u64::saturating_add) << level,
             false => records,
         };
-        let Some(classes) = Classes::sampled(&tally.sizes(), tally.level(), persons) else {
-            return (None, tally);
+        let Some(classes) = Classes::sampled(&sizes, level, persons) else {
+            return (None, (counts, level));
         };
         let exact = self.sensitive.level() == 0;
         let lowest = spec.sensitive.iter().zip(self.sensitive.lowest());
         let diverse = lowest
             .filter_map(|(c, min)| Some(Diverse::new(&spec.columns[*c].name, min?, exact)))
             .collect();
-        (Some(Risk { records, ..Risk::new(classes, diverse) }), tally)
+        (Some(Risk { records, ..Risk::new(classes, diverse) }), (counts, level))
     }
 }
 

@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_errors::{io_error, message};
+use medveil_scratch::Spooled;
 use medveil_sheets::Workbook;
 
 use super::text::{decode, is_office_file, read_bytes};
@@ -48,6 +49,15 @@ impl List {
         List::single(path, &read_bytes(File::open(path)?, limit)?, limit)
     }
 
+    /// Like [`open`](List::open), for a file that was uploaded.
+    ///
+    /// # Errors
+    /// The same.
+    #[doc(hidden)]
+    pub fn from_bytes(bytes: &[u8], limit: u64) -> io::Result<List> {
+        List::single(Path::new(""), &read_bytes(bytes, limit)?, limit)
+    }
+
     /// Like [`open`](List::open), for a file whose `bytes` have been read.
     pub(crate) fn single(path: &Path, bytes: &[u8], limit: u64) -> io::Result<List> {
         let mut sheets = List::sheets(path, bytes, limit, false)?;
@@ -67,11 +77,12 @@ impl List {
         mut limit: u64,
         with_hidden: bool,
     ) -> io::Result<Vec<List>> {
-        // A workbook is opened several times, which a pipe does not allow.
-        if !is_office_file(bytes) || !path.is_file() {
+        // A workbook is opened again for its comments, which a pipe does not allow.
+        if !is_office_file(bytes) || (path.exists() && !path.is_file()) {
             return Ok(vec![List::from_text(decode(bytes)?)]);
         }
-        let mut book = Workbook::open(&|| File::open(path)).map_err(io_error)?;
+        let content = Spooled::in_memory(bytes);
+        let mut book = Workbook::open_content(&|| Ok(content.open())).map_err(io_error)?;
         let (sheets, mut lists) = (book.sheets().to_vec(), Vec::new());
         WORKBOOKS.with_borrow_mut(|workbooks| {
             if let Some(workbooks) = workbooks {
@@ -81,9 +92,8 @@ impl List {
             }
         });
         for (number, sheet) in (1..).zip(sheets).filter(|(_, it)| with_hidden || !it.hidden) {
-            let Some(mut table) = book.table(&sheet).map_err(io_error)? else { continue };
-            io::Seek::rewind(&mut table.text)?;
-            let bytes = read_bytes(table.text, limit)?;
+            let Some(table) = book.spooled_table(&sheet).map_err(io_error)? else { continue };
+            let bytes = read_bytes(table.text.open(), limit)?;
             limit -= bytes.len() as u64;
             lists.push(List { text: decode(&bytes)?, delimiter: b',', sheet: Some(number) });
         }

@@ -240,7 +240,8 @@ fn unreadable_cells_are_counted_and_emptied_only_as_far_as_accepted() {
     }
     let (extract, losses) = accepting("a.ward:2").unwrap();
     assert_eq!((extract.rows, losses[0].cells, losses[0].first_row), (4, 2, 2));
-    let wards = read(extract).remove(0).2;
+    let file = extract.parquet.open().into_unencrypted_file().unwrap();
+    let wards = read(Extract { file, rows: extract.rows }).remove(0).2;
     assert!(wards[0] == "内科" && wards[1] == wards[2] && wards[3] == wards[2]);
 }
 

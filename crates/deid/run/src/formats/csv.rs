@@ -51,7 +51,7 @@ impl FileFormat for CsvFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(Csv.scan(source.open()?, options, job)?)
+        Ok(Csv.scan(source.input()?, options, job)?)
     }
 
     fn hash(
@@ -62,7 +62,7 @@ impl FileFormat for CsvFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Csv.hash(source.open()?, written, leaves, suite, job)?)
+        Ok(Csv.hash(source.input()?, written, leaves, suite, job)?)
     }
 
     fn table(&self) -> Option<&'static dyn TableFormat> {

@@ -1,13 +1,14 @@
 //! Notes in containers. DOCX, RTF, HTML and PDF are released as text, CDA as CDA, and JSON lines as
 //! a table.
 
-use std::io::{self, BufReader, BufWriter, Read};
+use std::io::{self, BufReader, Read};
 use std::path::Path;
 
 use medveil_deid_core::csv::encoding::{Encoding, note_text};
 use medveil_deid_core::job::Job;
 use medveil_documents::{Container, DocumentError, MAX_SIZE, Reading, decode_markup, json_lines};
 use medveil_report::Warning;
+use medveil_scratch::{Content, Spool};
 use medveil_words::Words;
 
 use super::recognise::ends_in;
@@ -38,7 +39,7 @@ pub(super) fn open(
         return Err(DocumentError::TooLarge.into());
     }
     let mut bytes = Vec::new();
-    source.open()?.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes)?;
+    source.content()?.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes)?;
     let fallback = |bytes: &[u8]| note_text(bytes, job.hints.encoding).ok();
     if container == Container::Cda {
         return Ok(OpenDocument { text: decode_markup(&bytes, &fallback)?, bytes, omitted: 0 });
@@ -72,10 +73,11 @@ pub(crate) fn rename(sources: &mut Sources) -> Result<(), SourceError> {
 }
 
 /// JSON lines as a table.
-pub(crate) fn table(path: &Path, name: &str, lines: std::fs::File) -> io::Result<Source> {
-    let text = tempfile::tempfile()?;
-    json_lines::write_csv(BufReader::new(lines), BufWriter::new(&text))?;
-    let (name, size) = (format!("{}.csv", sheets::stem(name)), text.metadata()?.len());
+pub(crate) fn table(path: &Path, name: &str, lines: Content) -> io::Result<Source> {
+    let mut text = Spool::temporary();
+    json_lines::write_csv(BufReader::new(lines), &mut text)?;
+    let text = text.finish()?;
+    let (name, size) = (format!("{}.csv", sheets::stem(name)), text.size()?);
     Ok(Source {
         text: Some(SpoolFile::new(text)),
         encoding: Some(Encoding::Utf8),

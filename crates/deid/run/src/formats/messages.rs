@@ -38,7 +38,7 @@ use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
-use crate::source::{Source, SourceError, open};
+use crate::source::{Source, SourceError, content};
 
 /// HL7 v2.
 #[derive(Debug)]
@@ -73,7 +73,7 @@ impl FileFormat for MessageFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(medveil_hl7::scan(source.open()?, letters(job), options, job)?)
+        Ok(medveil_hl7::scan(source.content()?, letters(job), options, job)?)
     }
 
     fn hash(
@@ -84,7 +84,7 @@ impl FileFormat for MessageFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Some(medveil_hl7::hash(leaves, source.open()?, suite, job)?))
+        Ok(Some(medveil_hl7::hash(leaves, source.content()?, suite, job)?))
     }
 
     fn begin(
@@ -192,7 +192,7 @@ impl RecodableFormat for MessageRun {
         let terms = Terms { executor: &self.executor, suite, keys, order: None };
         let (outgoing, mut patients) =
             (Outgoing::new(&mut sink, suite), Assessor::new(medveil_hl7::spec()));
-        medveil_hl7::deidentify(open(source)?, outgoing, &terms, &mut patients, job)
+        medveil_hl7::deidentify(content(source)?, outgoing, &terms, &mut patients, job)
             .map(|_| true)
             .map_err(|error| DatasetError::Hl7 { file: source.path.display().to_string(), error })
     }

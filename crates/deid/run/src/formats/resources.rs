@@ -20,7 +20,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::Message;
 use medveil_fhir::recode::Recoder;
 use medveil_fhir::{
-    ConditionalReferences, FhirExecutor, FhirFileError, Tally, demographics, owner,
+    ConditionalReferences, FhirExecutor, FhirFileError, Outline, Tally, demographics, owner,
 };
 use medveil_report::Warning;
 use medveil_table::Written;
@@ -35,7 +35,7 @@ use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
-use crate::source::{Source, SourceError, open};
+use crate::source::{Source, SourceError, content};
 
 /// FHIR in JSON.
 #[derive(Debug)]
@@ -79,7 +79,7 @@ impl FileFormat for FhirFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(medveil_fhir::scan_file(source.open()?, self.lines, options, job)?)
+        Ok(medveil_fhir::scan_file(source.content()?, self.lines, options, job)?)
     }
 
     fn scan_checked(
@@ -90,7 +90,7 @@ impl FileFormat for FhirFiles {
         damaged: &mut dyn FnMut(&str, Message),
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
         let mut report = |error| damaged(&source.name, error);
-        Ok(medveil_fhir::scan_checked(source.open()?, self.lines, options, job, &mut report)?)
+        Ok(medveil_fhir::scan_checked(source.content()?, self.lines, options, job, &mut report)?)
     }
 
     fn hash(
@@ -101,7 +101,7 @@ impl FileFormat for FhirFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Some(medveil_fhir::hash_file_under(leaves, source.open()?, self.lines, suite, job)?))
+        Ok(Some(medveil_fhir::hash_file_under(leaves, source.content()?, self.lines, suite, job)?))
     }
 
     fn begin(
@@ -303,7 +303,7 @@ impl RecodableFormat for ResourceRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        medveil_fhir::dry_run(open(source)?, is_ndjson(source), &self.executor, keys, job)
+        medveil_fhir::dry_run(content(source)?, is_ndjson(source), &self.executor, keys, job)
             .map_err(|error| in_source(source, error))
     }
 }
@@ -336,9 +336,9 @@ impl RecordFormat for ResourceRun {
             return Ok(());
         }
         let mut references = ConditionalReferences::journaled(journaled.cloned());
-        for source in sources {
+        for source in sources.iter().filter(|source| !source.outline.lacks_searches) {
             references
-                .collect(open(source)?, is_ndjson(source), job)
+                .collect(content(source)?, is_ndjson(source), job)
                 .map_err(|error| in_source(source, error))?;
         }
         if references.is_empty() {
@@ -346,7 +346,7 @@ impl RecordFormat for ResourceRun {
         }
         for source in sources {
             references
-                .resolve(open(source)?, is_ndjson(source), &self.executor, job)
+                .resolve(content(source)?, is_ndjson(source), &self.executor, job)
                 .map_err(|error| in_source(source, error))?;
         }
         self.warnings.extend(unresolved(&references));
@@ -400,6 +400,14 @@ impl RecordFormat for ResourceRun {
             },
             met: self.tally.met,
         }
+    }
+}
+
+/// Finds the files that the passes before the release can skip.
+pub(crate) fn outline(sources: &mut [Source], job: &Job<'_>) {
+    for source in sources.iter_mut().filter(|source| source.format == super::Format::FhirNdjson) {
+        source.outline =
+            source.content().map(|input| Outline::read(input, job)).unwrap_or_default();
     }
 }
 

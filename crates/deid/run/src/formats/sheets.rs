@@ -1,11 +1,11 @@
 //! The tables of a workbook, each as a source of its own.
 
-use std::fs::File;
 use std::io;
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
-use medveil_sheets::{Sheet, Table, Workbook};
+use medveil_scratch::Content;
+use medveil_sheets::{Sheet, SpooledTable, Workbook};
 use medveil_table::{Csv, TableFormat};
 
 use super::Format;
@@ -20,18 +20,13 @@ use crate::spool::SpoolFile;
 pub(crate) fn add(
     path: &Path,
     name: &str,
-    open: &dyn Fn() -> io::Result<File>,
+    open: &dyn Fn() -> io::Result<Content>,
     wanted: Option<&str>,
     sources: &mut Sources,
 ) -> Result<(), SourceError> {
-    let fault = |mut error: medveil_sheets::SheetError| {
-        if let medveil_sheets::Fault::File(cause) = error.fault {
-            error.fault = medveil_sheets::Fault::File(crate::source::in_temporary_folder(cause));
-        }
-        SourceError::Sheet { path: path.display().to_string(), error }
-    };
-    let mut book = Workbook::open(open).map_err(fault)?;
-    let mut tables: Vec<(Sheet, (Table, Vec<usize>))> = Vec::new();
+    let fault = |error| SourceError::Sheet { path: path.display().to_string(), error };
+    let mut book = Workbook::open_content(open).map_err(fault)?;
+    let mut tables: Vec<(Sheet, SpooledTable)> = Vec::new();
     let (mut hidden, mut remarks) = (Vec::new(), Vec::new());
     let mut skipped = Vec::new();
     for sheet in book.sheets().to_vec() {
@@ -45,9 +40,9 @@ pub(crate) fn add(
             hidden.push(sheet.name);
             continue;
         }
-        match book.typed_table(&sheet).map_err(fault)? {
+        match book.spooled_table(&sheet).map_err(fault)? {
             None => {}
-            Some(table) if table.0.widest < 2 => remarks.push((sheet, table)),
+            Some(table) if table.widest < 2 => remarks.push((sheet, table)),
             Some(table) => tables.push((sheet, table)),
         }
     }
@@ -68,7 +63,7 @@ pub(crate) fn add(
     let alone = tables.len() == 1;
     let stem = stem(name);
     let mut taken: Vec<String> = Vec::new();
-    for (sheet, (table, typed_columns)) in tables {
+    for (sheet, table) in tables {
         let text = SpoolFile::new(table.text);
         let size = text
             .size()
@@ -84,7 +79,7 @@ pub(crate) fn add(
         let hidden = Hidden { columns: table.hidden_columns, sheets: std::mem::take(&mut hidden) };
         let (text, packing) = (Some(text), Packing::Sheet);
         let source = Source::new(path, name, Format::Csv, size);
-        sources.files.push(Source { text, packing, hidden, typed_columns, ..source });
+        sources.files.push(Source { text, packing, hidden, typed_columns: table.typed, ..source });
     }
     Ok(())
 }
@@ -92,7 +87,7 @@ pub(crate) fn add(
 /// Lists these sheets of a workbook as skipped, and its comments if it has any.
 fn add_skipped(
     path: &Path,
-    open: &dyn Fn() -> io::Result<File>,
+    open: &dyn Fn() -> io::Result<Content>,
     mut skipped: Vec<Part>,
     sources: &mut Sources,
 ) -> Result<(), SourceError> {
@@ -101,9 +96,9 @@ fn add_skipped(
     }
     if !skipped.is_empty() {
         // A file on disk is opened again on demand, since a folder may have thousands.
-        let is_on_disk = File::open(path).and_then(head).is_ok_and(|head| is_workbook(&head));
+        let is_on_disk = Content::open(path).and_then(head).is_ok_and(|head| is_workbook(&head));
         let copy = (!is_on_disk).then(open).transpose().map_err(|error| read_error(path, error))?;
-        let copy = copy.map(SpoolFile::new);
+        let copy = copy.map(Content::into_shared).map(SpoolFile::new);
         let parts = skipped.into_iter().map(|part| Skipped::in_workbook(path, part, copy.clone()));
         sources.skipped_parts.extend(parts);
     }
@@ -114,7 +109,7 @@ fn add_skipped(
 /// to the run, which reports the fault.
 pub(crate) fn keep_types(source: &mut Source, job: &Job<'_>) {
     if !source.typed_columns.is_empty()
-        && let Ok(text) = source.open()
+        && let Ok(text) = source.input()
         && let Ok(columns) = Csv.kinds(text, &|_| true, &source.job(job))
     {
         let typed = source.typed_columns.iter().filter_map(|at| columns.get(*at));

@@ -4,7 +4,6 @@
 //! from the other files of the run. Only then can its dates move with those of the tables.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io::Read as _;
 use std::sync::Arc;
 
@@ -27,6 +26,7 @@ use medveil_deid_core::{detect, merkle};
 use medveil_documents::{Container, MAX_SIZE, Reading};
 use medveil_notes::Cleaner;
 use medveil_report::Warning;
+use medveil_scratch::Content;
 use medveil_table::Written;
 use medveil_table::csv::are_column_names;
 
@@ -99,7 +99,7 @@ impl FileFormat for TextFiles {
     ) -> Result<Option<Side>, FormatError> {
         // Tags and escapes may make a release longer than its input.
         let limit = job.max_record.max(MAX_SIZE).saturating_mul(8).min(usize::MAX / 2);
-        Ok(Some(hash(&read(source.open()?, limit).map_err(TableError::new)?, leaves, suite)))
+        Ok(Some(hash(&read(source.content()?, limit).map_err(TableError::new)?, leaves, suite)))
     }
 
     fn begin(
@@ -383,11 +383,11 @@ fn open(source: &Source, reading: Reading, job: &Job<'_>) -> Result<OpenDocument
     if let Some(container) = source.container {
         return Ok(documents::open(source, container, reading, job)?);
     }
-    let bytes = read(source.open()?, job.max_record).map_err(TableError::new)?;
+    let bytes = read(source.content()?, job.max_record).map_err(TableError::new)?;
     Ok(OpenDocument { text: note_text(&bytes, job.hints.encoding)?, bytes, omitted: 0 })
 }
 
-fn read(input: File, limit: usize) -> Result<Vec<u8>, Trouble> {
+fn read(input: Content, limit: usize) -> Result<Vec<u8>, Trouble> {
     let mut bytes = Vec::new();
     input.take(limit as u64 + 1).read_to_end(&mut bytes).map_err(Trouble::Read)?;
     if bytes.len() > limit { Err(Trouble::TooLong { limit }) } else { Ok(bytes) }

@@ -9,40 +9,50 @@ mod registry;
 mod tables;
 
 use std::collections::BTreeSet;
-use std::fs::File;
 
 use medveil_deid_core::identity::{Findings, Linker};
 use medveil_deid_core::job::Job;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::Warning;
 use medveil_schema::Schema;
+use medveil_scratch::Content;
 
 use crate::error::DatasetError;
 use crate::formats::{Format, messages};
 use crate::request::Request;
-use crate::source::{Source, open};
+use crate::source::{Source, content};
+
+/// Does other work, and meanwhile reads the patients for [`resolve`], which reports any failure.
+pub(super) fn read_beside<T>(
+    request: &Request<'_>,
+    sources: &[Source],
+    job: &Job<'_>,
+    work: impl FnOnce() -> T,
+) -> (Option<Linker>, T) {
+    // A study's list may yet take files out of the run.
+    if !is_resolved(request) || request.plan.needs().is_list() {
+        return (None, work());
+    }
+    let study = request.study;
+    pipeline::join(job.threads, || read_patients(study, sources, job).ok(), work)
+}
 
 /// The study with the run's patient index, and the warnings about it.
 pub(super) fn resolve(
     request: &Request<'_>,
     sources: &[Source],
     schema: &Schema,
+    read_before: Option<Linker>,
     job: &Job<'_>,
 ) -> Result<(Study, Vec<Warning>), DatasetError> {
     let study = request.study;
-    // An auditor repeats single records of registered files, so they must not depend on others.
-    let is_registered =
-        request.settled.values().any(|file| file.format.is_some() || !file.positions.is_empty());
-    if is_registered || !request.rules().resolves_identity {
+    if !is_resolved(request) {
         return Ok((study.clone(), Vec::new()));
     }
     let job = &Job { progress: &|_| (), ..*job };
-    let mut linker =
-        Linker::new(study.roster().map(|roster| &**roster)).following(study.precedent());
-    for source in sources.iter().take_while(|_| job.check().is_ok()) {
-        link(source, job, &mut linker)?;
-    }
+    let mut linker = read_before.map_or_else(|| read_patients(study, sources, job), Ok)?;
     let mut released = BTreeSet::new();
     // Tables alone are joined by their schema.
     if linker.count() > 0 {
@@ -85,14 +95,33 @@ pub(super) fn check_plan(request: &Request<'_>) -> Result<(), DatasetError> {
     Err(DatasetError::File { file: phrase!("plan", "方案").into(), error: io_error(reason) })
 }
 
+fn is_resolved(request: &Request<'_>) -> bool {
+    // An auditor repeats single records of registered files, so they must not depend on others.
+    let is_registered =
+        request.settled.values().any(|file| file.format.is_some() || !file.positions.is_empty());
+    !is_registered && request.rules().resolves_identity
+}
+
+/// The patients of the roster, and of all formats other than tables.
+fn read_patients(study: &Study, sources: &[Source], job: &Job<'_>) -> Result<Linker, DatasetError> {
+    let job = &Job { progress: &|_| (), ..*job };
+    let mut linker =
+        Linker::new(study.roster().map(|roster| &**roster)).following(study.precedent());
+    for source in sources.iter().take_while(|_| job.check().is_ok()) {
+        link(source, job, &mut linker)?;
+    }
+    Ok(linker)
+}
+
 fn link(source: &Source, job: &Job<'_>, linker: &mut Linker) -> Result<(), DatasetError> {
     match source.format {
-        Format::Hl7 => medveil_hl7::link(open(source)?, messages::letters(job), job, linker),
-        Format::FhirJson => medveil_fhir::link(open(source)?, false, job, linker),
-        Format::FhirNdjson => medveil_fhir::link(open(source)?, true, job, linker),
+        Format::Hl7 => medveil_hl7::link(content(source)?, messages::letters(job), job, linker),
+        Format::FhirJson => medveil_fhir::link(content(source)?, false, job, linker),
+        Format::FhirNdjson if source.outline.lacks_patients => {}
+        Format::FhirNdjson => medveil_fhir::link(content(source)?, true, job, linker),
         Format::Dicom => {
             for image in source.images().iter().take_while(|_| job.check().is_ok()) {
-                File::open(&image.path)
+                Content::open(&image.path)
                     .and_then(|file| medveil_dicom::link(file, MAX_HEAD, linker))
                     .map_err(|error| DatasetError::File { file: image.name.clone(), error })?;
             }

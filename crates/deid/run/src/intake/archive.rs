@@ -3,15 +3,17 @@
 
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
+use std::sync::Arc;
 
 use medveil_errors::Coded;
+use medveil_scratch::{SpillStore, Spool};
 use zip::{CompressionMethod, ZipArchive};
 
 use super::code_page::{self, MisreadNames};
 use super::entry::InputFile;
 use crate::packing::{ANY, RATIO};
 use crate::source::invalid;
-use crate::spool::SpoolPool;
+use crate::spool::SpoolFile;
 
 /// The maximum number of files and folders in an archive.
 const MAX_MEMBERS: usize = 200_000;
@@ -139,15 +141,19 @@ pub(super) fn unpack(
         members.push((at, member.size(), entry));
     }
     western.iter().flatten().for_each(|(listed, meant)| misread.add(listed, meant));
-    let pool = SpoolPool::new()?;
+    // An archive may have more members than a process can keep files open.
+    let store = Arc::new(SpillStore::temporary(0));
     for (at, size, entry) in members.iter_mut().filter(|(.., entry)| entry.fault.is_none()) {
         let Ok(member) = zip.by_index(*at) else {
             entry.fault = Some(MemberFault::Unsupported);
             continue;
         };
+        let mut spool = Spool::new(Arc::clone(&store));
         // One more byte reveals a false size, and makes the reader compare the checksum.
-        match pool.add(member.take(*size + 1), *size) {
-            Ok(content) if content.size()? == *size => entry.content = Some(content),
+        let copied = io::copy(&mut member.take(*size + 1), &mut spool);
+        let content = SpoolFile::new(spool.finish()?);
+        match copied {
+            Ok(length) if length == *size => entry.content = Some(content),
             Err(error) if error.raw_os_error().is_some() => return Err(error),
             _ => entry.fault = Some(MemberFault::Damaged),
         }

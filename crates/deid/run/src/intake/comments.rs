@@ -1,10 +1,10 @@
 //! The text of a workbook that is in no cell: comments and text boxes.
 
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read as _};
 
 use cfb::CompoundFile;
 use medveil_documents::{DocumentError, MAX_SIZE};
+use medveil_scratch::Content;
 use zip::ZipArchive;
 
 use super::office;
@@ -18,19 +18,19 @@ const CONTINUE: u16 = 0x003c;
 const TEXT_OBJECT: u16 = 0x01b6;
 
 /// Whether a workbook has such text, or that cannot be told.
-pub(crate) fn may_exist(workbook: io::Result<File>) -> bool {
+pub(crate) fn may_exist(workbook: io::Result<Content>) -> bool {
     !workbook.and_then(read).is_ok_and(|text| text.is_empty())
 }
 
 /// The comments and text boxes of an `.xlsx`, `.xls` or `.ods` file.
-pub(crate) fn read(workbook: File) -> io::Result<String> {
+pub(crate) fn read(workbook: Content) -> io::Result<String> {
     let mut file = BufReader::new(workbook);
     let is_zip = file.fill_buf()?.starts_with(b"PK");
     let text = if is_zip { read_zip(file)? } else { read_xls(file)? };
     Ok(text.trim().to_owned())
 }
 
-fn read_zip(file: BufReader<File>) -> io::Result<String> {
+fn read_zip(file: BufReader<Content>) -> io::Result<String> {
     let (mut zip, mut xml) = (ZipArchive::new(file)?, String::new());
     for at in 0..zip.len() {
         let name = zip.by_index_raw(at)?.name_raw().to_vec();
@@ -66,7 +66,7 @@ fn copy_annotations(mut content: impl BufRead, xml: &mut String) -> io::Result<(
     Ok(())
 }
 
-fn read_xls(file: BufReader<File>) -> io::Result<String> {
+fn read_xls(file: BufReader<Content>) -> io::Result<String> {
     let (mut container, mut stream) = (CompoundFile::open(file)?, Vec::new());
     let is_excel_95 = !container.is_stream("Workbook");
     let name = if is_excel_95 { "Book" } else { "Workbook" };

@@ -105,7 +105,7 @@ impl Converted {
     fn write(&self, source: &Source) -> io::Result<()> {
         let mut file = File::create_new(self.place(&source.name)?)?;
         let Some(table) = &source.parquet else {
-            return io::copy(&mut source.open()?, &mut file).map(drop);
+            return io::copy(&mut source.content()?, &mut file).map(drop);
         };
         table.write_plain_copy(&mut file).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => error,

@@ -22,7 +22,7 @@ pub(crate) fn follow_delimiter(
             continue;
         }
         // A file that cannot be opened is reported when it is read.
-        let start = source.open().and_then(head).unwrap_or_default();
+        let start = source.content().and_then(head).unwrap_or_default();
         let separates = |delimiter: &u8| texts::has_columns(&start, *delimiter);
         if let Some(delimiter) = stated.filter(separates) {
             if source.format == Format::Text && !source.is_declared {

@@ -1,12 +1,12 @@
 //! One file among the inputs: its container, its format and its sources.
 
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_dicom::Image;
 use medveil_documents::{Container, json_lines};
+use medveil_scratch::{Content, Spool};
 use medveil_table::ParquetPart;
 use medveil_table::csv::Unquoted;
 
@@ -48,11 +48,11 @@ impl InputFile {
         Ok(InputFile { head: Some(self.head()?), ..self.clone() })
     }
 
-    pub(super) fn open(&self) -> io::Result<File> {
+    pub(super) fn open(&self) -> io::Result<Content> {
         match (&self.content, self.fault) {
             (_, Some(fault)) => Err(invalid(fault)),
-            (Some(content), _) => content.open(),
-            (None, _) => File::open(&self.path),
+            (Some(content), _) => Ok(content.open()),
+            (None, _) => Content::open(&self.path),
         }
     }
 
@@ -70,7 +70,7 @@ impl InputFile {
 
     pub(super) fn as_part(&self) -> ParquetPart {
         let entry = self.clone();
-        ParquetPart::new(move || entry.open())
+        ParquetPart::new(move || entry.open()?.into_handle())
     }
 
     /// The first bytes after decompression.
@@ -183,12 +183,13 @@ pub(crate) fn head(content: impl Read) -> io::Result<Vec<u8>> {
 
 /// Replaces the text of an export without quoting by one that a CSV reader understands.
 fn quote_fields(source: &mut Source, head: &[u8], delimiter: Option<u8>) -> io::Result<()> {
-    let file = source.open()?;
+    let file = source.input()?;
     let Some(unquoted) = Unquoted::detect(head, &file, delimiter) else { return Ok(()) };
-    let quoted = tempfile::tempfile()?;
-    unquoted.quote(&file, &quoted)?;
+    let mut quoted = Spool::temporary();
+    unquoted.quote(&file, &mut quoted)?;
+    let quoted = quoted.finish()?;
     source.before_quoting = Some((source.text.take(), source.size));
-    source.size = quoted.metadata()?.len();
+    source.size = quoted.size()?;
     source.text = Some(SpoolFile::new(quoted));
     source.encoding = unquoted.is_converted().then_some(Encoding::Utf8);
     Ok(())
@@ -203,7 +204,7 @@ pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Resul
         (source.text, source.size) = original;
         source.encoding = None;
     }
-    let head = head(source.open()?)?;
+    let head = head(source.content()?)?;
     quote_fields(source, &head, Some(delimiter))
 }
 
@@ -221,7 +222,7 @@ mod tests {
             crate::declare_hints(Hints { delimiter, ..Hints::default() });
             crate::discovery::only(&path).unwrap()
         };
-        let text = |source: &Source| io::read_to_string(source.open().unwrap()).unwrap();
+        let text = |source: &Source| io::read_to_string(source.content().unwrap()).unwrap();
         let commas = "a|b|c,size\n\"x|y|z\",1\n\"u|v|w\",2\n";
         for (delimiter, raw, expected) in [
             (b'^', "id^size\n1^\"big\n", "id^size\n1^\"\"\"big\"\n"),

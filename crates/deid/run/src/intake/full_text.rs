@@ -4,7 +4,7 @@
 //! and whatever stays closed is named.
 
 use std::fs;
-use std::io::{self, Read, Seek as _};
+use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ use crate::error::DatasetError;
 use crate::formats::{Format, sheets, statistical};
 use crate::packing::Packing;
 use crate::source::{Source, read_error};
-use crate::spool::{self, SpoolFile, SpoolPool};
+use crate::spool::{self, SpoolFile};
 
 /// The most containers around a file.
 const MAX_DEPTH: usize = 8;
@@ -62,11 +62,11 @@ pub fn read_full_text(
         reader.read_file(path, None);
     } else if path.exists() {
         // A pipe can be read only once.
-        let copy = fs::File::open(path).and_then(|pipe| SpoolPool::new()?.add(pipe, u64::MAX));
+        let copy = fs::File::open(path).and_then(SpoolFile::copy_of);
         reader.read_file(path, Some(copy.map_err(fail)?));
     } else {
         for sheet in Discovery::new(&[path.to_owned()])?.report_skipped() {
-            sheet.open().and_then(|text| reader.emit(text)).map_err(fail)?;
+            sheet.content().and_then(|text| reader.emit(text)).map_err(fail)?;
         }
     }
     job.check().map_err(|error| DatasetError::Table { file: path.display().to_string(), error })?;
@@ -139,7 +139,7 @@ impl FullTextReader<'_> {
             self.read_parquet(entry)?;
         } else if let Some(package) = statistical::StatisticsPackage::detect(&head) {
             for table in package.sources(&entry.path, &entry.name, &|| entry.open())? {
-                self.emit(table.open()?)?;
+                self.emit(table.content()?)?;
             }
             // Labels of values are no cells.
             self.emit(entry.open()?)?;
@@ -171,7 +171,7 @@ impl FullTextReader<'_> {
         }
         for (number, attachment) in (1..).zip(attachments(&bytes)) {
             let attachment = attachment.ok_or(DocumentError::Damaged("Base64"))?;
-            let content = Some(SpoolPool::new()?.add(&attachment[..], attachment.len() as u64)?);
+            let content = Some(SpoolFile::copy_of(&attachment[..])?);
             let name = format!("#{number}");
             let inner = InputFile { content, ..InputFile::new(entry.path.join(&name), name) };
             self.read_entry(&inner, depth + 1);
@@ -195,10 +195,10 @@ impl FullTextReader<'_> {
 
     /// Reads `.xls`. Later workbooks are archives of XML.
     fn read_old_workbook(&mut self, entry: &InputFile) -> io::Result<()> {
-        let mut book = Workbook::open(&|| entry.open()).map_err(io_error)?;
+        let mut book = Workbook::open_content(&|| entry.open()).map_err(io_error)?;
         for sheet in book.sheets().to_vec() {
-            match book.table(&sheet) {
-                Ok(Some(mut table)) => table.text.rewind().and_then(|()| self.emit(table.text))?,
+            match book.spooled_table(&sheet) {
+                Ok(Some(table)) => self.emit(table.text.open())?,
                 Ok(None) => {}
                 Err(error) => self.note(&entry.path, error),
             }

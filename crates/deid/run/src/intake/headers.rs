@@ -47,7 +47,7 @@ pub(crate) fn correct_reading(sources: &mut Sources) -> Result<(), SourceError> 
 
 fn head(source: &Source) -> std::io::Result<Vec<u8>> {
     let mut head = Vec::new();
-    source.open()?.take(HEAD).read_to_end(&mut head)?;
+    source.content()?.take(HEAD).read_to_end(&mut head)?;
     Ok(head)
 }
 

@@ -36,7 +36,7 @@ pub fn open_known_list(path: &Path) -> Result<KnownList, KnownListError> {
         return KnownList::from_extracted(path, text.as_bytes(), Some(b','), report);
     }
     let delimiter = source.hints(Hints::default()).delimiter;
-    KnownList::from_extracted(path, source.open()?, delimiter, report)
+    KnownList::from_extracted(path, source.content()?, delimiter, report)
 }
 
 fn needs_extraction(path: &Path) -> bool {

@@ -15,12 +15,13 @@
 //! | `full_text`, `office`, `tar` | all text of any file, for a search |
 //! | `comments` | the text of a workbook that is in no cell |
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_dicom::exchange::INCOMPLETE_FOLDER;
 use medveil_platform::paths;
+use medveil_scratch::Content;
 use medveil_table::ParquetTable;
 use medveil_words::Words;
 
@@ -177,11 +178,17 @@ impl Intake<'_> {
         let (Some(book), Some(sheet)) = (path.parent(), path.file_name()) else {
             return Err(read_error(path, error));
         };
-        if !sheets::is_workbook(&File::open(book).and_then(head).unwrap_or_default()) {
+        if !sheets::is_workbook(&Content::open(book).and_then(head).unwrap_or_default()) {
             return Err(read_error(path, error));
         }
         let name = book.file_name().unwrap_or_default().to_string_lossy();
-        sheets::add(book, &name, &|| File::open(book), Some(&sheet.to_string_lossy()), self.sources)
+        sheets::add(
+            book,
+            &name,
+            &|| Content::open(book),
+            Some(&sheet.to_string_lossy()),
+            self.sources,
+        )
     }
 
     fn walk(

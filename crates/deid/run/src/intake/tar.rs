@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Read as _};
 use medveil_documents::DocumentError;
 
 use super::entry::InputFile;
-use crate::spool::SpoolPool;
+use crate::spool::SpoolFile;
 
 const BLOCK: usize = 512;
 
@@ -15,7 +15,7 @@ pub(super) fn is_tar(head: &[u8]) -> bool {
 
 /// Passes each member to `each`, up to the first damage.
 pub(super) fn unpack(archive: &InputFile, mut each: impl FnMut(InputFile)) -> io::Result<()> {
-    let (mut file, pool) = (BufReader::new(archive.open()?), SpoolPool::new()?);
+    let mut file = BufReader::new(archive.open()?);
     let (damaged, mut header) = (DocumentError::Damaged("tar"), [0; BLOCK]);
     loop {
         file.read_exact(&mut header).map_err(|_| damaged)?;
@@ -25,7 +25,7 @@ pub(super) fn unpack(archive: &InputFile, mut each: impl FnMut(InputFile)) -> io
         let size = u64::from_str_radix(field(&header[124..136]).trim(), 8).map_err(|_| damaged)?;
         let name = format!("{}/{}", field(&header[345..500]), field(&header[..100]));
         let name = name.trim_start_matches('/');
-        let content = Some(pool.add(file.by_ref().take(size), size)?);
+        let content = Some(SpoolFile::copy_of(file.by_ref().take(size))?);
         each(InputFile { content, ..InputFile::new(archive.path.join(name), name.to_owned()) });
         file.seek_relative((size.next_multiple_of(BLOCK as u64) - size).cast_signed())?;
     }

@@ -65,7 +65,7 @@ fn format_of(source: &Source) -> Option<&'static str> {
     }
     // A file that cannot be opened is reported when it is read.
     let mut head = Vec::new();
-    source.open().ok()?.take(HEAD as u64).read_to_end(&mut head).ok()?;
+    source.content().ok()?.take(HEAD as u64).read_to_end(&mut head).ok()?;
     name(&head)
 }
 

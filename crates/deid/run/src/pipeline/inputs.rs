@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use medveil_columns::SpillStore;
 use medveil_deid_core::job::Job;
+use medveil_scratch::SpillStore;
 use medveil_table::StoredTable;
 
 use crate::error::DatasetError;

@@ -24,7 +24,6 @@ use std::path::Path;
 
 use medveil_deid_core::job::Job;
 use medveil_schema::locator::Purpose;
-use medveil_schema::meaning::DerivedItems;
 
 use self::bound_plan::BoundPlan;
 use self::check::Check;
@@ -36,9 +35,11 @@ pub(crate) use self::schema::SchemaDecision;
 use self::schema::{Schema, UnseenPolicy};
 use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
+use crate::place::Place;
 use crate::request::{Request, RunOutcome};
 use crate::source::Sources;
 use crate::study_record::StudyRecord;
+use crate::table_cache::TableCache;
 
 /// Writes the released files into `folder`, and returns their receipt and report. This is the part
 /// of a run that `verify` repeats.
@@ -62,7 +63,8 @@ pub(crate) fn run(
 
 fn release(inputs: Inputs<'_>, folder: &Path) -> Result<RunOutcome, DatasetError> {
     let record = inputs.record;
-    let profile = Profile::new(inputs.storing_tables_in(folder)?, Purpose::Release)?;
+    let profile =
+        Profile::new(inputs.storing_tables_in(Place(folder).scratch_folder())?, Purpose::Release)?;
     let schema = Schema::new(profile)?;
     let write =
         |rehearse| Release::write(Recoding::new(BoundPlan::new(&schema)?, rehearse)?, folder);
@@ -96,22 +98,18 @@ pub(crate) fn checked_schema(
     Ok((decision.model, decision.findings))
 }
 
-/// The same for the confirmation sheet, which shows what a release would withhold.
+/// The same for the confirmation sheet, which shows what a release would withhold. What only the
+/// index finds is left to the caller.
 pub(crate) fn propose(
     request: &Request<'_>,
     sources: &mut Sources,
     record: Option<&StudyRecord>,
+    cache: &mut TableCache,
     job: &Job<'_>,
 ) -> Result<(SchemaDecision, TableSamples), DatasetError> {
-    let Profile { mut inputs, inference, samples } =
-        Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Review)?;
-    let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?;
-    crate::meaning::survey(
-        request,
-        &inputs.sources.files,
-        &mut decision.model,
-        DerivedItems::Deferred,
-        job,
-    )?;
+    let inputs = Inputs::new(request, sources, record, job)?;
+    cache.attach(request, &mut inputs.sources.files, job)?;
+    let Profile { mut inputs, inference, samples } = Profile::new(inputs, Purpose::Review)?;
+    let decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?;
     Ok((decision, samples))
 }

@@ -50,7 +50,12 @@ impl<'a> Schema<'a> {
         check::require_review(inputs.request, &findings)?;
         source_dictionary::require_confirmation(inputs.request, &model)?;
         variables::require_renamed(&model, &inputs.sources.files)?;
-        let (extract, conflicts) = extract(&inputs, model, &findings)?;
+        crate::formats::resources::outline(&mut inputs.sources.files, inputs.job);
+        let (patients, extracted) =
+            identity::read_beside(inputs.request, &inputs.sources.files, inputs.job, || {
+                extract(&inputs, model, &findings)
+            });
+        let (extract, conflicts) = extracted?;
         variables::follow_places(extract.schema(), &mut inputs.sources.files);
         let extract = Arc::new(extract);
         let Inputs { request, sources, job, .. } = inputs;
@@ -58,7 +63,7 @@ impl<'a> Schema<'a> {
             keep_unlisted(request.plan, extract.selection(), sources)?;
         }
         let (study, mut identity_warnings) =
-            identity::resolve(request, &sources.files, extract.schema(), job)?;
+            identity::resolve(request, &sources.files, extract.schema(), patients, job)?;
         let study = study
             .for_receipt()
             .sharing_shifts(Rules::of_plan(request.plan).shares_shifts)
@@ -202,7 +207,7 @@ fn index(
     residual::collect(sources, indexer.identifiers(), inputs.job)?;
     match cluster::of(sources) {
         Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
-        None => indexer.identifiers().pack(),
+        None => crate::record_store::complete(indexer.identifiers(), inputs.job)?,
     }
     let index = match inputs.record {
         Some(record) => record.finish_index(indexer, inputs.request.study, model),

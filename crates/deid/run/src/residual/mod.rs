@@ -5,32 +5,32 @@
 //! This step covers the rest: other formats, the names of files and columns, the receipt and the
 //! report. A hit here refuses the release.
 
+mod chunks;
 mod people;
 mod pieces;
 
-use std::fs::File;
 use std::hash::BuildHasher;
-use std::io::{self, Read};
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 
 use foldhash::fast::FixedState;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
+use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::receipt::Receipt;
-use medveil_errors::{Message, io_error};
-use medveil_platform::paths;
+use medveil_errors::Message;
 use medveil_report::Report;
 use medveil_schema::Identifiers;
 use medveil_words::Words;
 
+use self::chunks::{Chunk, Chunks};
 pub(super) use self::people::{collect, visit};
-use self::pieces::{is_separator, long_pieces};
+use self::pieces::long_pieces;
 use crate::cluster;
-use crate::discovery::open_text;
 use crate::error::DatasetError;
-use crate::packing::Packing;
-use crate::source::{Source, names};
+use crate::source::Source;
 
 /// Refuses a release in `folder` that still has an identifier.
 pub(super) fn check(
@@ -39,6 +39,7 @@ pub(super) fn check(
     folder: &Path,
     (receipt, report): (&Receipt, &Report),
     language: Language,
+    job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let remote = cluster::of(sources).map(|cluster| {
         let columns = extract.schema().tables().iter().flat_map(|table| &table.columns);
@@ -52,17 +53,18 @@ pub(super) fn check(
     if identifiers.is_empty() {
         return Ok(());
     }
-    let mut sweep = ResidualSearch { identifiers, harmless: vec![0; HARMLESS] };
+    let mut sweep = ResidualSearch::new(identifiers);
     let mut reasons = Vec::new();
-    for (number, source) in (1..).zip(sources) {
-        let failed = |error| DatasetError::File { file: source.name.clone(), error };
-        reasons.extend(sweep.source(number, source, extract, folder).map_err(failed)?);
+    let in_files = search_files(identifiers, sources, folder, job)?;
+    for ((number, source), in_file) in (1..).zip(sources).zip(in_files) {
+        reasons.extend(sweep.names(number, source, extract).or(in_file));
     }
     if reasons.is_empty() {
         let receipt = sweep.text(&receipt.to_text());
         reasons
             .extend(receipt.or_else(|| sweep.text(&report.leaving().to_json_text())).map(in_plan));
     }
+    crate::record_store::check(identifiers)?;
     if reasons.is_empty() {
         return Ok(());
     }
@@ -71,81 +73,90 @@ pub(super) fn check(
     Err(DatasetError::Refused { reasons: reasons.collect(), report: Box::new(report.clone()) })
 }
 
+/// The first hit in the release of each source that is no table.
+fn search_files(
+    identifiers: &Identifiers,
+    sources: &[Source],
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<Vec<Option<Words>>, DatasetError> {
+    /// Handing over single chunks would take longer than searching them.
+    const BATCH: usize = 8;
+    let others = sources.iter().enumerate().filter(|(_, source)| source.format.table().is_none());
+    let mut chunks = others.flat_map(|(at, source)| {
+        Chunks::new(source, folder).map(move |chunk| match chunk {
+            Ok(chunk) => Ok((at, chunk)),
+            Err(error) => Err(DatasetError::File { file: source.name.clone(), error }),
+        })
+    });
+    let idle = Mutex::new(Vec::<ResidualSearch<'_>>::new());
+    let mut first_hits: Vec<Option<Words>> = vec![None; sources.len()];
+    pipeline::run::<_, _, DatasetError>(
+        job.width(),
+        || {
+            let batch = chunks.by_ref().take(BATCH).collect::<Result<Vec<_>, _>>()?;
+            Ok((!batch.is_empty()).then_some(batch))
+        },
+        |batch: Vec<(usize, Chunk)>| {
+            let search = idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
+            let mut search = search.unwrap_or_else(|| ResidualSearch::new(identifiers));
+            let hits = batch.iter().filter_map(|(at, chunk)| Some((*at, search.chunk(chunk)?)));
+            let hits: Vec<(usize, Words)> = hits.collect();
+            idle.lock().unwrap_or_else(PoisonError::into_inner).push(search);
+            Ok(hits)
+        },
+        |hits| {
+            for (at, words) in hits {
+                first_hits[at].get_or_insert(words);
+            }
+            Ok(())
+        },
+    )?;
+    Ok(first_hits)
+}
+
 struct ResidualSearch<'a> {
     identifiers: &'a Identifiers,
     /// The hashes of recent pieces without a hit.
     harmless: Vec<u64>,
 }
 
-impl ResidualSearch<'_> {
-    fn source(
-        &mut self,
-        number: usize,
-        source: &Source,
-        extract: &Extract,
-        folder: &Path,
-    ) -> io::Result<Option<Words>> {
+impl<'a> ResidualSearch<'a> {
+    fn new(identifiers: &'a Identifiers) -> Self {
+        ResidualSearch { identifiers, harmless: vec![0; HARMLESS] }
+    }
+
+    /// Searches the names of a file and of its columns.
+    fn names(&mut self, number: usize, source: &Source, extract: &Extract) -> Option<Words> {
         let name = &source.name;
         if let Some(kind) = self.text(name) {
             let zh = kind.title().zh;
-            return Ok(Some(Words {
+            return Some(Words {
                 en: format!(
                     "file {number} by name: its path has an identifier ({kind}); rename it"
                 ),
                 zh: format!("按名称排序的第 {number} 个文件：路径含标识符（{zh}）；请重命名"),
-            }));
-        }
-        if source.format.table().is_some() {
-            let columns = extract.schema().table(name).into_iter().flat_map(|table| &table.columns);
-            let hit = (1..).zip(columns).find_map(|(at, column)| {
-                Some((at, self.text(&column.name).or_else(|| self.text(column.label.as_ref()?))?))
             });
-            return Ok(hit.map(|(at, kind)| Words {
-                en: format!("{name}, column {at}: its name has an identifier ({kind}); rename it"),
-                zh: format!("{name} 第 {at} 列：列名含标识符（{}）；请重命名", kind.title().zh),
-            }));
         }
-        let path = paths::join(folder, name);
-        if !source.format.is_folder() {
-            let file = match source.packing {
-                Packing::Plain => File::open(path)?,
-                _ => open_text(&path).map_err(io_error)?,
-            };
-            return Ok(self.stream(file, None)?.map(|hit| in_record(name, hit)));
-        }
-        for image in if path.is_dir() { names(&path)? } else { Vec::new() } {
-            if let Some(hit) = self.stream(File::open(path.join(&image))?, Some(PIXEL_DATA))? {
-                return Ok(Some(in_record(&format!("{name}/{image}"), hit)));
-            }
-        }
-        Ok(None)
+        source.format.table()?;
+        let columns = extract.schema().table(name).into_iter().flat_map(|table| &table.columns);
+        let hit = (1..).zip(columns).find_map(|(at, column)| {
+            Some((at, self.text(&column.name).or_else(|| self.text(column.label.as_ref()?))?))
+        });
+        hit.map(|(at, kind)| Words {
+            en: format!("{name}, column {at}: its name has an identifier ({kind}); rename it"),
+            zh: format!("{name} 第 {at} 列：列名含标识符（{}）；请重命名", kind.title().zh),
+        })
     }
 
     fn text(&mut self, text: &str) -> Option<Kind> {
         self.bytes(text.as_bytes()).map(|(kind, _)| kind)
     }
 
-    /// The first hit before the bytes `until`, with its field if the format names one.
-    fn stream(
-        &mut self,
-        mut file: File,
-        until: Option<&[u8]>,
-    ) -> io::Result<Option<(Kind, String)>> {
-        const CHUNK: usize = 64 << 10;
-        let mut buffer = Vec::with_capacity(2 * CHUNK);
-        loop {
-            let is_last = file.by_ref().take(CHUNK as u64).read_to_end(&mut buffer)? < CHUNK;
-            let stop = until.and_then(|until| memchr::memmem::find(&buffer, until));
-            let whole = buffer.iter().rposition(is_separator).filter(|at| !is_last && *at > 0);
-            let end = stop.or(whole).unwrap_or(buffer.len());
-            if let Some((kind, at)) = self.bytes(&buffer[..end]) {
-                return Ok(Some((kind, field(&buffer[..at]).unwrap_or_default())));
-            }
-            if is_last || stop.is_some() {
-                return Ok(None);
-            }
-            buffer.drain(..end);
-        }
+    /// The first hit, with its field if the format names one.
+    fn chunk(&mut self, Chunk { file, bytes }: &Chunk) -> Option<Words> {
+        let (kind, at) = self.bytes(bytes)?;
+        Some(in_record(file, (kind, field(&bytes[..at]).unwrap_or_default())))
     }
 
     /// The kind and offset of the first piece with a hit.
@@ -223,6 +234,3 @@ fn in_plan(kind: Kind) -> Words {
 
 /// The number of pieces that are remembered as harmless.
 const HARMLESS: usize = 1 << 16;
-
-/// The tag (7FE0,0010), little endian.
-const PIXEL_DATA: &[u8] = b"\xe0\x7f\x10\x00";

@@ -1,7 +1,6 @@
 //! Collects the patients' identifiers from FHIR, HL7 v2, CDA and DICOM. Malformed records are left
 //! to the release, which reports them.
 
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 
 use medveil_deid_core::job::Job;
@@ -9,6 +8,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_documents::Reading;
 use medveil_fhir::named::{patients, relative};
 use medveil_schema::{Identifiers, PatientRecords};
+use medveil_scratch::Content;
 use memchr::memmem;
 
 use crate::error::DatasetError;
@@ -35,7 +35,8 @@ pub(crate) fn collect(
     };
     visit(sources.iter(), job, &mut add)?;
     let Some(records) = &mut identifiers.records else { return Ok(()) };
-    for source in sources.iter().filter(|source| source.format == Format::FhirNdjson) {
+    let exports = sources.iter().filter(|source| source.format == Format::FhirNdjson);
+    for source in exports.filter(|source| !source.outline.lacks_relatives) {
         add_relatives(source, job, records)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
     }
@@ -44,7 +45,7 @@ pub(crate) fn collect(
 
 /// A bulk export has the relatives in resources of their own.
 fn add_relatives(source: &Source, job: &Job<'_>, records: &mut PatientRecords) -> io::Result<()> {
-    let (mut input, mut line) = (BufReader::with_capacity(1 << 16, source.open()?), Vec::new());
+    let (mut input, mut line) = (BufReader::with_capacity(1 << 16, source.content()?), Vec::new());
     let related = memmem::Finder::new("\"RelatedPerson\"");
     while input.by_ref().take(job.max_record as u64).read_until(b'\n', &mut line)? > 0 {
         if let Some((patient, values)) = related.find(&line).and_then(|_| relative(&line)) {
@@ -63,8 +64,9 @@ pub(crate) fn visit<'a>(
 ) -> Result<(), DatasetError> {
     for source in sources.take_while(|_| job.check().is_ok()) {
         let read = match source.format {
+            Format::FhirNdjson if source.outline.lacks_patients => Ok(()),
             Format::FhirJson | Format::FhirNdjson => resources(source, job, add),
-            Format::Hl7 => source.open().map(|file| medveil_hl7::people(file, job, add)),
+            Format::Hl7 => source.content().map(|file| medveil_hl7::people(file, job, add)),
             Format::Dicom => images(source, job, add),
             Format::Text => {
                 if let Some(people) = cda::people(source, Reading::First, job) {
@@ -88,7 +90,8 @@ fn resources(
     add: &mut impl FnMut(&str, &[(Kind, String)]),
 ) -> io::Result<()> {
     let end = if source.format == Format::FhirNdjson { b'\n' } else { 0 };
-    let (mut input, mut record) = (BufReader::with_capacity(1 << 16, source.open()?), Vec::new());
+    let (mut input, mut record) =
+        (BufReader::with_capacity(1 << 16, source.content()?), Vec::new());
     let patient = memmem::Finder::new("\"Patient\"");
     while input.by_ref().take(job.max_record as u64).read_until(end, &mut record)? > 0 {
         for (id, values) in patients(&record, patient.find_iter(&record)) {
@@ -113,7 +116,7 @@ fn images(
     let mut head = Vec::new();
     for image in source.images() {
         head.clear();
-        File::open(&image.path)?.take(HEAD).read_to_end(&mut head)?;
+        Content::open(&image.path)?.take(HEAD).read_to_end(&mut head)?;
         if let Some((patient, values)) = medveil_dicom::people_in(&head, job.memory) {
             add(&patient, &values);
         }

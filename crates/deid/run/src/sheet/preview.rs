@@ -4,7 +4,6 @@
 //! wants to correct. It only makes values coarser, so no more leaves than the examples show.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Seek, Write};
 use std::sync::Arc;
 
 use medveil_deid_core::csv::write::write_field;
@@ -14,8 +13,10 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
 use medveil_errors::io_error;
+use medveil_schema::meaning::DerivedItems;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
+use medveil_scratch::Spooled;
 use medveil_table::{Csv, Dialect, Hints, Protection, TableContext, TableFormat, Terms};
 
 use super::Example;
@@ -38,16 +39,22 @@ pub(super) struct ExamplePreview {
 type PreviewRows = Vec<Vec<String>>;
 
 impl ExamplePreview {
-    /// Reads all rows for the patients and their identifiers.
+    /// Reads all rows for the patients and their identifiers, and completes `model` with what they
+    /// show.
     pub(super) fn new(
         request: &Request<'_>,
         sources: &[Source],
-        model: &Schema,
+        model: &mut Schema,
         job: &Job<'_>,
     ) -> Result<ExamplePreview, DatasetError> {
         let tables = InputTables::of_run(request, sources, job);
         let mut indexer = tables.index(model, Some(request.plan))?;
         indexer.identifiers().pack();
+        let mut index = indexer.finish();
+        if request.rules().describes_variables {
+            crate::meaning::complete(model, &mut index, DerivedItems::Deferred);
+        }
+
         let study = request.study.clone().sharing_shifts(request.rules().shares_shifts);
         let file = request.plan.head.name.clone();
         let mut plan = Plan::from_json(&request.plan.to_json().to_string())
@@ -55,7 +62,7 @@ impl ExamplePreview {
         plan.head.order = Some(RecordOrder::Source);
 
         let renamed = sources.iter().filter_map(|it| Some((it.name.clone(), it.origin.clone()?)));
-        let whole = Extract::fixed(model.clone()).limited_by(&plan).with_index(indexer.finish());
+        let whole = Extract::fixed(model.clone()).limited_by(&plan).with_index(index);
         let whole = Arc::new(whole.with_input_names(renamed.collect()));
         let disputes = {
             let study = study.clone().with_extract(Arc::clone(&whole));
@@ -116,17 +123,16 @@ impl ExamplePreview {
             Hints { dates: job.hints.dates, clean: true, ..Dialect::plain(b',', true).hints() };
         let job = &Job { hints, progress: &|_| (), ..*job };
         let text = to_csv([&headers(table)].into_iter().chain(rows));
-        let (mut input, mut output) = (tempfile::tempfile()?, tempfile::tempfile()?);
-        input.write_all(&text)?;
-        input.rewind()?;
+        let (input, mut output) = (Spooled::in_memory(&text), Vec::<u8>::new());
         let mut keys = file_keys(&self.study, &table.file, &[0; 32]);
         let kinds = table.columns.iter().map(|column| (column.name.clone(), column.kind));
         keys.kinds = Some(kinds.collect::<BTreeMap<_, _>>().into());
         let beside = TableContext { file: &table.file, ..TableContext::default() };
         let terms = Terms { plan: &self.plan, study: &self.study, keys: &keys, beside };
         let size = text.len() as u64;
-        let done = Csv.deidentify(input, size, &mut output, &terms, Protection::default(), job)?;
-        output.rewind()?;
+        let done =
+            Csv.deidentify(input.handle()?, size, &mut output, &terms, Protection::default(), job)?;
+        let output = Spooled::in_memory(&output);
         let columns: Vec<usize> =
             (0..done.columns.len()).filter(|at| done.columns[*at].0.released()).collect();
         let mut released = vec![vec![String::new(); table.columns.len()]; rows.len()];
@@ -139,7 +145,7 @@ impl ExamplePreview {
                 }
             }
         };
-        Csv.cells(output, &mut copy, job)?;
+        Csv.cells(output.handle()?, &mut copy, job)?;
         Ok(released)
     }
 }

@@ -1,13 +1,14 @@
 //! Finds released studies that lack images, and instances that were released twice.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 use medveil_dicom::Image;
 use medveil_dicom::exchange::{Instance, directory_entries};
 use medveil_errors::{Message, phrase};
 use medveil_report::Warning;
+use medveil_scratch::Content;
 
 use super::layout::image_names;
 use crate::records::SourceChanges;
@@ -126,7 +127,10 @@ impl<'a> StudyInventory<'a> {
     /// Adds the entries of a DICOMDIR. Returns `false` for any other file.
     fn add_directory(&mut self, file: &Image) -> io::Result<bool> {
         const MAX_DIRECTORY: u64 = 128 << 20;
-        let bytes = if file.size <= MAX_DIRECTORY { fs::read(&file.path)? } else { Vec::new() };
+        let mut bytes = Vec::new();
+        if file.size <= MAX_DIRECTORY {
+            io::copy(&mut Content::open(&file.path)?, &mut bytes)?;
+        }
         let Some(entries) = directory_entries(&bytes) else { return Ok(false) };
         for (study, instance) in entries {
             self.studies.entry(study).or_default().expected.insert(instance);
@@ -175,9 +179,9 @@ mod tests {
     fn an_empty_file_is_a_lost_image_only_if_it_is_named_like_one() {
         let folder = tempfile::tempdir().unwrap();
         let images = [Image { path: folder.path().join("IM9"), name: "a/IM9".into(), size: 1 }];
-        fs::write(folder.path().join("DONE"), []).unwrap();
+        std::fs::write(folder.path().join("DONE"), []).unwrap();
         assert!(folders_with_empty_images(&images).is_empty());
-        fs::write(folder.path().join("IM10"), []).unwrap();
+        std::fs::write(folder.path().join("IM10"), []).unwrap();
         assert_eq!(folders_with_empty_images(&images), ["a"].into());
     }
 }

@@ -1,7 +1,6 @@
 //! Reads the pseudonyms and labels in released FHIR, HL7 v2, CDA and DICOM.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
@@ -10,6 +9,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_documents::cda::Cda;
+use medveil_scratch::Content;
 use medveil_table::register::{LabelColumn, Shown};
 
 use crate::formats::{Format, cda};
@@ -72,16 +72,16 @@ fn read_file(
     match source.format {
         Format::FhirJson | Format::FhirNdjson => {
             let lines = source.format == Format::FhirNdjson;
-            medveil_fhir::read_patients(source.open().ok()?, lines, job, add).ok()
+            medveil_fhir::read_patients(source.content().ok()?, lines, job, add).ok()
         }
-        Format::Hl7 => medveil_hl7::read_patients(source.open().ok()?, job, add).ok(),
+        Format::Hl7 => medveil_hl7::read_patients(source.content().ok()?, job, add).ok(),
         Format::Dicom => source.images().iter().try_for_each(|image| {
             let mut head = Vec::new();
-            File::open(&image.path).ok()?.take(IMAGE_HEAD).read_to_end(&mut head).ok()?;
+            Content::open(&image.path).ok()?.take(IMAGE_HEAD).read_to_end(&mut head).ok()?;
             medveil_dicom::read_patient(&head, job.memory).map(|(id, values)| add(&id, &values))
         }),
         Format::Text => {
-            let xml = std::io::read_to_string(source.open().ok()?).ok()?;
+            let xml = std::io::read_to_string(source.content().ok()?).ok()?;
             let people = Cda::parse(&xml).ok()?.people();
             people.numbers.first().map(|(_, number)| add(number, &people.attributes))
         }

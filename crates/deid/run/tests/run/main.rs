@@ -31,6 +31,7 @@ mod order;
 mod pinned;
 mod renamed_headers;
 mod risk;
+mod scratch;
 mod statistical;
 mod stored_tables;
 mod structure;

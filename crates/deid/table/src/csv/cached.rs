@@ -13,6 +13,7 @@ use std::time::SystemTime;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
+use medveil_scratch::Content;
 
 use super::format::{Csv, CsvInput};
 use super::heading::TableHeading;
@@ -55,7 +56,7 @@ pub(crate) trait CsvContent {
 /// A file whose position follows the cached bytes.
 pub struct CachedInput {
     head: Arc<[u8]>,
-    rest: File,
+    rest: Content,
     learnt: Option<Arc<ReadingCache>>,
 }
 
@@ -65,15 +66,16 @@ impl CachedCsv {
 }
 
 impl CsvInput for CachedCsv {
-    fn input(&self, mut file: File) -> io::Result<CachedInput> {
-        let metadata = file.metadata()?;
-        let stamp = (metadata.len(), metadata.modified().ok());
+    fn input(&self, file: File) -> io::Result<CachedInput> {
+        let modified = file.metadata()?.modified().ok();
+        let mut file = Content::new(file)?;
+        let stamp = (file.size()?, modified);
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let head = match cached.take().filter(|head| head.stamp == stamp) {
             Some(head) => head,
             None => {
-                let mut bytes = Vec::with_capacity(metadata.len().min(Self::CAPACITY) as usize);
-                (&file).take(Self::CAPACITY).read_to_end(&mut bytes)?;
+                let mut bytes = Vec::with_capacity(stamp.0.min(Self::CAPACITY) as usize);
+                (&mut file).take(Self::CAPACITY).read_to_end(&mut bytes)?;
                 CachedHead { bytes: bytes.into(), stamp, learnt: Arc::default() }
             }
         };
@@ -85,7 +87,7 @@ impl CsvInput for CachedCsv {
 
 impl CsvInput for Csv {
     fn input(&self, file: File) -> io::Result<CachedInput> {
-        Ok(CachedInput { head: Arc::default(), rest: file, learnt: None })
+        Ok(CachedInput { head: Arc::default(), rest: Content::new(file)?, learnt: None })
     }
 }
 
@@ -98,7 +100,7 @@ impl<R: Read> CsvContent for R {
 }
 
 impl CsvContent for CachedInput {
-    type Bytes = Chain<Cursor<Arc<[u8]>>, File>;
+    type Bytes = Chain<Cursor<Arc<[u8]>>, Content>;
 
     fn into_parts(self, job: &Job<'_>) -> (Self::Bytes, Option<Arc<CachedFindings>>) {
         let learnt = self.learnt.map(|readings| {
@@ -144,7 +146,7 @@ mod tests {
             for _ in 0..2 {
                 let mut read = Vec::new();
                 let input = table.input(file.reopen().unwrap()).unwrap();
-                input.head.chain(&input.rest).read_to_end(&mut read).unwrap();
+                input.head.chain(input.rest).read_to_end(&mut read).unwrap();
                 assert!(read == content, "{length} bytes");
             }
         }

@@ -13,6 +13,7 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::Recoding;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_scratch::Content;
 
 use super::cached::CachedInput;
 use super::reader::CsvReader;
@@ -50,7 +51,7 @@ impl<T: CsvInput> TableFormat for T {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), TableError> {
-        look::scan(input, options, job)
+        look::scan(Content::new(input)?, options, job)
     }
 
     fn kinds(
@@ -82,7 +83,7 @@ impl<T: CsvInput> TableFormat for T {
         roles: &Roles,
         job: &Job<'_>,
     ) -> Result<Counted, TableError> {
-        recode::count_surveyed(survey, population, roles, job)
+        recode::count_surveyed(survey, population.map(Content::new).transpose()?, roles, job)
     }
 
     fn recode(
@@ -139,6 +140,7 @@ impl<T: CsvInput> TableFormat for T {
             Written::Source(described) => Dialect::of_source(described),
             Written::Release(described) => Dialect::from_description(described),
         };
+        let input = Content::new(input)?;
         dialect.map(|dialect| look::hash_under(leaves, input, dialect, suite, job)).transpose()
     }
 

@@ -10,6 +10,7 @@ use encoding_rs::{UTF_16BE, UTF_16LE};
 use medveil_deid_core::csv::blocks::{QUOTE, closing_quote};
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::encoding::{Encoding, TextReader};
+use medveil_scratch::Content;
 use memchr::{memchr, memchr_iter};
 
 /// A file whose quotation marks a CSV reader would misread.
@@ -92,7 +93,8 @@ impl Unquoted {
         Ok(has_literal)
     }
 
-    fn text(self, mut file: &File) -> io::Result<impl BufRead> {
+    fn text(self, file: &File) -> io::Result<impl BufRead> {
+        let mut file = Content::new(file.try_clone()?)?;
         file.rewind()?;
         let text = TextReader::new(file, Vec::new(), self.utf16.unwrap_or(Encoding::Utf8));
         Ok(BufReader::with_capacity(1 << 16, text))

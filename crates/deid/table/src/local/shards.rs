@@ -5,7 +5,6 @@
 //! Their number depends only on the input, so every machine makes the same release.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use medveil_anonymity::fingerprint::spread;
 use medveil_deid_core::assess::Joined;
@@ -13,6 +12,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::search::{SearchResult, Searched};
+use medveil_scratch::StoredBytes;
 
 use super::bands::bounds;
 use super::labels::{ColumnLabels, TableLabels, UNCHANGED};
@@ -32,7 +32,7 @@ struct SplitTable {
     file: String,
     records: u64,
     /// By shard: the places of its pieces in the file.
-    pieces: Vec<Vec<Range<u64>>>,
+    pieces: Vec<Vec<StoredBytes>>,
     /// Where its labels go, if it is too large for memory.
     codes: Option<StoredCodes>,
 }
@@ -42,7 +42,7 @@ pub(super) fn solve(
     settings: &RecodingSettings<'_>,
     job: &Job<'_>,
 ) -> Result<LocalRecoding, TableError> {
-    let (count, spill) = (settings.tightening.shards, SpillFile::new()?);
+    let (count, spill) = (settings.tightening.shards, SpillFile::new());
     let tables = tables.into_iter().map(|table| SplitTable::new(table, count, &spill));
     let tables: Vec<SplitTable> = tables.collect::<Result<_, _>>()?;
     let mut all = LocalRecoding::default();
@@ -76,8 +76,7 @@ pub(super) fn solve(
 impl SplitTable {
     fn new(table: Observations, shards: usize, spill: &SpillFile) -> Result<Self, TableError> {
         let (file, records) = (table.file.clone(), table.len());
-        let columns = table.columns.iter().map(|column| column.at).collect();
-        let codes = table.spilled.as_ref().map(|_| StoredCodes::new(columns, records));
+        let codes = table.spilled.as_ref().map(|_| StoredCodes::new());
         let (mut pieces, mut first) = (vec![Vec::new(); shards], 0);
         table.each_piece(|piece| {
             for (own, part) in pieces.iter_mut().zip(piece.split(first.into(), shards)) {
@@ -86,7 +85,7 @@ impl SplitTable {
             first += piece.len() as u32;
             Ok(())
         })?;
-        Ok(SplitTable { file, records, pieces, codes: codes.transpose()? })
+        Ok(SplitTable { file, records, pieces, codes })
     }
 
     /// The records of a shard, with their numbers in the table.

@@ -1,27 +1,25 @@
-//! Keeps the observations and labels of a large table in a temporary file.
-//!
-//! The file has no name and vanishes with the process. It holds quasi-identifiers after the plan's
-//! rules and fingerprints of patients, but no identifier.
+//! Keeps the observations and labels of a large table in an encrypted temporary file.
 
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::collections::BTreeMap;
+use std::io;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, PoisonError, RwLock};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_scratch::{SpillStore, StoredBytes};
 
 use super::labels::UNCHANGED;
 use super::observe::Observations;
 
 #[derive(Clone)]
-pub(super) struct SpillFile(Arc<Mutex<File>>);
+pub(super) struct SpillFile(Arc<SpillStore>);
 
 /// The first records of a table's observations, in pieces.
 #[derive(Clone)]
 pub(super) struct SpilledRecords {
     file: SpillFile,
-    pieces: Vec<Range<u64>>,
+    pieces: Vec<StoredBytes>,
     records: u64,
 }
 
@@ -29,40 +27,30 @@ pub(super) struct SpilledRecords {
 #[derive(Clone)]
 pub(super) struct StoredCodes {
     file: SpillFile,
-    /// The columns that may have labels.
-    columns: Vec<usize>,
+    pieces: Arc<RwLock<CodePieces>>,
 }
+
+/// By column and stretch of records: the rows that each shard has changed, with their codes.
+type CodePieces = BTreeMap<(usize, u64), Vec<StoredBytes>>;
+
+/// The number of records of a stretch.
+const STRETCH: u64 = 1 << 13;
 
 fn failed(error: io::Error) -> TableError {
     TableError::new(Trouble::Write(error))
 }
 
 impl SpillFile {
-    pub(super) fn new() -> Result<Self, TableError> {
-        Ok(SpillFile(Arc::new(Mutex::new(tempfile::tempfile().map_err(failed)?))))
+    pub(super) fn new() -> Self {
+        SpillFile(Arc::new(SpillStore::temporary(0)))
     }
 
-    /// Returns the place of the value in the file.
-    pub(super) fn append(&self, value: &impl BorshSerialize) -> Result<Range<u64>, TableError> {
-        let (bytes, mut file) = (borsh::to_vec(value).map_err(failed)?, self.lock());
-        let start = file.seek(SeekFrom::End(0)).map_err(failed)?;
-        file.write_all(&bytes).map_err(failed)?;
-        Ok(start..start + bytes.len() as u64)
+    pub(super) fn append(&self, value: &impl BorshSerialize) -> Result<StoredBytes, TableError> {
+        borsh::to_vec(value).and_then(|bytes| self.0.put(bytes)).map_err(failed)
     }
 
-    pub(super) fn load<T: BorshDeserialize>(&self, place: &Range<u64>) -> Result<T, TableError> {
-        borsh::from_slice(&self.read(place)?).map_err(failed)
-    }
-
-    fn read(&self, place: &Range<u64>) -> Result<Vec<u8>, TableError> {
-        let (mut bytes, mut file) = (vec![0; (place.end - place.start) as usize], self.lock());
-        file.seek(SeekFrom::Start(place.start)).map_err(failed)?;
-        file.read_exact(&mut bytes).map_err(failed)?;
-        Ok(bytes)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, File> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn load<T: BorshDeserialize>(&self, piece: &StoredBytes) -> Result<T, TableError> {
+        self.0.get(piece).and_then(|bytes| borsh::from_slice(&bytes)).map_err(failed)
     }
 }
 
@@ -77,7 +65,7 @@ impl Observations {
         let records = self.len();
         let (file, mut pieces) = match self.spilled.take() {
             Some(SpilledRecords { file, pieces, .. }) => (file, pieces),
-            None => (SpillFile::new()?, Vec::new()),
+            None => (SpillFile::new(), Vec::new()),
         };
         pieces.push(file.append(&self.take_records())?);
         self.spilled = Some(SpilledRecords { file, pieces, records });
@@ -111,10 +99,8 @@ impl Observations {
 
 impl StoredCodes {
     /// At first, all cells are unchanged.
-    pub(super) fn new(columns: Vec<usize>, records: u64) -> Result<Self, TableError> {
-        let codes = StoredCodes { file: SpillFile::new()?, columns };
-        codes.file.lock().set_len(codes.offset(records)).map_err(failed)?;
-        Ok(codes)
+    pub(super) fn new() -> Self {
+        StoredCodes { file: SpillFile::new(), pieces: Arc::default() }
     }
 
     /// Writes the codes of some records. `codes` has a column and a code for each of the `rows`.
@@ -123,34 +109,31 @@ impl StoredCodes {
         rows: &[u32],
         codes: &[(usize, Vec<u32>)],
     ) -> Result<(), TableError> {
-        let of_column = |at: &usize| codes.iter().find(|(column, _)| column == at);
-        let columns: Vec<_> = self.columns.iter().map(of_column).collect();
-        assert_eq!(columns.iter().flatten().count(), codes.len(), "only observed columns change");
-        let (mut file, mut bytes, mut done) = (self.file.lock(), Vec::new(), 0);
-        for neighbours in rows.chunk_by(|a, b| a + 1 == *b) {
-            bytes.clear();
-            for row in done..done + neighbours.len() {
-                let codes = columns.iter().map(|own| own.map_or(UNCHANGED, |(_, all)| all[row]));
-                // The complement makes the zeros of a new file mean `UNCHANGED`.
-                bytes.extend(codes.flat_map(|code| (!code).to_le_bytes()));
+        let mut pieces = self.pieces.write().unwrap_or_else(PoisonError::into_inner);
+        let stretch = |cell: &(u32, u32)| u64::from(cell.0) / STRETCH;
+        for (column, codes) in codes {
+            let cells = rows.iter().copied().zip(codes.iter().copied());
+            let changed: Vec<(u32, u32)> = cells.filter(|(_, code)| *code != UNCHANGED).collect();
+            for cells in changed.chunk_by(|a, b| stretch(a) == stretch(b)) {
+                let piece = self.file.append(&cells)?;
+                pieces.entry((*column, stretch(&cells[0]))).or_default().push(piece);
             }
-            done += neighbours.len();
-            file.seek(SeekFrom::Start(self.offset(neighbours[0].into()))).map_err(failed)?;
-            file.write_all(&bytes).map_err(failed)?;
         }
         Ok(())
     }
 
     /// The codes of these records in a column.
     pub(super) fn read(&self, column: usize, records: Range<u64>) -> Result<Vec<u32>, TableError> {
-        let bytes = self.file.read(&(self.offset(records.start)..self.offset(records.end)));
-        let bytes = bytes.map_err(|_| TableError::new(Trouble::Changed))?;
-        let before = self.columns.iter().take_while(|at| **at != column).count();
-        let codes = bytes.as_chunks().0.iter().skip(before).step_by(self.columns.len());
-        Ok(codes.map(|code| !u32::from_le_bytes(*code)).collect())
-    }
-
-    fn offset(&self, record: u64) -> u64 {
-        record * 4 * self.columns.len() as u64
+        let pieces = self.pieces.read().unwrap_or_else(PoisonError::into_inner);
+        let stretches = (column, records.start / STRETCH)..(column, records.end.div_ceil(STRETCH));
+        let mut codes = vec![UNCHANGED; (records.end - records.start) as usize];
+        for piece in pieces.range(stretches).flat_map(|(_, own)| own) {
+            for (row, code) in self.file.load::<Vec<(u32, u32)>>(piece)? {
+                if records.contains(&u64::from(row)) {
+                    codes[(u64::from(row) - records.start) as usize] = code;
+                }
+            }
+        }
+        Ok(codes)
     }
 }

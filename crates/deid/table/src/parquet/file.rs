@@ -16,6 +16,7 @@ use arrow_array::{Array, ArrayRef, RecordBatch};
 use arrow_schema::{Field, Schema, SchemaRef};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::{message, term};
+use medveil_scratch::Content;
 use parquet::arrow::ArrowWriter;
 use parquet::basic::Compression;
 use parquet::errors::ParquetError;
@@ -77,7 +78,7 @@ impl ParquetSource {
                 origin: SourceOrigin::ByValue(layout),
             });
         }
-        let file = StoredFile::open(file)?;
+        let file = StoredFile::open(Content::new(file)?)?;
         let StoredFile { encoded, size, rows, compression, .. } = file;
         let schema = Arc::new(Schema::new(file.schema().fields().clone()));
         let origin = SourceOrigin::Stored(Box::new(file));

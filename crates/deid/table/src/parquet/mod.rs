@@ -7,7 +7,7 @@
 //! | `table`, `layout`, `chain` | a table that is read by value; its columns; its records |
 //! | `logical`, `convert` | the types that a writer meant; stored values in these types |
 //! | `values`, `zone`, `description` | the cells of such a table; time zones; its receipt entry |
-//! | `loan` | tables that stay in the caller's memory |
+//! | `loan`, `chunks` | tables that stay in the caller's memory; files that are encrypted |
 //! | `record`, `part` | the bytes of a record's leaf; files with some of the records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `merge` | one file from the files of a partitioned table, for earlier receipts |
@@ -16,6 +16,7 @@
 //! | `spread`, `parts` | a table on several machines; its release |
 
 mod chain;
+pub(super) mod chunks;
 mod convert;
 pub(super) mod description;
 mod file;

@@ -2,12 +2,10 @@
 //! [ranks](medveil_deid_core::order).
 //!
 //! Shuffled records have one more column in memory, with rank and leaf. When there are too many for
-//! memory, they are sorted and written to a temporary file. At the end, all of these files are read
-//! together. Each is sorted, so one range of ranks after the other can be collected from all of
-//! them.
+//! memory, they are sorted and written to an encrypted file. At the end, all of these files are
+//! read together. Each is sorted, so one range of ranks after the other can be collected from all
+//! of them.
 
-use std::fs::File;
-use std::io::{Seek, SeekFrom};
 use std::sync::Arc;
 
 use arrow_array::{Array, ArrayRef, FixedSizeBinaryArray, RecordBatch};
@@ -17,6 +15,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::Scratch;
 use medveil_errors::term;
+use medveil_scratch::{SpillStore, Spool, Spooled};
 use parquet::basic::Compression;
 
 use super::file::{BatchReader, ParquetSink, ParquetSource, schema};
@@ -36,7 +35,7 @@ struct ExternalSort<'a> {
     records: u64,
     /// The highest number of bytes that are held in memory.
     room: usize,
-    runs: Vec<File>,
+    runs: Vec<Spooled>,
     scratch: Option<&'a Scratch<'a>>,
 }
 
@@ -109,7 +108,7 @@ impl<'a> OutgoingBatches<'a> {
                 let mut rest: Option<RecordBatch> = None;
                 let stretches = shuffle.records.div_ceil(ROWS as u64 * 4).max(1);
                 let mut runs =
-                    shuffle.runs.into_iter().map(SortedRun::open).collect::<Result<Vec<_>, _>>()?;
+                    shuffle.runs.iter().map(SortedRun::open).collect::<Result<Vec<_>, _>>()?;
                 runs.push(SortedRun { batches: None, next: last.into() });
                 for stretch in 1..=stretches {
                     let end = match stretch == stretches {
@@ -154,13 +153,12 @@ impl ExternalSort<'_> {
         self.bytes += marked.get_array_memory_size();
         self.held.push(marked);
         if let Some(scratch) = self.scratch.filter(|_| self.bytes > self.room) {
-            let mut file = scratch()?;
+            let mut file = Spool::new(SpillStore::in_file(scratch()?));
             let mut sink =
                 ParquetSink::new(&mut file, self.schema.clone(), Compression::UNCOMPRESSED, ROWS)?;
             self.take_sorted()?.iter().try_for_each(|batch| sink.write(batch))?;
             sink.finish()?;
-            file.seek(SeekFrom::Start(0))?;
-            self.runs.push(file);
+            self.runs.push(file.finish()?);
         }
         Ok(())
     }
@@ -178,9 +176,9 @@ struct SortedRun {
 }
 
 impl SortedRun {
-    fn open(file: File) -> Result<SortedRun, TableError> {
+    fn open(file: &Spooled) -> Result<SortedRun, TableError> {
         Ok(SortedRun {
-            batches: Some(ParquetSource::open(file)?.batches(ROWS)?),
+            batches: Some(ParquetSource::open(file.handle()?)?.batches(ROWS)?),
             next: Default::default(),
         })
     }

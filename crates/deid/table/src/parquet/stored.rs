@@ -1,12 +1,12 @@
 //! Decodes one Parquet file, or the table in memory that it stands for.
 
-use std::fs::File;
 use std::sync::Arc;
 
 use arrow_array::{Array, RecordBatch};
 use arrow_schema::{SchemaRef, TimeUnit};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::{phrase, term};
+use medveil_scratch::Content;
 use parquet::arrow::ProjectionMask;
 use parquet::arrow::arrow_reader::{
     ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReaderBuilder,
@@ -15,13 +15,14 @@ use parquet::basic::Compression;
 use parquet::errors::ParquetError;
 use parquet::file::metadata::ParquetMetaData;
 
+use super::chunks::Chunks;
 use super::file::{BatchSource, compression_name, damaged, guard, schema};
 use super::loan::{self, Lender};
 use super::{int96, logical};
 
 /// A file whose footer has been read.
 pub(super) struct StoredFile {
-    file: File,
+    file: Content,
     pub(super) footer: Arc<ParquetMetaData>,
     metadata: ArrowReaderMetadata,
     /// The columns with 96-bit timestamps, and the metadata for reading them in seconds.
@@ -38,13 +39,13 @@ pub(super) struct StoredFile {
 
 impl StoredFile {
     /// Opens a file with the Arrow types that its writer stored.
-    pub(super) fn open(file: File) -> Result<StoredFile, TableError> {
+    pub(super) fn open(file: Content) -> Result<StoredFile, TableError> {
         let metadata = load(&file, ArrowReaderOptions::new())?;
         StoredFile::new(file, metadata.metadata().clone(), metadata)
     }
 
     /// Opens a file with the types that follow from Parquet's schema alone.
-    pub(super) fn open_plain(file: File) -> Result<StoredFile, TableError> {
+    pub(super) fn open_plain(file: Content) -> Result<StoredFile, TableError> {
         let options = || ArrowReaderOptions::new().with_skip_arrow_metadata(true);
         let footer = load(&file, options())?.metadata().clone();
         let metadata = guard(
@@ -55,11 +56,11 @@ impl StoredFile {
     }
 
     fn new(
-        file: File,
+        file: Content,
         footer: Arc<ParquetMetaData>,
         mut metadata: ArrowReaderMetadata,
     ) -> Result<StoredFile, TableError> {
-        let size = file.metadata()?.len();
+        let size = file.size()?;
         let int96 = int96::columns(&metadata);
         let mut in_seconds = None;
         if !int96.is_empty() {
@@ -152,7 +153,7 @@ impl StoredFile {
         rows: u64,
         columns: &[usize],
     ) -> Result<BatchSource, TableError> {
-        let file = self.file.try_clone()?;
+        let file = Chunks(self.file.try_clone()?);
         let build = || {
             let builder =
                 ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata.clone());
@@ -169,12 +170,13 @@ impl StoredFile {
     }
 }
 
-fn load(file: &File, options: ArrowReaderOptions) -> Result<ArrowReaderMetadata, TableError> {
-    if file.metadata()?.len() == 0 {
+fn load(file: &Content, options: ArrowReaderOptions) -> Result<ArrowReaderMetadata, TableError> {
+    if file.size()? == 0 {
         return Err(TableError::new(Trouble::Empty));
     }
+    let file = Chunks(file.try_clone()?);
     guard(
-        || ArrowReaderMetadata::load(file, options),
+        || ArrowReaderMetadata::load(&file, options),
         term(
             "its footer cannot be read; the file is truncated, damaged or not Parquet",
             "无法读取文件尾；文件不完整、已损坏或不是 Parquet 文件",

@@ -1,24 +1,19 @@
 //! A table that is read by value, from one Parquet file or several.
 //!
 //! Every operation of a [`TableFormat`](crate::TableFormat) takes one file. So a table hands out
-//! small files that hold only a random handle, by which the reader finds it in this process.
+//! [handles](Handle).
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
-use std::io::{self, Read as _, Seek as _, Write as _};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::io;
+use std::sync::{Arc, OnceLock};
 
 use medveil_deid_core::error::TableError;
+use medveil_scratch::{Content, Handle};
 
 use super::layout::PartsLayout;
 use super::stored::StoredFile;
 use super::zone::TimeZone;
-
-/// Shorter than any Parquet file with a column.
-type TableHandle = [u8; 16];
-
-static TABLES: Mutex<BTreeMap<TableHandle, Weak<SharedTable>>> = Mutex::new(BTreeMap::new());
 
 /// A table whose release, order and roots depend only on its column names and values: not on
 /// physical types, on the program that wrote it, or on its division into parts.
@@ -37,7 +32,7 @@ pub struct ParquetPart {
 }
 
 struct SharedTable {
-    handle: TableHandle,
+    handle: Handle,
     parts: Vec<ParquetPart>,
     zone: Option<TimeZone>,
     is_release: bool,
@@ -48,7 +43,7 @@ struct SharedTable {
 impl ParquetTable {
     /// Raw data in these parts. Timestamps that are stored in UTC are read in `zone`.
     pub fn new(parts: Vec<ParquetPart>, zone: Option<TimeZone>) -> io::Result<ParquetTable> {
-        ParquetTable::register(parts, zone, false)
+        Ok(ParquetTable::build(parts, zone, false))
     }
 
     /// Raw data in one file.
@@ -58,20 +53,17 @@ impl ParquetTable {
 
     /// A released table. None of its columns is ignored, so its root covers them all.
     pub fn of_release(parts: Vec<ParquetPart>) -> io::Result<ParquetTable> {
-        ParquetTable::register(parts, None, true)
+        Ok(ParquetTable::build(parts, None, true))
     }
 
     /// The same table, with timestamps that are stored in UTC read in `zone`.
     pub fn in_zone(&self, zone: TimeZone) -> io::Result<ParquetTable> {
-        ParquetTable::register(self.0.parts.clone(), Some(zone), self.0.is_release)
+        Ok(ParquetTable::build(self.0.parts.clone(), Some(zone), self.0.is_release))
     }
 
     /// The input for an operation of [`Parquet`](crate::Parquet), valid while the table lives.
     pub fn open(&self) -> io::Result<File> {
-        let mut file = tempfile::tempfile()?;
-        file.write_all(&self.0.handle)?;
-        file.rewind()?;
-        Ok(file)
+        self.0.handle.file(&self.0)
     }
 
     /// Reads all footers, and returns the size of the files in bytes.
@@ -88,14 +80,8 @@ impl ParquetTable {
     }
 
     /// The table whose handle a file holds.
-    pub(super) fn behind(mut file: &File) -> io::Result<Option<ParquetTable>> {
-        let mut handle = TableHandle::default();
-        if file.metadata()?.len() != handle.len() as u64 {
-            return Ok(None);
-        }
-        file.rewind()?;
-        file.read_exact(&mut handle)?;
-        Ok(tables().get(&handle).and_then(Weak::upgrade).map(ParquetTable))
+    pub(super) fn behind(file: &File) -> io::Result<Option<ParquetTable>> {
+        Ok(Handle::target(file)?.map(ParquetTable))
     }
 
     pub(super) fn layout(&self) -> Result<Arc<PartsLayout>, TableError> {
@@ -107,17 +93,9 @@ impl ParquetTable {
         Ok(layout.get_or_init(|| Arc::new(found)).clone())
     }
 
-    fn register(
-        parts: Vec<ParquetPart>,
-        zone: Option<TimeZone>,
-        is_release: bool,
-    ) -> io::Result<ParquetTable> {
-        let mut handle = TableHandle::default();
-        getrandom::fill(&mut handle).map_err(|error| io::Error::other(error.to_string()))?;
-        let shared =
-            Arc::new(SharedTable { handle, parts, zone, is_release, layout: OnceLock::new() });
-        tables().insert(handle, Arc::downgrade(&shared));
-        Ok(ParquetTable(shared))
+    fn build(parts: Vec<ParquetPart>, zone: Option<TimeZone>, is_release: bool) -> ParquetTable {
+        let (handle, layout) = (Handle::default(), OnceLock::new());
+        ParquetTable(Arc::new(SharedTable { handle, parts, zone, is_release, layout }))
     }
 }
 
@@ -146,13 +124,7 @@ impl ParquetPart {
     }
 
     pub(super) fn read_footer(&self) -> Result<StoredFile, TableError> {
-        StoredFile::open_plain((self.open)()?)
-    }
-}
-
-impl Drop for SharedTable {
-    fn drop(&mut self) {
-        tables().remove(&self.handle);
+        StoredFile::open_plain(Content::new((self.open)()?)?)
     }
 }
 
@@ -168,8 +140,4 @@ impl fmt::Debug for ParquetTable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ParquetTable({} parts)", self.0.parts.len())
     }
-}
-
-fn tables() -> MutexGuard<'static, BTreeMap<TableHandle, Weak<SharedTable>>> {
-    TABLES.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -55,9 +55,9 @@ pub(super) fn read(
 
 fn add_source(source: &Source, job: &Job<'_>, linker: &mut Linker) -> io::Result<()> {
     match source.format {
-        Format::FhirJson => medveil_fhir::link(source.open()?, false, job, linker),
-        Format::FhirNdjson => medveil_fhir::link(source.open()?, true, job, linker),
-        Format::Hl7 => medveil_hl7::link(source.open()?, None, job, linker),
+        Format::FhirJson => medveil_fhir::link(source.content()?, false, job, linker),
+        Format::FhirNdjson => medveil_fhir::link(source.content()?, true, job, linker),
+        Format::Hl7 => medveil_hl7::link(source.content()?, None, job, linker),
         Format::Dicom => {
             for image in source.images() {
                 medveil_dicom::link(File::open(&image.path)?, MAX_IMAGE, linker)?;

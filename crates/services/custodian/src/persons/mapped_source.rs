@@ -135,7 +135,7 @@ fn read_table(
 }
 
 fn read_resources(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> {
-    let (mut reader, mut record) = (BufReader::new(file.open()?), Vec::new());
+    let (mut reader, mut record) = (BufReader::new(file.content()?), Vec::new());
     while !reader.fill_buf()?.is_empty() {
         record.clear();
         match file.format {
@@ -154,7 +154,7 @@ fn read_resources(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> 
 
 fn read_messages(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> {
     const CHUNK: u64 = 4 << 20;
-    let (mut reader, mut bytes, mut is_last) = (file.open()?, Vec::new(), false);
+    let (mut reader, mut bytes, mut is_last) = (file.content()?, Vec::new(), false);
     while !is_last {
         is_last = reader.by_ref().take(CHUNK).read_to_end(&mut bytes)? == 0;
         let mut messages = medveil_hl7::split(&bytes);

@@ -11,6 +11,7 @@ use medveil_deid_core::receipt::Receipt;
 use medveil_enclave::{Link, Source, Table, csv};
 use medveil_errors::{Coded, io_error, message};
 use medveil_run::Format;
+use medveil_scratch::{Content, Spool};
 use medveil_table::{Encoding, Hints, Job};
 
 use super::layout;
@@ -65,7 +66,7 @@ impl PlainTables {
             let source = medveil_run::released_source(&release.join(&file.path), &file.format)
                 .map_err(Failure::invalid)?;
             let header = match dialect {
-                Some(dialect) => source.open().and_then(|text| self.add(&name, text, dialect)),
+                Some(dialect) => source.content().and_then(|text| self.add(&name, text, dialect)),
                 None => self.add_parquet(&name, &source),
             };
             let header = header.map_err(|error| Failure::invalid(error.located(&file.path)))?;
@@ -111,10 +112,10 @@ impl PlainTables {
     }
 
     /// Converts one table, and returns its header.
-    fn add(&self, name: &str, mut text: File, dialect: Dialect) -> io::Result<Vec<String>> {
+    fn add(&self, name: &str, mut text: Content, dialect: Dialect) -> io::Result<Vec<String>> {
         let mut out = self.create(name)?;
         if dialect.encoding == Encoding::Gb18030 {
-            text = decode(text, &self.folder.with_extension("decoded"))?;
+            text = decode(text)?;
         }
 
         let mut rows = csv::Reader::new(BufReader::new(text), dialect.delimiter);
@@ -173,13 +174,12 @@ impl Source for PlainTables {
 }
 
 /// A character of GB 18030 may contain the byte of a delimiter, but never that of a line end.
-fn decode(text: File, path: &Path) -> io::Result<File> {
-    let mut out = BufWriter::new(File::create(path)?);
+fn decode(text: Content) -> io::Result<Content> {
+    let mut out = Spool::temporary();
     for line in BufReader::new(text).split(b'\n') {
         writeln!(out, "{}", encoding_rs::GB18030.decode_without_bom_handling(&line?).0)?;
     }
-    out.flush()?;
-    File::open(path)
+    Ok(out.finish()?.open())
 }
 
 /// The key of the pseudonyms that several hospitals share.

@@ -3,12 +3,12 @@
 //! These packages store a date as a number with a display format. It becomes an ISO date here, or a
 //! plan would take it for a measurement.
 
-use std::fs::File;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
 use medveil_errors::Coded;
+use medveil_scratch::Content;
 
 use super::sheets::{file_name, stem};
 use crate::source::{Source, invalid};
@@ -70,7 +70,7 @@ impl StatisticsPackage {
         self,
         path: &Path,
         name: &str,
-        open: &dyn Fn() -> io::Result<File>,
+        open: &dyn Fn() -> io::Result<Content>,
     ) -> io::Result<Vec<Source>> {
         let read = || match self {
             StatisticsPackage::SasTransport => sas::read(open()?),

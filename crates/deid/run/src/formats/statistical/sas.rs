@@ -1,18 +1,19 @@
 //! SAS transport files (XPORT versions 5 and 8), which may hold several data sets.
 
-use std::fs::File;
 use std::io::{self, BufReader, Read, Seek};
 
+use medveil_scratch::Content;
 use sas_xport::sas::xport::{XportReader, XportValue, XportVariable};
 
 use super::table::{Correction, DAY, EPOCH, NumberMeaning, SECOND, TableBuilder, Variable};
 use super::{bytes, damaged};
 
 /// Reads all data sets, each with its name.
-pub(super) fn read(file: File) -> io::Result<Vec<(String, TableBuilder)>> {
-    let size = file.metadata()?.len();
-    let reader =
-        XportReader::options().encoding(encoding_rs::WINDOWS_1252).from_file(file.try_clone()?);
+pub(super) fn read(file: Content) -> io::Result<Vec<(String, TableBuilder)>> {
+    let size = file.size()?;
+    let reader = XportReader::options()
+        .encoding(encoding_rs::WINDOWS_1252)
+        .from_reader(BufReader::new(file.try_clone()?));
     let mut next = reader.and_then(XportReader::next_dataset).map_err(damaged)?;
     let (mut tables, mut width) = (Vec::new(), 0);
     while let Some(mut dataset) = next {
@@ -36,9 +37,9 @@ pub(super) fn read(file: File) -> io::Result<Vec<(String, TableBuilder)>> {
 
 /// Whether only padding follows the last record of `width` bytes. The format consists of 80-byte
 /// cards and does not count its records, so nothing else shows that a file was cut off.
-fn is_complete(mut file: File, width: u64) -> io::Result<bool> {
+fn is_complete(mut file: Content, width: u64) -> io::Result<bool> {
     file.rewind()?;
-    let cards = file.metadata()?.len().div_ceil(80);
+    let cards = file.size()?.div_ceil(80);
     let (mut file, mut card, mut data) = (BufReader::new(file), [0; 80], 0u64);
     for _ in 0..cards {
         file.read_exact(&mut card)?;

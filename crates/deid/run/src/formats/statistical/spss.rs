@@ -4,12 +4,12 @@
 //! readers need Polars or a second version of Arrow, so the format is read here.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 
 use chrono::NaiveDate;
 use flate2::{Decompress, FlushDecompress, Status};
 use medveil_deid_core::csv::encoding::Encoding;
+use medveil_scratch::Content;
 
 use super::damaged;
 use super::table::{Correction, NumberMeaning, SECOND, TableBuilder, Variable};
@@ -18,8 +18,8 @@ const EPOCH: NaiveDate = NaiveDate::from_ymd_opt(1582, 10, 14).expect("a valid d
 /// The system-missing value.
 const MISSING: f64 = f64::MIN;
 
-pub(super) fn read(file: File) -> io::Result<TableBuilder> {
-    let size = file.metadata()?.len();
+pub(super) fn read(file: Content) -> io::Result<TableBuilder> {
+    let size = file.size()?;
     let mut input = SpssReader { bytes: Box::new(BufReader::new(file)), is_big_endian: false };
     input.take(64)?;
     input.is_big_endian = !matches!(input.integer()?, 2 | 3);

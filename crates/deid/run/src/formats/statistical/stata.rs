@@ -1,11 +1,11 @@
 //! Stata data sets (`.dta`).
 
-use std::fs::File;
-use std::io;
+use std::io::{self, BufReader};
 
 use dta::stata::dta::dta_reader::DtaReader;
 use dta::stata::dta::long_string_table::LongStringTable;
 use dta::stata::dta::value::Value;
+use medveil_scratch::Content;
 
 use super::table::{DAY, EPOCH, NumberMeaning, TableBuilder, Variable};
 use super::{bytes, damaged};
@@ -13,9 +13,11 @@ use super::{bytes, damaged};
 /// The most variables that Stata allows.
 const MAX_VARIABLES: u32 = 120_000;
 
-pub(super) fn read(open: &dyn Fn() -> io::Result<File>) -> io::Result<TableBuilder> {
+pub(super) fn read(open: &dyn Fn() -> io::Result<Content>) -> io::Result<TableBuilder> {
     let begin = || {
-        let reader = DtaReader::new().encoding(encoding_rs::WINDOWS_1252).from_file(open()?);
+        let reader = DtaReader::new()
+            .encoding(encoding_rs::WINDOWS_1252)
+            .from_reader(BufReader::new(open()?));
         let reader = reader.read_header().map_err(damaged)?;
         if reader.header().variable_count() > MAX_VARIABLES {
             return Err(damaged(()));
@@ -37,7 +39,7 @@ pub(super) fn read(open: &dyn Fn() -> io::Result<File>) -> io::Result<TableBuild
         meaning: meaning(variable.format()),
         correction: None,
     });
-    let mut table = TableBuilder::new(variables.collect(), open()?.metadata()?.len())?;
+    let mut table = TableBuilder::new(variables.collect(), open()?.size()?)?;
     while let Some(record) = reader.read_record().map_err(damaged)? {
         for value in record.values() {
             match value {

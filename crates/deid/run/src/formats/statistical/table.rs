@@ -1,14 +1,14 @@
 //! Writes the variables and values of a statistical package as CSV.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
 use chrono::{Datelike, NaiveDate, NaiveTime, TimeDelta};
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::encoding::Encoding;
+use medveil_scratch::Spool;
 
 use super::{ReadFault, damaged};
 use crate::formats::Format;
@@ -58,9 +58,9 @@ pub(super) struct TableBuilder {
     /// The encoding, if the file states it.
     pub(super) encoding: Option<Encoding>,
     variables: Vec<Variable>,
-    out: BufWriter<File>,
+    out: Spool,
     /// The same table with the corrections of its variables, if there are any.
-    corrected: Option<BufWriter<File>>,
+    corrected: Option<Spool>,
     column: usize,
     record: u64,
     /// The bytes that may still be written.
@@ -82,9 +82,9 @@ impl TableBuilder {
         let is_corrected = variables.iter().any(|variable| variable.correction.is_some());
         let mut table = TableBuilder {
             encoding: None,
-            corrected: is_corrected.then(tempfile::tempfile).transpose()?.map(BufWriter::new),
+            corrected: is_corrected.then(Spool::temporary),
             variables,
-            out: BufWriter::new(tempfile::tempfile()?),
+            out: Spool::temporary(),
             column: 0,
             record: 0,
             budget: size.saturating_mul(RATIO).saturating_add(ANY),
@@ -156,10 +156,10 @@ impl TableBuilder {
                     .collect(),
             )
         });
-        let text = self.out.into_inner().map_err(io::IntoInnerError::into_error)?;
-        let source = Source::new(path, name, Format::Csv, text.metadata()?.len());
+        let text = self.out.finish()?;
+        let source = Source::new(path, name, Format::Csv, text.size()?);
         let (text, encoding) = (Some(SpoolFile::new(text)), Some(encoding));
-        let corrected = self.corrected.map(BufWriter::into_inner).transpose()?.map(SpoolFile::new);
+        let corrected = self.corrected.map(Spool::finish).transpose()?.map(SpoolFile::new);
         Ok(Source { text, encoding, labels, uncut, corrected, is_converted: true, ..source })
     }
 
@@ -234,13 +234,13 @@ pub(crate) fn repair_text(source: &mut Source) -> io::Result<()> {
     }
     let Some((encoding, labels)) = source.uncut.take() else { return Ok(()) };
     if encoding == Encoding::Utf8 {
-        let mut out = BufWriter::new(tempfile::tempfile()?);
-        for line in BufReader::new(source.open()?).split(b'\n') {
+        let mut out = Spool::temporary();
+        for line in BufReader::new(source.content()?).split(b'\n') {
             line?.utf8_chunks().try_for_each(|chunk| out.write_all(chunk.valid().as_bytes()))?;
             out.write_all(b"\n")?;
         }
-        let text = out.into_inner().map_err(io::IntoInnerError::into_error)?;
-        (source.size, source.text) = (text.metadata()?.len(), Some(SpoolFile::new(text)));
+        let text = out.finish()?;
+        (source.size, source.text) = (text.size()?, Some(SpoolFile::new(text)));
     }
     (source.encoding, source.labels) = (Some(encoding), labels);
     Ok(())

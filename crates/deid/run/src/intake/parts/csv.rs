@@ -1,7 +1,6 @@
 //! Joins the CSV parts of a table. Each is read like any CSV file, and keeps its delimiter.
 
-use std::fs::File;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
@@ -10,6 +9,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_schema::Cells;
+use medveil_scratch::{Spool, Spooled};
 use medveil_table::{Csv, TableFormat};
 
 use super::label;
@@ -20,7 +20,7 @@ use crate::intake::{Scope, declared};
 use crate::source::{Source, Sources, invalid};
 
 struct JoinedCsv {
-    output: BufWriter<File>,
+    output: Spool,
     /// The columns of the first part, and its delimiter.
     names: Vec<String>,
     delimiter: u8,
@@ -28,7 +28,7 @@ struct JoinedCsv {
 
 /// One file in UTF-8 with a header, the records of all parts, and their partition keys as the last
 /// columns. Also returns its delimiter.
-pub(super) fn join(parts: &[InputFile]) -> io::Result<(File, u8)> {
+pub(super) fn join(parts: &[InputFile]) -> io::Result<(Spooled, u8)> {
     let job = Job {
         threads: NonZeroUsize::MIN,
         memory: 0,
@@ -37,34 +37,42 @@ pub(super) fn join(parts: &[InputFile]) -> io::Result<(File, u8)> {
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };
-    let output = BufWriter::new(tempfile::tempfile()?);
+    let output = Spool::temporary();
     let mut joined = JoinedCsv { output, names: Vec::new(), delimiter: b',' };
     for (at, part) in parts.iter().enumerate() {
         let (label, mut found) = (label(&part.name, Some(at)), Sources::default());
         // The path would show partition values in an error.
-        let content = Some(crate::spool::SpoolFile::new(part.open()?));
+        let content = Some(crate::spool::SpoolFile::new(part.open()?.into_shared()));
         let unnamed = InputFile { content, path: label.clone().into(), ..part.clone() };
-        unnamed.add(Some(Format::Csv), Scope::ByName, &mut found).map_err(invalid)?;
+        // A full disk is no fault of the part, and must not get the table withheld.
+        unnamed.add(Some(Format::Csv), Scope::ByName, &mut found).map_err(|error| {
+            if error.is_system_failure() {
+                io::Error::other(error.to_message())
+            } else {
+                invalid(error)
+            }
+        })?;
         // Spark writes an empty file for an empty first partition.
         for source in found.files.iter().filter(|source| source.size > 0 || at > 0) {
             joined.append(source, &source.job(&job)).map_err(|error| match error.trouble {
+                Trouble::Read(error) if error.kind() != io::ErrorKind::InvalidData => error,
                 Trouble::Read(error) => invalid(error.located(&label)),
                 _ => invalid(error.located(&label)),
             })?;
         }
     }
-    Ok((joined.output.into_inner()?, joined.delimiter))
+    Ok((joined.output.finish()?, joined.delimiter))
 }
 
 impl JoinedCsv {
     fn append(&mut self, part: &Source, job: &Job<'_>) -> Result<(), TableError> {
-        let findings = Csv.kinds(part.open()?, &|_| true, job)?;
+        let findings = Csv.kinds(part.input()?, &|_| true, job)?;
         let mut names: Vec<String> = findings.into_iter().map(|column| column.name).collect();
         let mut keys = PartPath::new(&part.name).keys;
         keys.retain(|(key, _)| !names.contains(key));
         names.extend(keys.iter().map(|(key, _)| key.clone()));
         if self.names.is_empty() {
-            let Hints { delimiter, .. } = Csv.release_hints(part.open()?, job)?;
+            let Hints { delimiter, .. } = Csv.release_hints(part.input()?, job)?;
             (self.names, self.delimiter) = (names.clone(), delimiter.unwrap_or(b','));
             self.write(names.iter().map(String::as_str))?;
         }
@@ -80,7 +88,7 @@ impl JoinedCsv {
                     .try_for_each(|row| self.write(places.iter().map(|at| cell(row, *at))));
             }
         };
-        Csv.cells(part.open()?, &mut copy, job)?;
+        Csv.cells(part.input()?, &mut copy, job)?;
         Ok(written?)
     }
 
@@ -130,7 +138,7 @@ mod tests {
     #[test]
     fn headers_match_in_any_case_but_never_twice() {
         let places = |first: [&str; 2], other: [&str; 2]| {
-            let output = BufWriter::new(tempfile::tempfile().unwrap());
+            let output = Spool::temporary();
             let names = first.map(String::from).to_vec();
             JoinedCsv { output, names, delimiter: b',' }.places(&other.map(String::from)).ok()
         };

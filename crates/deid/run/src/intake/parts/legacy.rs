@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::error::Trouble;
 use medveil_errors::message;
+use medveil_scratch::{Content, Spool};
 use medveil_table::merge_partitions;
 use percent_encoding::percent_decode_str;
 
@@ -56,8 +57,11 @@ impl Partitioned {
                 "各文件夹的分区列不一致"
             ))));
         }
-        let mut merged = tempfile::tempfile().map_err(fail)?;
-        let files = self.files.iter().map(|file| (file.open(), columns(file).1));
+        let mut merged = Spool::temporary();
+        let files = self
+            .files
+            .iter()
+            .map(|file| (file.open().and_then(Content::into_handle), columns(file).1));
         merge_partitions(&keys, files, &mut merged).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => fail(error),
             _ => fail(invalid(message!(
@@ -67,7 +71,8 @@ impl Partitioned {
                 error.to_string()
             ))),
         })?;
-        let size = merged.metadata().map_err(fail)?.len();
+        let merged = merged.finish().map_err(fail)?;
+        let size = merged.size().map_err(fail)?;
         let source = Source::new(self.path, self.name, Format::Parquet, size);
         Ok(Source { text: Some(SpoolFile::new(merged)), ..source })
     }

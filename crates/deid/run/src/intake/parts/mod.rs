@@ -87,7 +87,7 @@ impl PartFolder {
 
     fn of_csv(&self) -> io::Result<Source> {
         let (file, delimiter) = csv::join(&self.parts)?;
-        let size = file.metadata()?.len();
+        let size = file.size()?;
         Ok(Source {
             text: Some(SpoolFile::new(file)),
             encoding: Some(Encoding::Utf8),

@@ -4,11 +4,11 @@
 //! their names, and columns by their titles.
 
 use std::collections::BTreeMap;
-use std::io::Write;
 
 use medveil_deid_core::input::List;
 use medveil_errors::{Coded, message};
 use medveil_schema::header_key;
+use medveil_scratch::Spooled;
 
 use super::{remarks, strikes};
 use crate::intake::comments;
@@ -37,15 +37,10 @@ fn in_row(number: usize, error: SheetError) -> SheetError {
 
 /// The rows below the titles. A row that only repeats another is left out.
 pub(super) fn read_rows(bytes: &[u8]) -> Result<Vec<ImportedRow>, SheetError> {
-    let open = || {
-        let mut file = tempfile::NamedTempFile::new()?;
-        file.write_all(bytes)?;
-        // The hidden sheet with the choices is not reported as skipped.
-        let (list, workbooks) = List::collect_workbooks(|| List::open(file.path(), MAX_BYTES));
-        list.map(|list| (list, !workbooks.is_empty() && comments::may_exist(file.reopen())))
-    };
-    let (list, has_comments) = open().map_err(|error| error.to_message())?;
-    if has_comments {
+    // The hidden sheet with the choices is not reported as skipped.
+    let (list, workbooks) = List::collect_workbooks(|| List::from_bytes(bytes, MAX_BYTES));
+    let list = list.map_err(|error| error.to_message())?;
+    if !workbooks.is_empty() && comments::may_exist(Ok(Spooled::in_memory(bytes).open())) {
         return Err(message!(
             "sheet.invalid",
             "it has comments or text boxes, which may qualify an answer; act on them, and delete \

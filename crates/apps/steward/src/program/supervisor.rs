@@ -1,0 +1,95 @@
+//! Turns the end of a process that exceeds its memory limit into an ordinary error.
+//!
+//! Rust aborts when an allocation fails, and the kernel kills a process whose control group is
+//! full. Neither can be caught. So under a limit, a command runs in a second process. The first one
+//! waits for it, passes signals on, and removes the folders that it leaves.
+
+use std::env;
+use std::io::{IsTerminal as _, stderr};
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::path::PathBuf;
+use std::process::{Child, Command, ExitCode, ExitStatus};
+
+use clap::ArgMatches;
+use medveil_errors::message;
+use medveil_run::temporary;
+use rustix::process::{self, Pid, Resource, Rlimit, Signal};
+use signal_hook::consts::{SIGABRT, SIGCHLD, SIGHUP, SIGINT, SIGKILL, SIGSEGV, SIGTERM};
+use signal_hook::iterator::Signals;
+use signal_hook::low_level::emulate_default_handler;
+
+use super::memory;
+use super::overwrite::OUTPUTS;
+use crate::failure::Failure;
+
+/// It is set for the second process.
+const SUPERVISED: &str = "MEDVEIL_SUPERVISED";
+
+/// The exit code of a panic. The standard library panics if a thread gets no stack.
+const PANIC: i32 = 101;
+
+/// Runs a command that has `--memory` in a second process. `None` if this process is to run it.
+pub(super) fn run(matches: &ArgMatches) -> Option<Result<ExitCode, Failure>> {
+    if let Some((_, inner)) = matches.subcommand() {
+        return run(inner);
+    }
+    matches.try_get_raw("memory").ok()??.next()?;
+    if env::var_os(SUPERVISED).is_some() {
+        let _ = process::set_parent_process_death_signal(Some(Signal::KILL));
+        // A core dump would hold patient data.
+        let _ = process::setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) });
+        return None;
+    }
+    let limit = memory::limit()?;
+    let mut arguments = env::args_os();
+    let mut command = Command::new(env::current_exe().ok()?);
+    command.arg0(arguments.next()?).args(arguments).env(SUPERVISED, "1");
+    // Otherwise glibc reserves 64 MB of the address space for each thread.
+    let child = command.env("MALLOC_ARENA_MAX", "1").spawn().ok()?;
+    Some(wait(child).map_err(Failure::invalid).and_then(|status| conclude(status, limit, matches)))
+}
+
+fn wait(mut child: Child) -> std::io::Result<ExitStatus> {
+    let mut signals = Signals::new([SIGCHLD, SIGHUP, SIGINT, SIGTERM])?;
+    loop {
+        if let Some(status) = child.try_wait()? {
+            return Ok(status);
+        }
+        for signal in signals.wait() {
+            let signal = match signal {
+                SIGHUP => Signal::HUP,
+                SIGTERM => Signal::TERM,
+                // A terminal sends Ctrl-C to both processes.
+                SIGINT if !stderr().is_terminal() => Signal::INT,
+                _ => continue,
+            };
+            let _ = process::kill_process(Pid::from_child(&child), signal);
+        }
+    }
+}
+
+fn conclude(status: ExitStatus, limit: usize, matches: &ArgMatches) -> Result<ExitCode, Failure> {
+    let has_failed = matches!(status.signal(), Some(SIGABRT | SIGKILL | SIGSEGV))
+        || (status.code() == Some(PANIC) && memory::process_limit().is_some());
+    if !has_failed {
+        if let Some(signal) = status.signal() {
+            let _ = emulate_default_handler(signal);
+        }
+        let code = status.code().and_then(|code| u8::try_from(code).ok());
+        return Ok(ExitCode::from(code.unwrap_or(2)));
+    }
+
+    temporary::remove_stale(&env::temp_dir());
+    let outputs = OUTPUTS.iter().filter_map(|id| matches.try_get_one::<PathBuf>(id).ok()?);
+    for output in outputs.flat_map(std::path::absolute) {
+        temporary::remove_stale(output.parent().unwrap_or(&output));
+    }
+    let megabytes = limit / 1_000_000;
+    Err(Failure::invalid(message!(
+        "run.memory",
+        "the run has stopped, probably because it needs more than the {megabytes} MB of memory \
+         that the system allows; raise that limit, or lower `--memory` and `--threads`",
+        "运行已中止，很可能是所需内存超过了系统允许的 {megabytes} MB；\
+         请提高该上限，或调小 `--memory` 和 `--threads`"
+    )))
+}

@@ -1,0 +1,49 @@
+//! A run that lacks disk space or memory ends with a clear error, and leaves nothing behind.
+
+use std::process::Command;
+
+use super::{Home, Said, names};
+
+/// Releases the folder `in` after some commands of the shell, with `tmp` as the temporary folder.
+fn release_after(home: &Home, commands: &str, options: &str) -> Said {
+    let deid = "deid in --plan plan.toml --key k.key --study s --out out --json --lang en";
+    let script = format!("mkdir -p tmp; {commands}; TMPDIR=tmp exec \"$0\" {deid} {options}");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &script, crate::PROGRAM]).current_dir(home.path(""));
+    shell.output().unwrap().into()
+}
+
+fn home_with_table() -> Home {
+    let home = Home::new();
+    std::fs::create_dir(home.path("in")).unwrap();
+    home.write("in/a.csv", "patient_id,ward\nP1,east\nP2,west\n");
+    home
+}
+
+fn assert_failed_cleanly(home: &Home, said: &Said) {
+    assert_eq!(said.code, Some(2), "{}", said.all());
+    assert!(names(&home.path("tmp")).is_empty());
+    assert!(!home.names().iter().any(|name| name == "out" || name.starts_with('.')));
+}
+
+#[test]
+fn a_temporary_file_that_cannot_grow_stops_the_run() {
+    let home = home_with_table();
+    home.write("in/b.csv", format!("patient_id,ward\n{}", "P1,east\n".repeat(100_000)));
+    let said = release_after(&home, "gzip in/b.csv; trap '' XFSZ; ulimit -f 400", "--memory 1M");
+    assert_failed_cleanly(&home, &said);
+    assert!(said.stderr.contains("b.csv.gz: cannot unpack"), "{}", said.stderr);
+}
+
+#[test]
+fn a_limit_on_memory_stops_only_a_run_that_exceeds_it() {
+    const LIMIT: &str = "ulimit -d 200000";
+    let home = home_with_table();
+    // The stacks of so many threads do not fit.
+    let said = release_after(&home, LIMIT, "--threads 500");
+    assert_failed_cleanly(&home, &said);
+    assert_eq!(said.json()["error"]["code"], "run.memory");
+
+    let said = release_after(&home, LIMIT, "--threads 1");
+    assert_eq!(said.code, Some(0), "{}", said.all());
+}
