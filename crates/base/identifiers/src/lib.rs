@@ -11,6 +11,7 @@
 //! | [`pattern`], [`date`] | the forms of identifiers and of dates |
 //! | [`number`], [`decimal`] | numbers as people write them; exact decimal numbers |
 //! | [`cell`], [`traditional`] | a text however it was typed; traditional Chinese characters |
+//! | `affix`, `char_set` | fast tests against lists of words and of characters |
 //! | `value` | cells as labels, numbers, dates and missing values |
 //! | `strength` | how strongly a value indicates a kind |
 //! | [`span`] | [`find_spans`]: the identifiers inside a text, by all of these |
@@ -30,6 +31,8 @@
 #[doc(hidden)]
 pub mod affix;
 pub mod cell;
+#[doc(hidden)]
+pub mod char_set;
 pub mod code;
 pub mod date;
 pub mod decimal;

@@ -14,6 +14,7 @@ use std::sync::OnceLock;
 use foldhash::fast::FixedState;
 
 use super::affix;
+use super::char_set::CharSet;
 use super::strength::Strength;
 use super::traditional::simplified;
 
@@ -219,28 +220,38 @@ fn chinese(value: &str) -> Option<Strength> {
     if !(1..=2).contains(&given) {
         return None;
     }
-    let typical = value[surname..].chars().all(|c| tables().given_zh.contains(c));
+    let typical = value[surname..].chars().all(|c| TYPICAL_GIVEN.contains(c));
     Some(if typical { Strength::Pattern } else { Strength::Plausible })
 }
 
 /// The length in bytes of the surname at the start of a text. Compound surnames are tried first.
+#[inline]
 pub fn chinese_surname(text: &str) -> Option<usize> {
-    let tables = tables();
     let first = text.chars().next()?;
-    // 东方 alone is no name. A compound surname needs a given name.
-    if tables.compound_beginnings.contains(first)
-        && let Some(two) = text.get(..6)
-        && text.len() > two.len()
-        && tables.compound_zh.contains(two)
-    {
-        return Some(two.len());
+    if COMPOUND_BEGINNINGS.contains(first) && has_compound_surname(text) {
+        return Some(COMPOUND_BYTES);
     }
-    tables.surnames_zh.contains(first).then_some(first.len_utf8())
+    SURNAMES.contains(first).then_some(first.len_utf8())
 }
 
+/// Whether any Chinese surname begins with a character.
+#[doc(hidden)]
+#[inline]
+pub fn begins_surname(c: char) -> bool {
+    SURNAMES.contains(c) | COMPOUND_BEGINNINGS.contains(c)
+}
+
+/// 东方 alone is no name. A compound surname needs a given name.
+fn has_compound_surname(text: &str) -> bool {
+    text.split_at_checked(COMPOUND_BYTES)
+        .is_some_and(|(surname, given)| !given.is_empty() && tables().compound_zh.contains(surname))
+}
+
+const COMPOUND_BYTES: usize = "欧阳".len();
+
 /// The first characters of the compound surnames.
-const COMPOUND_BEGINNINGS: &str =
-    "欧上司诸东皇尉公慕令夏宇长南独端轩西淳单申太钟闾赫澹濮呼百万闻拓纳完段漆";
+static COMPOUND_BEGINNINGS: CharSet =
+    CharSet::of("欧上司诸东皇尉公慕令夏宇长南独端轩西淳单申太钟闾赫澹濮呼百万闻拓纳完段漆");
 
 /// Whether the lists have a character among those that parents choose.
 #[inline]
@@ -263,7 +274,7 @@ pub fn given_class(c: char) -> u8 {
 /// Whether a character is one of those by which foreign names are written: 克, 尔, 斯.
 #[inline]
 pub fn is_transcribing(c: char) -> bool {
-    tables().transcribing.contains(c)
+    TRANSCRIBING.contains(c)
 }
 
 /// The length in bytes of the Chinese name at the start of a text. Two given characters are taken
@@ -273,7 +284,7 @@ pub fn chinese_prefix(text: &str) -> Option<usize> {
     let surname = chinese_surname(text)?;
     let mut given = text[surname..].chars();
     let first = given.next().filter(|c| is_han(*c))?;
-    let typical = |c: char| tables().given_zh.contains(c);
+    let typical = |c: char| TYPICAL_GIVEN.contains(c);
     let one = surname + first.len_utf8();
     match given.next() {
         Some(second) if typical(first) && typical(second) => Some(one + second.len_utf8()),
@@ -438,13 +449,15 @@ pub fn is_given_name(word: &str) -> bool {
     contains_lowercase(&tables().given_en, word)
 }
 
-/// Looks a word up in lower case. Most words already are, and need no copy.
+/// Looks a word up in lower case. Most words are short, and need no allocation.
 fn contains_lowercase(words: &HashSet<&str, FixedState>, word: &str) -> bool {
-    if word.bytes().all(|byte| byte.is_ascii_lowercase()) {
-        words.contains(word)
-    } else {
-        words.contains(word.to_lowercase().as_str())
-    }
+    let mut buffer = [0; 32];
+    let Some(lower) = buffer.get_mut(..word.len()).filter(|_| word.is_ascii()) else {
+        return words.contains(word.to_lowercase().as_str());
+    };
+    lower.copy_from_slice(word.as_bytes());
+    buffer.make_ascii_lowercase();
+    std::str::from_utf8(&buffer[..word.len()]).is_ok_and(|lower| words.contains(lower))
 }
 
 /// A letter without its accents; `None` for an accent that follows its letter as a character.
@@ -518,42 +531,17 @@ pub fn is_eastern(c: char) -> bool {
     is_han(c) || is_kana(c) || matches!(c, '\u{ac00}'..='\u{d7a3}')
 }
 
-/// A set of the 20,992 common ideographs. It is a bitmap, because it is used for every character of
-/// every text.
-struct Ideographs(Box<[u64; IDEOGRAPHS / 64]>);
+static SURNAMES: CharSet = CharSet::of_lines(include_str!("words/surnames_zh.txt"));
+/// Those that seldom stand in other words: by them alone a value is a name.
+static TYPICAL_GIVEN: CharSet = CharSet::of_lines(include_str!("words/given_zh.txt"));
+static TRANSCRIBING: CharSet = CharSet::of_lines(include_str!("words/transcribing_zh.txt"));
 
 const FIRST_IDEOGRAPH: usize = 0x4e00;
 const IDEOGRAPHS: usize = 0x5200;
 
-impl Ideographs {
-    #[inline]
-    fn contains(&self, c: char) -> bool {
-        let at = (c as usize).wrapping_sub(FIRST_IDEOGRAPH);
-        self.0.get(at / 64).is_some_and(|word| word >> (at % 64) & 1 != 0)
-    }
-}
-
-impl FromIterator<char> for Ideographs {
-    fn from_iter<I: IntoIterator<Item = char>>(chars: I) -> Self {
-        let mut set = Box::new([0; IDEOGRAPHS / 64]);
-        for c in chars {
-            let at = (c as usize).wrapping_sub(FIRST_IDEOGRAPH);
-            if let Some(word) = set.get_mut(at / 64) {
-                *word |= 1 << (at % 64);
-            }
-        }
-        Ideographs(set)
-    }
-}
-
 struct Tables {
-    surnames_zh: Ideographs,
-    compound_beginnings: Ideographs,
     compound_zh: HashSet<&'static str, FixedState>,
-    /// Those that seldom stand in other words: by them alone a value is a name.
-    given_zh: Ideographs,
     given_classes: Vec<u8>,
-    transcribing: Ideographs,
     parts_zh: HashSet<&'static str, FixedState>,
     surnames_ja: Vec<&'static str>,
     given_en: HashSet<&'static str, FixedState>,
@@ -564,10 +552,7 @@ struct Tables {
 fn tables() -> &'static Tables {
     static TABLES: OnceLock<Tables> = OnceLock::new();
     TABLES.get_or_init(|| Tables {
-        surnames_zh: include_str!("words/surnames_zh.txt").chars().collect(),
-        compound_beginnings: COMPOUND_BEGINNINGS.chars().collect(),
         compound_zh: include_str!("words/compound_surnames_zh.txt").split_whitespace().collect(),
-        given_zh: include_str!("words/given_zh.txt").chars().collect(),
         given_classes: {
             let mut classes = vec![0; IDEOGRAPHS];
             for (rank, c) in GIVEN_CHARACTERS.chars().filter(|c| is_han(*c)).enumerate() {
@@ -578,7 +563,6 @@ fn tables() -> &'static Tables {
             }
             classes
         },
-        transcribing: include_str!("words/transcribing_zh.txt").chars().collect(),
         parts_zh: include_str!("words/name_parts_zh.txt").split_whitespace().collect(),
         surnames_ja: include_str!("words/surnames_ja.txt").split_whitespace().collect(),
         given_en: GIVEN_EN.split_whitespace().collect(),

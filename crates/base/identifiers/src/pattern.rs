@@ -114,6 +114,8 @@ pub fn url(text: &[u8]) -> Option<usize> {
 pub fn ip(text: &[u8]) -> Option<usize> {
     // No address is this long, and the search calls this at each token.
     let text = &text[..text.len().min(128)];
+    // The first group has at most four digits.
+    text.iter().take(5).find(|b| matches!(b, b'.' | b':'))?;
     let four = text.iter().take_while(|b| b.is_ascii_digit() || **b == b'.').count();
     let mut end = four;
     while end > 0 && text[end - 1] == b'.' {

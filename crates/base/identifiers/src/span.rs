@@ -11,7 +11,9 @@ use serde::Serialize;
 
 use super::strength::Strength;
 use super::{affix, date, name, pattern};
+use crate::affix::Affixes;
 use crate::cell;
+use crate::char_set::{CharSet, bytes_while, is_ordinary};
 use crate::code::division::{self, Level};
 use crate::code::resident_id::ResidentId;
 use crate::kind::Kind;
@@ -40,33 +42,44 @@ pub struct Span {
 /// ```
 pub fn find_spans(text: &str) -> impl Iterator<Item = Span> + '_ {
     // Full-width digits and invisible characters must not hide a number.
-    let (read, places) = match cell::legible(text) {
+    let legible = if text.is_ascii() || is_ordinary(text) { None } else { cell::legible(text) };
+    let (read, places) = match legible {
         Some((read, places)) => (Cow::Owned(read), Some(places)),
         None => (Cow::Borrowed(text), None),
     };
     let place = move |at: usize| places.as_ref().map_or(at, |places| places[at]);
     let mut at = 0;
     std::iter::from_fn(move || {
-        while let Some(byte) = read.as_bytes().get(at) {
-            let here = Place { text: &read, at };
-            let (found, step) = match byte {
-                b'0'..=b'9' => (here.digits(), here.token().len()),
-                b'a'..=b'z' | b'A'..=b'Z' => (here.letters(), here.token().len()),
-                b'+' | b'(' => (here.telephone(), 1),
-                0x80.. => (here.chinese(), here.rest().chars().next().map_or(1, char::len_utf8)),
-                _ => (None, 1),
-            };
-            match found {
-                Some((kind, end)) => {
-                    let span = Span { kind, start: place(at), end: place(end) };
-                    at = end;
-                    return Some(span);
-                }
-                None => at += step,
-            }
-        }
-        None
+        let Span { kind, start, end } = next_span(&read, at)?;
+        at = end;
+        Some(Span { kind, start: place(start), end: place(end) })
     })
+}
+
+/// The first identifier from an offset on.
+fn next_span(text: &str, mut at: usize) -> Option<Span> {
+    let mut before = text[..at].chars().next_back().unwrap_or(' ');
+    let mut chars = text[at..].chars();
+    while let Some(c) = chars.next() {
+        let here = Place { text, at };
+        let found = match c {
+            _ if name::is_han(c) => here.chinese(before, c),
+            '0'..='9' | 'a'..='z' | 'A'..='Z' => {
+                let token = here.token();
+                chars = text[at + token.len()..].chars();
+                if c.is_ascii_digit() { here.digits(token) } else { here.letters(token) }
+            }
+            '+' | '(' => here.telephone(),
+            '\0'..='\x7f' | '，' | '。' | '、' | '：' => None,
+            // Names such as Élodie or Žofie.
+            _ => here.western_name(),
+        };
+        if let Some((kind, end)) = found {
+            return Some(Span { kind, start: at, end });
+        }
+        (at, before) = (text.len() - chars.as_str().len(), c);
+    }
+    None
 }
 
 /// A place in a text where a token begins.
@@ -80,6 +93,7 @@ struct Place<'a> {
 type Found = Option<(Kind, usize)>;
 
 impl<'a> Place<'a> {
+    #[inline]
     fn rest(self) -> &'a str {
         &self.text[self.at..]
     }
@@ -90,13 +104,14 @@ impl<'a> Place<'a> {
     }
 
     /// The letters and digits from this place on.
+    #[inline(always)]
     fn token(self) -> &'a str {
         let rest = self.rest();
-        let end = rest.bytes().position(|b| !b.is_ascii_alphanumeric()).unwrap_or(rest.len());
-        &rest[..end]
+        &rest[..bytes_while(rest.as_bytes(), [b'0'..=b'9', b'A'..=b'Z', b'a'..=b'z'])]
     }
 
     /// The match with this length, unless it ends inside a word or a number.
+    #[inline]
     fn closed(self, kind: Kind, length: Option<usize>) -> Found {
         let end = self.at + length?;
         let bytes = self.text.as_bytes();
@@ -112,9 +127,13 @@ impl<'a> Place<'a> {
         (!open).then_some((kind, end))
     }
 
-    fn digits(self) -> Found {
+    #[inline(never)]
+    fn digits(self, token: &str) -> Found {
         let bytes = self.rest().as_bytes();
-        let token = self.token();
+        // Most numbers are short counts.
+        if token.len() < 4 && matches!(bytes.get(token.len()), None | Some(0x80..|b','| b'\n')) {
+            return None;
+        }
         // This is the middle of a number, because its sign or decimal point comes before. No
         // identifier begins here.
         let before = self.text.as_bytes()[..self.at].split_last();
@@ -147,16 +166,31 @@ impl<'a> Place<'a> {
             .or_else(|| self.closed(Kind::Address, pattern::english_address(self.rest())))
     }
 
-    fn letters(self) -> Found {
-        let bytes = self.rest().as_bytes();
-        let token = self.token();
+    #[inline]
+    fn letters(self, token: &str) -> Found {
         // Most tokens are plain words, which can only begin a date or a name.
-        if matches!(bytes.get(token.len()), None | Some(b' ' | b',' | b'\n' | b'\r'))
-            && (2..VIN_LENGTH).contains(&token.len())
-            && token.bytes().all(|b| b.is_ascii_alphabetic())
-        {
-            return self.date().or_else(|| self.western_name());
+        let after = &self.text.as_bytes()[self.at + token.len()..];
+        let is_plain = matches!(
+            after,
+            [] | [b' ' | b',' | b'\n' | b'\r', ..] | [b'.' | b':', b' ' | b'\n', ..]
+        ) && token.len() < VIN_LENGTH
+            && bytes_while(&self.text.as_bytes()[self.at..], [b'A'..=b'Z', b'a'..=b'z'])
+                == token.len()
+            && (token.len() > 1 || after.get(1).is_some_and(u8::is_ascii_alphabetic));
+        if !is_plain {
+            return self.code_or_word(token);
         }
+        let has_day = after.iter().take(3).any(u8::is_ascii_digit);
+        let has_capital = token.starts_with(|c: char| c.is_ascii_uppercase());
+        has_day
+            .then(|| self.date())
+            .flatten()
+            .or_else(|| has_capital.then(|| self.western_name())?)
+    }
+
+    #[inline(never)]
+    fn code_or_word(self, token: &str) -> Found {
+        let bytes = self.rest().as_bytes();
         self.closed(Kind::Url, pattern::url(bytes))
             .or_else(|| self.closed(Kind::Email, pattern::email(bytes)))
             .or_else(|| self.closed(Kind::MacAddress, pattern::mac(bytes)))
@@ -204,26 +238,24 @@ impl<'a> Place<'a> {
     fn telephone(self) -> Found {
         let bytes = self.rest().as_bytes();
         let mut end = 0;
-        let mut ends = Vec::new();
+        let mut digits = 0;
         let mut separators = 0;
         while let Some(byte) = bytes.get(end).filter(|_| end < 40) {
             match byte {
-                b'0'..=b'9' => separators = 0,
+                b'0'..=b'9' => (digits, separators) = (digits + 1, 0),
                 b'+' if end == 0 => {}
-                b' ' | b'-' | b'(' | b')' | b'.' | b'/' if separators < 2 => {
-                    if end > 0 && bytes[end - 1].is_ascii_digit() {
-                        ends.push(end);
-                    }
-                    separators += 1;
-                }
+                b' ' | b'-' | b'(' | b')' | b'.' | b'/' if separators < 2 => separators += 1,
                 _ => break,
             }
             end += 1;
         }
-        if end > 0 && bytes[end - 1].is_ascii_digit() {
-            ends.push(end);
+        if digits < MIN_PHONE_DIGITS {
+            return None;
         }
-        for end in ends.into_iter().rev() {
+        let ends_group = |at: &usize| {
+            bytes[at - 1].is_ascii_digit() && (*at == end || !bytes[*at].is_ascii_digit())
+        };
+        for end in (MIN_PHONE_DIGITS..=end).rev().filter(ends_group) {
             let candidate = &bytes[..end];
             if pattern::bank_card(candidate)
                 && let found @ Some(_) = self.closed(Kind::BankCard, Some(end))
@@ -275,24 +307,31 @@ impl<'a> Place<'a> {
             }
             before = shorter;
         }
+        let last = before.bytes().next_back()?.to_ascii_lowercase();
         let ends = |label: &str| {
-            let tail = before.len().checked_sub(label.len()).and_then(|at| before.get(at..));
-            tail.is_some_and(|tail| tail.eq_ignore_ascii_case(label))
+            label.as_bytes().last() == Some(&last)
+                && before
+                    .get(before.len().wrapping_sub(label.len())..)
+                    .is_some_and(|tail| tail.eq_ignore_ascii_case(label))
         };
         let (kind, _) = LABELS.iter().find(|(_, labels)| labels.iter().any(|label| ends(label)))?;
         self.closed(*kind, Some(token.len()))
     }
 
     /// Whether one of the words is in the last `bytes` bytes before this place.
+    #[inline]
     fn follows(self, words: &[&str], bytes: usize) -> bool {
         let mut from = self.at.saturating_sub(bytes);
         while !self.text.is_char_boundary(from) {
             from += 1;
         }
         let before = &self.text.as_bytes()[from..self.at];
-        words
-            .iter()
-            .any(|word| before.windows(word.len()).any(|w| w.eq_ignore_ascii_case(word.as_bytes())))
+        // A bit for each byte, in either letter case, rejects most words without a search.
+        let present = before.iter().fold(0_u32, |bits, byte| bits | 1 << (byte % 32));
+        words.iter().map(|word| word.as_bytes()).any(|word| {
+            word.iter().all(|byte| present >> (byte % 32) & 1 == 1)
+                && before.windows(word.len()).any(|own| own.eq_ignore_ascii_case(word))
+        })
     }
 
     fn date(self) -> Found {
@@ -320,7 +359,7 @@ impl<'a> Place<'a> {
             .rsplit(|c: char| !c.is_ascii_alphabetic())
             .next()
             .is_some_and(|word| {
-                name::is_title(word) && word.starts_with(|c: char| c.is_ascii_uppercase())
+                word.starts_with(|c: char| c.is_ascii_uppercase()) && name::is_title(word)
             })
             && self.text[..self.at].ends_with(' ');
         let labelled =
@@ -360,35 +399,42 @@ impl<'a> Place<'a> {
                 !(c.is_alphabetic() && !name::is_han(*c) || matches!(c, '\'' | '-' | '’'))
             })
             .map_or(rest.len(), |(i, _)| i);
-        Some(
-            rest[..end]
-                .trim_end_matches(['\'', '-', '’'])
-                .trim_end_matches("'s")
-                .trim_end_matches("’s"),
-        )
+        let word = rest[..end].trim_end_matches(['\'', '-', '’']);
+        Some(affix::trim_end(affix::trim_end(word, "'s"), "’s"))
     }
 
-    fn chinese(self) -> Found {
-        let rest = self.rest();
-        let first = rest.chars().next()?;
-        if !name::is_han(first) {
-            // Names such as Élodie or Žofie.
-            return if first.is_uppercase() { self.western_name() } else { None };
-        }
-        if let Some(length) = pattern::plate(rest) {
+    /// At the ideograph `first`, which follows `before`.
+    #[inline]
+    fn chinese(self, before: char, first: char) -> Found {
+        if self.text.as_bytes().get(self.at + 3).is_some_and(u8::is_ascii_uppercase)
+            && let Some(length) = pattern::plate(self.rest())
+        {
             return self.closed(Kind::LicencePlate, Some(length));
         }
-        self.chinese_address().or_else(|| self.chinese_name())
+        let may_begin_address = !name::is_han(before)
+            | PROVINCE_BEGINNINGS.contains(first)
+            | ADDRESS_LEADS.contains(before);
+        let address = (may_begin_address && division::may_begin_address(self.rest()))
+            .then(|| self.chinese_address())
+            .flatten();
+        address.or_else(|| {
+            (name::begins_surname(first) && self.has_name_cue(before))
+                .then(|| self.chinese_name())?
+        })
     }
 
+    /// `false` if no label precedes this place, and no title follows within a name's length.
+    #[inline]
+    fn has_name_cue(self, before: char) -> bool {
+        let mut after = self.rest().chars();
+        matches!(before, ' ' | ':' | '：')
+            || NAME_LABELS.ends(&self.text[..self.at])
+            || (0..4).any(|_| after.next().is_some() && TITLES.begins(after.as_str()))
+    }
+
+    #[inline(never)]
     fn chinese_address(self) -> Found {
-        let rest = self.rest();
-        let first = rest.chars().next()?;
-        let before = self.text[..self.at].chars().next_back();
-        let starts = !before.is_some_and(name::is_han)
-            || PROVINCE_BEGINNINGS.contains(&first)
-            || before.is_some_and(|c| matches!(c, '住' | '址' | '在' | '于' | '贯' | '自'));
-        let division = starts.then(|| division::find_in_address(rest)).flatten()?;
+        let division = division::find_in_address(self.rest())?;
         let tail = self.ahead(self.at + division.end_byte);
         let stop = tail
             .find(|c: char| {
@@ -399,8 +445,7 @@ impl<'a> Place<'a> {
             .unwrap_or(tail.len());
         let tail = &tail[..stop];
         // The address ends with its last typical word. Text after that belongs to the sentence.
-        let is_mark =
-            |end: &usize| HOUSE_MARKS.iter().any(|mark| affix::ends_with(&tail[..*end], mark));
+        let is_mark = |end: &usize| HOUSE_MARKS.ends(&tail[..*end]);
         let house = tail.char_indices().rev().map(|(at, c)| at + c.len_utf8()).find(is_mark);
         match house {
             Some(end) => {
@@ -415,13 +460,14 @@ impl<'a> Place<'a> {
         }
     }
 
+    #[inline(never)]
     fn chinese_name(self) -> Found {
         let rest = self.rest();
         let surname = name::chinese_surname(rest)?;
         let before = &self.text[..self.at];
         let label = before.trim_end_matches([' ', ':', '：']);
         let colon = label.len() < before.len();
-        if NAME_LABELS.iter().any(|word| affix::ends_with(label, word))
+        if NAME_LABELS.ends(label)
             && let Some(length) = name::chinese_prefix(rest)
             && !STATES.contains(&&rest[..length])
         {
@@ -434,17 +480,17 @@ impl<'a> Place<'a> {
         }
         // 由 and 和 are surnames, but the name in 由李明医生 is 李明.
         let second = rest.chars().next().map_or(0, char::len_utf8);
-        if rest.starts_with(|c| CONNECTING.contains(&c))
+        if rest.starts_with(|c| CONNECTING.contains(c))
             && name::chinese_surname(&rest[second..]).is_some()
         {
             return None;
         }
         // Examples are 李明医生 and 欧阳女士.
         let alone =
-            before.chars().next_back().is_none_or(|c| !name::is_han(c) || CONNECTING.contains(&c));
+            before.chars().next_back().is_none_or(|c| !name::is_han(c) || CONNECTING.contains(c));
         let mut end = surname;
         for given in 0..=2 {
-            if name::TITLES.iter().any(|title| affix::starts_with(&rest[end..], title)) {
+            if TITLES.begins(&rest[end..]) {
                 let typical = given == 0 && alone
                     || given > 0 && name::chinese_prefix(rest).is_some_and(|n| n >= end);
                 return typical.then_some((Kind::PersonName, self.at + end));
@@ -496,13 +542,18 @@ fn precedes(after: &str) -> bool {
 /// The bytes that a matcher reads ahead. Without a limit, `1-1-1-…` takes quadratic time.
 const REACH: usize = 512;
 
+/// No telephone or card number is shorter.
+const MIN_PHONE_DIGITS: usize = 7;
+
 /// The length of a vehicle identification number, which may consist of letters alone.
 const VIN_LENGTH: usize = 17;
 
 /// Characters that often stand directly before a name.
-const CONNECTING: [char; 16] = [
-    '由', '请', '经', '找', '向', '与', '和', '及', '对', '给', '被', '我', '是', '有', '为', '叫',
-];
+static CONNECTING: CharSet = CharSet::of("由请经找向与和及对给被我是有为叫");
+
+static TITLES: Affixes = Affixes::of(&name::TITLES);
+
+static ADDRESS_LEADS: CharSet = CharSet::of("住址在于贯自");
 
 const PHONE_WORDS: [&str; 18] = [
     "answering at",
@@ -561,7 +612,7 @@ const LABELS: &[(Kind, &[&str])] = &[
     (Kind::BankCard, &["银行卡号", "银行卡", "账号", "account"]),
 ];
 
-const NAME_LABELS: [&str; 22] = [
+static NAME_LABELS: Affixes = Affixes::of(&[
     "姓名",
     "患者",
     "病人",
@@ -584,7 +635,7 @@ const NAME_LABELS: [&str; 22] = [
     "母亲",
     "父亲",
     "丈夫",
-];
+]);
 
 /// States of patients that look like a name: 患者安静.
 const STATES: [&str; 16] = [
@@ -592,15 +643,13 @@ const STATES: [&str; 16] = [
     "从容", "宁静", "成功", "明白",
 ];
 
-const HOUSE_MARKS: [&str; 20] = [
+static HOUSE_MARKS: Affixes = Affixes::of(&[
     "路", "街", "道", "巷", "弄", "村", "镇", "乡", "小区", "花园", "胡同", "屯", "组", "社区",
     "号", "室", "栋", "幢", "单元", "楼",
-];
+]);
 
-const PROVINCE_BEGINNINGS: [char; 29] = [
-    '北', '天', '河', '山', '内', '辽', '吉', '黑', '上', '江', '浙', '安', '福', '湖', '广', '海',
-    '重', '四', '贵', '云', '西', '陕', '甘', '青', '宁', '新', '台', '香', '澳',
-];
+static PROVINCE_BEGINNINGS: CharSet =
+    CharSet::of("北天河山内辽吉黑上江浙安福湖广海重四贵云西陕甘青宁新台香澳");
 
 /// Given names that are also common words. Alone, they are no name.
 const AMBIGUOUS: [&str; 60] = [

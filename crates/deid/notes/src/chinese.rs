@@ -71,7 +71,7 @@ pub(crate) fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> 
 pub(crate) fn begins_with_title(text: &str) -> bool {
     static ALL: LazyLock<Trie<()>> = LazyLock::new(|| {
         let titles = known::TITLES.iter().chain(&name::TITLES).chain(&OFFICES);
-        Trie::new(&Vec::from_iter(titles.map(|title| ((*title).to_owned(), ()))))
+        Trie::new(&Vec::from_iter(titles.map(|title| (*title, ()))))
     });
     ALL.prefix(text).is_some()
 }

@@ -6,23 +6,25 @@
 //! | a hemisphere, or seconds of arc | `51.51°N`, `51°30'26"` |
 //! | two precise numbers | `(116.3975, 39.9087)`, `POINT(116.39750 39.90870)` |
 
-use crate::cues::{Phrase, cues, is_digit, leading};
+use crate::cues::{Phrase, cues, digit_runs, is_digit, leading};
 use crate::{Finding, Kind, terms};
 
 cues!(COORDINATE_LEAD, DOUBTFUL_COORDINATE_LEAD);
 
 /// Whether a text has a latitude or a longitude.
 pub fn has_coordinates(text: &str) -> bool {
-    !find(text).is_empty()
+    !find(digit_runs(text)).is_empty()
 }
 
 /// The coordinates in a text. A pair is one finding.
-pub(crate) fn find(text: &str) -> Vec<Finding> {
+pub(crate) fn find<'a>(digit_runs: impl Iterator<Item = Phrase<'a>>) -> Vec<Finding> {
     let mut found = Vec::new();
     let mut previous: Option<Angle<'_>> = None;
     let mut at = 0;
-    while let Some(offset) = text[at..].find(is_digit) {
-        let start = at + offset;
+    for digits @ Phrase { text, start, .. } in digit_runs {
+        if start < at || !digits.after().starts_with(['.', '．', ' ', '°', 'º', '度']) {
+            continue;
+        }
         let Some(angle) = Angle::read(text, start) else {
             at = start + leading(&text[start..], usize::MAX, |c| is_digit(c) || c == '.').len();
             continue;
@@ -159,7 +161,10 @@ mod tests {
     use crate::finding::merged;
 
     fn pieces(text: &str) -> Vec<&str> {
-        merged(super::find(text)).iter().map(|found| &text[found.start..found.end]).collect()
+        merged(super::find(super::digit_runs(text)))
+            .iter()
+            .map(|found| &text[found.start..found.end])
+            .collect()
     }
 
     #[test]

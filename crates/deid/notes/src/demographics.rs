@@ -12,6 +12,7 @@ use medveil_identifiers::name::is_han;
 use crate::cues::{Cues, Outline, Phrase, Scanner, cues, is_digit, is_numeral, leading, trailing};
 use crate::facts::ages::is_threshold;
 use crate::informal::places::is_inside_word;
+use crate::token::tokens;
 use crate::{Finding, Kind, terms};
 
 cues!(SEX, SEX_LEAD, SEX_TAIL, NOT_SEX, AGE_UNIT, AGE_LEAD, NUMBER_WORD, BIRTH_LEAD);
@@ -72,22 +73,24 @@ pub(crate) fn add(outline: &Outline<'_>, kinds: KindSet, found: &mut Vec<Finding
         add(age.and_then(sex_letter), Kind::Sex);
         add(year_of_birth(number).filter(|_| kinds.contains(Kind::Age)), Kind::BirthDate);
     }
-    for (cue, at) in SCANNER.scan(outline) {
+    SCANNER.scan(outline, |cue, at| {
         let (_, rule, kind) = &RULES[usize::from(at)];
         add(rule(cue), *kind);
-    }
+    });
 }
 
 /// Whether the clause of a finding speaks of a relative.
 pub fn concerns_relative(text: &str, finding: &Finding) -> bool {
     let before = text.get(..finding.start).unwrap_or_default();
-    RELATIVE.find(trailing(before, 30, |c| !"。；，.;,\n".contains(c))).is_some()
+    RELATIVE
+        .find(trailing(before, 30, |c| !matches!(c, '。' | '；' | '，' | '.' | ';' | ',' | '\n')))
+        .is_some()
 }
 
 /// The text with a mark for each threshold, as in 年龄≥65岁. Those are nobody's age.
 pub fn without_age_thresholds(text: &str) -> String {
     let (mut rest, mut at) = (String::new(), 0);
-    for age in Outline::new(text).numbers.into_iter().filter_map(age) {
+    for age in Outline::new(text, &tokens(text)).numbers.into_iter().filter_map(age) {
         if age.start >= at && is_threshold(age) {
             rest.extend([&text[at..age.start], "*"]);
             at = age.end;

@@ -60,24 +60,24 @@ pub(crate) fn touches(found: &[Finding], start: usize, end: usize) -> bool {
 /// The findings in order, each place in one of them: what overlaps is removed as a whole, as what
 /// the longer one is.
 pub(crate) fn merged(mut found: Vec<Finding>) -> Vec<Finding> {
-    found.sort_by_key(|finding| (finding.start, std::cmp::Reverse(finding.end), finding.layer()));
-    let mut out: Vec<Finding> = Vec::with_capacity(found.len());
-    for finding in found {
-        match out.last_mut().filter(|last| finding.start < last.end) {
-            Some(last) => {
-                let longer = finding.end - finding.start > last.end - last.start;
-                let same = (finding.start, finding.end) == (last.start, last.end)
-                    && finding.layer() < last.layer();
-                let end = finding.end.max(last.end);
-                if longer || same {
-                    (last.kind, last.reason) = (finding.kind, finding.reason);
-                }
-                last.end = end;
-            }
-            None => out.push(finding),
-        }
+    if found.is_sorted_by(|a, b| a.start < b.start && a.end <= b.start) {
+        return found;
     }
-    out
+    found.sort_by_key(|finding| (finding.start, std::cmp::Reverse(finding.end), finding.layer()));
+    found.dedup_by(|finding, last| {
+        if finding.start >= last.end {
+            return false;
+        }
+        let longer = finding.end - finding.start > last.end - last.start;
+        let same = (finding.start, finding.end) == (last.start, last.end)
+            && finding.layer() < last.layer();
+        if longer || same {
+            (last.kind, last.reason) = (finding.kind, finding.reason);
+        }
+        last.end = last.end.max(finding.end);
+        true
+    });
+    found
 }
 
 #[cfg(test)]

@@ -13,8 +13,10 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::name::{self, is_han};
 
+use crate::characters::has_traditional;
+use crate::cues::{digit_runs, leading, trailing};
 use crate::misspelt::Names;
-use crate::needles::Needles;
+use crate::needles::{Needles, occurrences};
 use crate::squeezed::{Squeezed, squeeze};
 use crate::{Finding, Reason, SiteRules, lexicon};
 
@@ -81,7 +83,7 @@ impl Known {
                 let (variant, text) = (text != value, squeeze(text));
                 let least = if text.chars().any(is_han) { 2 } else { 3 };
                 if text.chars().count() >= least || condition == Condition::Title {
-                    spellings.push((text, Entry { kind, condition, variant }));
+                    spellings.push((text.into_owned(), Entry { kind, condition, variant }));
                 }
             };
             match kind {
@@ -121,14 +123,25 @@ impl Known {
     /// search would cost more than cleaning a short text.
     #[doc(hidden)]
     pub fn cannot_occur(values: &[(Kind, String)], text: &str) -> bool {
-        let digits = |text: &str| text.chars().filter(|c| crate::cues::is_digit(*c)).count();
-        let in_text = digits(text);
-        let is_absent = |(kind, value): &(Kind, String)| match kind {
-            Kind::PersonName => value.chars().all(|c| is_han(c) && !text.contains(c)),
-            _ => kind.namespace() == Kind::PatientId.namespace() && digits(value) > in_text,
-        };
         // A reference such as `&#24352;` may stand for any character.
-        !text.contains('&') && values.iter().all(is_absent)
+        if memchr::memchr(b'&', text.as_bytes()).is_some() {
+            return false;
+        }
+        let mut in_text = Vec::with_capacity(32);
+        in_text.extend(digits(text));
+        if values.iter().all(|(kind, value)| lacks_part(*kind, value, text, &in_text))
+            && !has_traditional(text)
+        {
+            return true;
+        }
+        // Released plans skip these searches also in a text with traditional characters.
+        values.iter().all(|(kind, value)| match kind {
+            Kind::PersonName => value.chars().all(|c| is_han(c) && !text.contains(c)),
+            _ => {
+                kind.namespace() == Kind::PatientId.namespace()
+                    && digits(value).count() > in_text.len()
+            }
+        })
     }
 
     /// Adds the rules of a site. They apply to every text that is cleaned with these values.
@@ -202,6 +215,29 @@ pub(crate) const TITLES: [&str; 14] = [
     "叔叔",
     "小朋友",
 ];
+
+/// Whether a text with these [`digits`] lacks something that each spelling of a value needs.
+fn lacks_part(kind: Kind, value: &str, text: &str, digits: &[u8]) -> bool {
+    match kind {
+        // Each has the start of the surname, or the end of the given name.
+        Kind::PersonName => {
+            let ends = [leading(value, 1, is_han), trailing(value, 1, is_han)];
+            value.chars().all(is_han)
+                && ends.iter().all(|end| end.is_empty() || occurrences(text, end).next().is_none())
+        }
+        Kind::BirthDate | Kind::Address | Kind::Phone => false,
+        // Markup and colour codes may put other digits between those of a number.
+        _ => {
+            let (mut needed, mut rest) = (value.bytes().filter(u8::is_ascii_digit), digits.iter());
+            !needed.all(|digit| rest.any(|own| *own == digit & 0xf))
+        }
+    }
+}
+
+/// The values of the digits in a text.
+fn digits(text: &str) -> impl Iterator<Item = u8> {
+    digit_runs(text).flat_map(|run| run.as_str().chars()).map(|digit| digit as u8 & 0xf)
+}
 
 fn names(value: &str, add: &mut impl FnMut(&str, Condition)) {
     add(value, Condition::None);
@@ -287,6 +323,17 @@ mod tests {
             .iter()
             .map(|found| text[found.start..found.end].to_owned())
             .collect()
+    }
+
+    #[test]
+    fn a_search_is_skipped_only_if_no_spelling_can_match() {
+        let told =
+            [(Kind::PersonName, "张建国".to_owned()), (Kind::VisitNumber, "V1207".to_owned())];
+        assert!(Known::cannot_occur(&told, "建议复查，电话13870215555。"));
+        for text in ["张先生", "建国", "張建國", "v１２-07", "V12\u{1b}[31m07", "&#24352;"]
+        {
+            assert!(!Known::cannot_occur(&told, text), "{text}");
+        }
     }
 
     #[test]

@@ -74,6 +74,11 @@ pub(crate) fn mix(hash: u32, with: u32) -> u32 {
     mixed ^ mixed >> 15
 }
 
+/// The length in bytes of the longest listed word with which a text begins, or 0.
+pub(crate) fn listed_length(text: &str) -> usize {
+    lists().prefix(text).map_or(0, |(length, _)| length)
+}
+
 /// Whether a whole text is a listed word.
 pub(crate) fn is_word(text: &str) -> bool {
     lists().prefix(text).is_some_and(|(length, _)| length == text.len())
@@ -168,40 +173,32 @@ const ENDINGS: [(&str, &str); 17] = [
 fn lists() -> &'static Trie<Sense> {
     static LISTS: OnceLock<Trie<Sense>> = OnceLock::new();
     LISTS.get_or_init(|| {
-        let mut words: Vec<(String, Sense)> = Vec::new();
+        let mut words: Vec<(&str, Sense)> = Vec::new();
         for kind in [Kind::Drug, Kind::Diagnosis, Kind::Measure, Kind::Department, Kind::Procedure]
         {
             let long = |word: &&str| word.chars().count() >= if word.is_ascii() { 4 } else { 2 };
-            words.extend(
-                dictionary::listed(kind)
-                    .filter(long)
-                    .map(|word| (word.to_owned(), Sense::Medicine)),
-            );
+            words.extend(dictionary::listed(kind).filter(long).map(|word| (word, Sense::Medicine)));
         }
-        words.extend(EPONYMS.split_whitespace().map(|word| (word.to_owned(), Sense::Eponym)));
-        words.extend(LIKE_NAMES.split_whitespace().map(|word| (word.to_owned(), Sense::Medicine)));
+        words.extend(EPONYMS.split_whitespace().map(|word| (word, Sense::Eponym)));
+        words.extend(LIKE_NAMES.split_whitespace().map(|word| (word, Sense::Medicine)));
         for kind in [Kind::Geography, Kind::Nationality] {
             let long = |word: &&str| word.len() >= 4;
-            words.extend(
-                dictionary::listed(kind).filter(long).map(|word| (word.to_owned(), Sense::Place)),
-            );
+            words.extend(dictionary::listed(kind).filter(long).map(|word| (word, Sense::Place)));
         }
         for level in [Level::Province, Level::Prefecture, Level::County] {
             for division in division::all(level).filter(|division| !division.is_placeholder()) {
-                words.push((division.name.to_owned(), Sense::Place));
+                words.push((division.name, Sense::Place));
                 // 杭州 for 杭州市.
                 let short = division.name.strip_suffix(['市', '省', '县', '区']);
                 let short =
                     short.filter(|short| short.chars().count() >= 2 && level != Level::County);
-                words.extend(short.map(|short| (short.to_owned(), Sense::Place)));
+                words.extend(short.map(|short| (short, Sense::Place)));
             }
         }
         // English ones are looked up by themselves, for they have endings.
-        words.extend(
-            COMMON_WORDS[0].split_whitespace().map(|word| (word.to_owned(), Sense::Common)),
-        );
+        words.extend(COMMON_WORDS[0].split_whitespace().map(|word| (word, Sense::Common)));
         // Of equal words the first counts.
-        words.sort_by(|a, b| a.0.cmp(&b.0));
+        words.sort_by_key(|(word, _)| *word);
         Trie::new(&words)
     })
 }

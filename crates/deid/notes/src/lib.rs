@@ -44,6 +44,7 @@
 //! | `spelling` | whether an unlisted word is spelt like a term or like a name |
 //! | [`language`] | the optional language model |
 //! | `lexicon`, `trie`, [`vocabulary`] | places and medical words; the rarity of Chinese words |
+//! | `word_table` | the look-up table of the large word lists |
 //! | `stand_in` | tags and surrogates in the place of identifiers |
 //! | `stream`, `markup`, `plain`, `ocr` | long notes; XHTML; invisible characters; stray spaces |
 //! | `site`, `misspelt` | a site's own words and patterns; known names with a typing error |
@@ -82,6 +83,7 @@ mod terms;
 mod token;
 mod trie;
 pub mod vocabulary;
+mod word_table;
 
 pub use cleaner::Cleaner;
 #[doc(hidden)]

@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use aho_corasick::AhoCorasick;
+use medveil_identifiers::cell::is_same;
 use memchr::memmem;
 
 /// Non-empty strings to search for.
@@ -36,16 +37,9 @@ impl<S: AsRef<[u8]>> Needles<S> {
         };
         let mut hits = Vec::new();
         for (index, needle) in needles.iter().map(S::as_ref).enumerate() {
-            // Preparing a search costs more than a short note. In UTF-8, last bytes vary most.
-            if let (Some(&last), ..=SHORT_TEXT) = (needle.last(), text.len()) {
-                let ends = memchr::memchr_iter(last, text.as_bytes()).map(|at| at + 1);
-                let ends = ends.filter(|end| text.as_bytes()[..*end].ends_with(needle));
-                hits.extend(ends.map(|end| (index, end - needle.len()..end)));
-                continue;
-            }
             let mut from = 0;
             while from + needle.len() <= text.len()
-                && let Some(offset) = memmem::find(&text.as_bytes()[from..], needle)
+                && let Some(offset) = find(&text.as_bytes()[from..], needle)
             {
                 hits.push((index, from + offset..from + offset + needle.len()));
                 from += offset + 1;
@@ -56,23 +50,27 @@ impl<S: AsRef<[u8]>> Needles<S> {
 }
 
 /// The offsets of a non-empty string in a text, without overlap.
-pub(crate) fn occurrences(text: &str, needle: &str) -> Vec<usize> {
-    let (text, needle, mut end) = (text.as_bytes(), needle.as_bytes(), 0);
+pub(crate) fn occurrences(text: &str, needle: &str) -> impl Iterator<Item = usize> {
+    let mut end = 0;
+    std::iter::from_fn(move || {
+        let start = end + find(&text.as_bytes()[end..], needle.as_bytes())?;
+        end = start + needle.len();
+        Some(start)
+    })
+}
+
+/// The first offset of a non-empty string in a text.
+fn find(text: &[u8], needle: &[u8]) -> Option<usize> {
     // Only a long text repays the preparation of a search for two bytes at once.
     if text.len() > SHORT_TEXT {
-        return memmem::find_iter(text, needle).collect();
+        return memmem::find(text, needle);
     }
     // In UTF-8, last bytes vary most.
     let rare = needle.iter().rposition(|byte| !b"aeinorst".contains(byte)).unwrap_or(0);
-    let starts = memchr::memchr_iter(needle[rare], text).filter_map(move |at| {
-        let start = at.checked_sub(rare).filter(|start| *start >= end)?;
-        let found = text.get(start..start + needle.len())?;
-        (found[0] == needle[0] && found == needle).then(|| {
-            end = start + needle.len();
-            start
-        })
-    });
-    starts.collect()
+    memchr::memchr_iter(*needle.get(rare)?, text.get(rare..)?).find(|&start| {
+        text[start] == needle[0]
+            && text.get(start..start + needle.len()).is_some_and(|found| is_same(found, needle))
+    })
 }
 
 /// The largest set that is searched without an automaton.
@@ -92,7 +90,7 @@ mod tests {
             text in "[ab张伟]{0,500}",
         ) {
             let expected = Vec::from_iter(text.match_indices(needle.as_str()).map(|(at, _)| at));
-            prop_assert_eq!(occurrences(&text, &needle), expected);
+            prop_assert_eq!(Vec::from_iter(occurrences(&text, &needle)), expected);
         }
 
         #[test]

@@ -5,7 +5,8 @@ use medveil_identifiers::name::is_han;
 /// The offsets of the spaces that mean nothing, in order.
 pub(crate) fn stray_spaces(text: &str) -> Vec<usize> {
     let (mut stray, mut start) = (Vec::new(), 0);
-    if text.is_ascii() || !text.contains(' ') || !text.contains(is_han) {
+    let is_gap = |at: usize| text[..at].ends_with(is_han) && text[at + 1..].starts_with(is_han);
+    if text.is_ascii() || !memchr::memchr_iter(b' ', text.as_bytes()).any(is_gap) {
         return stray;
     }
     for sentence in text.split_inclusive(['\n', '。']) {

@@ -4,6 +4,8 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use medveil_identifiers::char_set::is_ordinary;
+
 use crate::characters::simplify;
 use crate::ocr;
 
@@ -42,8 +44,7 @@ impl Plain {
             !('\u{3000}'..'\u{fe00}').contains(&c)
                 && (is_blank(c) || is_accent(c) || has_no_width(c) || c == ESCAPE)
         };
-        let is_changed =
-            if text.is_ascii() { text.contains(ESCAPE) } else { text.contains(changes) };
+        let is_changed = !is_ordinary(text) && text.contains(changes);
         if stray.is_empty() && !is_changed {
             return None;
         }

@@ -4,14 +4,16 @@
 //! few texts, so its parts are looked up directly. They may be much shorter too: in one patient's
 //! notes, a given name or a village seldom occurs by chance.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
+use medveil_identifiers::char_set::bytes_until;
 use medveil_identifiers::code::calendar::{Date, Precision};
 use medveil_identifiers::name::{self, is_han};
 
-use crate::characters::{pinyin, simplify};
+use crate::characters::{has_traditional_or, pinyin, simplify};
 use crate::chinese::begins_with_title;
-use crate::cues::{Phrase, cues, is_digit, leading, splits_word, trailing};
+use crate::cues::{Phrase, cues, digit_runs, is_digit, leading, splits_word, trailing};
 use crate::informal::places::{is_inside_word, is_plain_word, is_term, with_door};
 use crate::informal::short_dates::{self, Days};
 use crate::needles::occurrences;
@@ -34,10 +36,12 @@ pub fn find_mentions<'a>(
     let text = simplify(text);
     let mut search = Search::new(&text);
     for (kind, value) in values {
-        search.value(kind, &simplify(value.trim()));
+        if !search.lacks(kind, value) {
+            search.value(kind, &simplify(value.trim()));
+        }
     }
-    if days != Days::default() {
-        let dates = short_dates::find(&text, days).into_iter();
+    if days != Days::default() && search.digits >= 2 {
+        let dates = short_dates::find(digit_runs(&text), days).into_iter();
         search.found.extend(dates.map(|date| Finding { reason: Reason::Variant, ..date }));
     }
     search.found
@@ -48,16 +52,71 @@ struct Search<'a> {
     squeezed: Squeezed<'a>,
     /// A Bloom filter of the pairs of characters in `squeezed`. It ends most searches at once.
     pairs: [u64; 128],
+    /// The same of its common ideographs, by their low twelve bits.
+    characters: [u64; 64],
+    /// Whether it has an ideograph outside the common block.
+    has_rare_ideograph: bool,
     has_latin: bool,
+    /// The number of digits in the text, up to four.
+    digits: usize,
     found: Vec<Finding>,
 }
 
 impl<'a> Search<'a> {
     fn new(text: &'a str) -> Self {
-        let (squeezed, mut pairs) = (Squeezed::of(text), [0; 128]);
-        pair_bits(&squeezed.text).for_each(|(word, bit)| pairs[word] |= bit);
-        let has_latin = squeezed.text.bytes().any(|byte| byte.is_ascii_lowercase());
-        Search { text, squeezed, pairs, has_latin, found: Vec::new() }
+        let squeezed = Squeezed::of(text);
+        let bytes = squeezed.text.as_bytes();
+        let has_latin = bytes_until(bytes, [b'a'..=b'z']) < bytes.len();
+        let from_digit = &bytes[bytes_until(bytes, [b'0'..=b'9'])..];
+        let digits = from_digit.iter().filter(|byte| byte.is_ascii_digit()).take(4).count();
+        let (mut pairs, mut characters) = ([0; 128], [0; 64]);
+        let mut has_rare_ideograph = false;
+        if bytes.is_ascii() {
+            for pair in bytes.windows(2) {
+                let (word, bit) = pair_bit(pair[0].into(), pair[1].into());
+                pairs[word] |= bit;
+            }
+        } else {
+            let mut previous = None;
+            for c in squeezed.text.chars() {
+                if let Some((word, bit)) = previous.replace(c).map(|first| pair_bit(first, c)) {
+                    pairs[word] |= bit;
+                }
+                if matches!(c, '一'..='\u{9fff}') {
+                    characters[c as usize / 64 % 64] |= 1 << (c as usize % 64);
+                } else {
+                    has_rare_ideograph |= is_han(c);
+                }
+            }
+        }
+        Search {
+            text,
+            squeezed,
+            pairs,
+            characters,
+            has_rare_ideograph,
+            has_latin,
+            digits,
+            found: Vec::new(),
+        }
+    }
+
+    /// Whether the characters of the text rule a value out, as they do most.
+    fn lacks(&self, kind: Kind, value: &str) -> bool {
+        match kind {
+            // Each spelling has at least four digits.
+            Kind::BirthDate => {
+                self.digits < 4 && value.bytes().filter(u8::is_ascii_digit).nth(3).is_some()
+            }
+            Kind::PersonName if self.has_latin => false,
+            _ if !self.has_rare_ideograph && value.starts_with(is_han) => {
+                !has_traditional_or(value, |code| {
+                    self.characters[code / 64 % 64] >> (code % 64) & 1 == 1
+                })
+            }
+            Kind::Address | Kind::Geography | Kind::Employer => !self.has_latin && value.is_ascii(),
+            _ => false,
+        }
     }
 
     fn value(&mut self, kind: Kind, value: &str) {
@@ -70,7 +129,9 @@ impl<'a> Search<'a> {
             Kind::Employer if is_chinese => self.chinese_employer(value),
             Kind::Address | Kind::Geography if is_chinese => self.chinese_address(kind, value),
             Kind::PersonName | Kind::Employer | Kind::Address | Kind::Geography => {
-                value.split([',', '^', '\n']).for_each(|part| self.western(kind, part));
+                if self.has_latin {
+                    value.split([',', '^', '\n']).for_each(|part| self.western(kind, part));
+                }
                 if kind == Kind::PersonName {
                     self.short_western_name(value);
                 }
@@ -186,7 +247,7 @@ impl<'a> Search<'a> {
                 let is_placed = PLACE_LEAD.ends(hit.label()) || PLACE_TAIL.begins(hit.after());
                 is_placed || !is_plain_word(stem) && !is_cut(hit)
             };
-            if stem.chars().count() >= 2 && !part.starts_with(['号', '单']) {
+            if stem.chars().nth(1).is_some() && !part.starts_with(['号', '单']) {
                 self.add(kind, stem, |hit| is_name(hit).then(|| with_door(hit)));
             }
         }
@@ -226,10 +287,10 @@ impl<'a> Search<'a> {
         let value = squeeze(value);
         for (at, _) in value.char_indices() {
             let (before, seed) = (&value[..at], leading(&value[at..], 3, is_han));
-            if seed.chars().count() < 3 || !self.may_have(seed) {
+            if !self.may_have(seed) || seed.chars().nth(2).is_none() {
                 continue;
             }
-            let runs = occurrences(&self.squeezed.text, seed).into_iter().filter_map(|start| {
+            let runs = occurrences(&self.squeezed.text, seed).filter_map(|start| {
                 let previous = trailing(before, 1, is_han);
                 let is_new =
                     previous.is_empty() || !self.squeezed.text[..start].ends_with(previous);
@@ -246,11 +307,8 @@ impl<'a> Search<'a> {
 
     /// A name in Latin letters, each pair of its words, and each word that is telling alone.
     fn western(&mut self, kind: Kind, name: &str) {
-        if !self.has_latin {
-            return;
-        }
-        let words: Vec<String> = name.split([' ', '-']).map(squeeze).collect();
-        let is_telling = |word: &String| {
+        let words: Vec<Cow<'_, str>> = name.split([' ', '-']).map(squeeze).collect();
+        let is_telling = |word: &Cow<'_, str>| {
             let generic = if kind == Kind::PersonName { 0 } else { STREET | FACILITY | SERVICE };
             word.len() > 2
                 && word.starts_with(char::is_alphabetic)
@@ -289,20 +347,27 @@ impl<'a> Search<'a> {
         if !has_pair((decade, last)) || !around.into_iter().any(has_pair) {
             return;
         }
-        crate::known::dates(value, &mut |date, _| self.add(Kind::BirthDate, &squeeze(date), Some));
+        if occurrences(&self.squeezed.text, &year.unsigned_abs().to_string()).next().is_some() {
+            crate::known::dates(value, &mut |date, _| {
+                self.add(Kind::BirthDate, &squeeze(date), Some);
+            });
+        } else {
+            self.add(Kind::BirthDate, &squeeze(value), Some);
+        }
         let short = format!("{:02}{month:02}{day:02}", year % 100);
         self.add(Kind::BirthDate, &short, Some);
     }
 
     /// A value that the lists of demographics may lack, such as a rare occupation.
     fn attribute(&mut self, kind: Kind, value: &str) {
-        if value.len() < 4 || value.contains(is_digit) {
+        let spelling = squeeze(value);
+        if value.len() < 4 || !self.may_have(&spelling) || value.contains(is_digit) {
             return;
         }
         // `white cells` and 医生查房 say nothing of the patient.
         let is_ambiguous =
             || STAFF_OCCUPATION.contains(value) || kind != Kind::Occupation && value.is_ascii();
-        self.add(kind, &squeeze(value), |hit| {
+        self.add(kind, &spelling, |hit| {
             let is_stated = (hit.label().ends_with(['，', ',', '、', '系', '是', '名', '休'])
                 || ["is a", "SH", "SHx", "istory"].iter().any(|lead| hit.label().ends_with(lead)))
                 && !hit.after().trim_start_matches(' ').starts_with(char::is_alphabetic)
@@ -319,9 +384,17 @@ impl<'a> Search<'a> {
         spelling: &str,
         accept: impl Fn(Phrase<'a>) -> Option<Phrase<'a>>,
     ) {
-        if spelling.is_empty() || !self.may_have(spelling) {
-            return;
+        if !spelling.is_empty() && self.may_have(spelling) {
+            self.add_occurrences(kind, spelling, &accept);
         }
+    }
+
+    fn add_occurrences(
+        &mut self,
+        kind: Kind,
+        spelling: &str,
+        accept: &dyn Fn(Phrase<'a>) -> Option<Phrase<'a>>,
+    ) {
         for start in occurrences(&self.squeezed.text, spelling) {
             let hit = self.phrase(start..start + spelling.len());
             if !splits_word(self.text, hit.start) && !splits_word(self.text, hit.end) {
@@ -339,9 +412,14 @@ impl<'a> Search<'a> {
     }
 
     fn shares_pair(&self, value: &str) -> bool {
-        value.split(is_digit).flat_map(pair_bits).any(|pair| self.has_pair(pair))
+        let mut previous = '0';
+        value.chars().any(|c| {
+            let first = std::mem::replace(&mut previous, c);
+            self.has_pair(pair_bit(first, c)) && !is_digit(first) && !is_digit(c)
+        })
     }
 
+    #[inline]
     fn has_pair(&self, (word, bit): (usize, u64)) -> bool {
         self.pairs[word] & bit != 0
     }
@@ -364,7 +442,11 @@ fn is_cut(hit: Phrase<'_>) -> bool {
     let end = |by| hit.end + leading(hit.after(), by, is_han).len();
     is_inside_word(hit.text, hit.start) && is_inside_word(hit.text, hit.end)
         || (0..3).any(|left| {
-            (0..4).any(|right| left + right > 0 && is_term(&hit.text[start(left)..end(right)]))
+            // At most places, no term begins.
+            let start = start(left);
+            let rest = &hit.text[start..];
+            (terms::may_begin_chinese(rest) || lexicon::listed_length(rest) >= hit.end - start)
+                && (0..4).any(|right| left + right > 0 && is_term(&hit.text[start..end(right)]))
         })
 }
 
@@ -382,12 +464,14 @@ fn levels(mut address: &str) -> impl Iterator<Item = (&str, &str)> {
     })
 }
 
+#[inline]
 fn pair_bits(text: &str) -> impl Iterator<Item = (usize, u64)> {
     let mut chars = text.chars();
     let mut previous = chars.next().unwrap_or_default();
     chars.map(move |c| pair_bit(std::mem::replace(&mut previous, c), c))
 }
 
+#[inline]
 fn pair_bit(first: char, second: char) -> (usize, u64) {
     let hash = (u32::from(first) << 16 ^ u32::from(second)).wrapping_mul(0x9e37_79b1) >> 19;
     (hash as usize / 64, 1 << (hash % 64))

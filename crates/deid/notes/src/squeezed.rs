@@ -1,28 +1,54 @@
 //! Text without the spaces, hyphens, accents and capitals in which two spellings of a name differ.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
+use medveil_identifiers::char_set::{between_ideographs, bytes_until};
 use medveil_identifiers::name::{self, is_han};
 
 /// A squeezed text, whose places can be traced back.
 pub(crate) struct Squeezed<'a> {
     original: &'a str,
     pub(crate) text: String,
-    /// For each chunk after the first: its offset in `text` and in the original.
-    chunks: Vec<(usize, usize)>,
+    /// In order, and without gaps.
+    parts: Vec<Part>,
+}
+
+/// A part of the original, no longer than a [`CHUNK`].
+struct Part {
+    /// Its offset in the squeezed text.
+    squeezed: usize,
+    original: usize,
+    /// How many of its first bytes were copied unchanged.
+    copied: usize,
 }
 
 impl<'a> Squeezed<'a> {
     pub(crate) fn of(original: &'a str) -> Self {
-        let mut text = String::with_capacity(original.len());
-        let (mut chunks, mut start) = (Vec::with_capacity(original.len() / (CHUNK - 3)), 0);
+        let (text, parts) =
+            (String::with_capacity(original.len()), Vec::with_capacity(original.len() / CHUNK + 8));
+        let (mut squeezed, mut start) = (Squeezed { original, text, parts }, 0);
         while start < original.len() {
-            let end = original.floor_char_boundary(start + CHUNK);
-            chunks.extend((start > 0).then_some((text.len(), start)));
-            push_chunk(&original[start..end], &mut text);
-            start = end;
+            let chunk = &original[start..original.floor_char_boundary(start + CHUNK)];
+            let mut part = Part { squeezed: squeezed.text.len(), original: start, copied: 0 };
+            if chunk.as_bytes()[0].is_ascii()
+                && let ascii @ 8.. = bytes_until(chunk.as_bytes(), [0x80..=0xff])
+            {
+                push_ascii(&chunk[..ascii], &mut squeezed.text);
+                start += ascii;
+            } else {
+                let changed = between_ideographs(chunk).find(|(_, c)| !stays(*c));
+                part.copied = changed.map_or(chunk.len(), |(at, _)| at);
+                squeezed.text.push_str(&chunk[..part.copied]);
+                start += part.copied;
+                if let Some((_, c)) = changed {
+                    fold(c, |folded| squeezed.text.push(folded));
+                    start += c.len_utf8();
+                }
+            }
+            squeezed.parts.push(part);
         }
-        Squeezed { original, text, chunks }
+        squeezed
     }
 
     /// The bytes of the original behind a non-empty range of the squeezed text.
@@ -35,8 +61,13 @@ impl<'a> Squeezed<'a> {
 
     /// The character of the original behind a byte of the squeezed text.
     fn character(&self, byte: usize) -> Range<usize> {
-        let before = &self.chunks[..self.chunks.partition_point(|(offset, _)| *offset <= byte)];
-        let (mut length, start) = before.last().copied().unwrap_or_default();
+        let part = &self.parts[self.parts.partition_point(|part| part.squeezed <= byte) - 1];
+        let (mut length, start) = (part.squeezed + part.copied, part.original + part.copied);
+        if byte < length {
+            let inside = start - (length - byte);
+            return self.original.floor_char_boundary(inside)
+                ..self.original.ceil_char_boundary(inside + 1);
+        }
         let found = self.original[start..].char_indices().find(|(_, c)| {
             fold(*c, |folded| length += folded.len_utf8());
             length > byte
@@ -46,26 +77,30 @@ impl<'a> Squeezed<'a> {
     }
 }
 
-pub(crate) fn squeeze(original: &str) -> String {
-    Squeezed::of(original).text
+pub(crate) fn squeeze(original: &str) -> Cow<'_, str> {
+    if between_ideographs(original).all(|(_, c)| stays(c)) {
+        return original.into();
+    }
+    let mut text = String::with_capacity(original.len());
+    original.chars().for_each(|c| fold(c, |folded| text.push(folded)));
+    text.into()
 }
 
-fn push_chunk(chunk: &str, out: &mut String) {
-    if chunk.is_ascii() {
-        // No branch here depends on the text: the ends of words cannot be predicted.
-        let (mut kept, mut length) = ([0; CHUNK], 0);
-        for byte in chunk.bytes().map(|byte| ASCII[usize::from(byte & 0x7f)]) {
-            kept[length % CHUNK] = byte;
-            length += usize::from(byte != DROPPED);
-        }
-        return out.push_str(std::str::from_utf8(&kept[..length]).unwrap_or_default());
+/// Whether a character is among the frequent ones that stand for themselves, as ideographs do.
+#[inline]
+fn stays(c: char) -> bool {
+    matches!(c, '0'..='9' | 'a'..='z' | '。' | '、' | '“' | '”')
+}
+
+/// No branch here depends on the text: the ends of words cannot be predicted.
+fn push_ascii(chunk: &str, out: &mut String) {
+    let (mut kept, mut length) = ([0; CHUNK], 0_usize);
+    for byte in chunk.as_bytes() {
+        let byte = ASCII[usize::from(byte & 0x7f)];
+        kept[length % CHUNK] = byte;
+        length = length.wrapping_add(usize::from(byte != DROPPED));
     }
-    let mut copied = 0;
-    for (at, c) in chunk.char_indices().filter(|(_, c)| !matches!(c, '一'..='\u{9fa5}')) {
-        out.push_str(&chunk[std::mem::replace(&mut copied, at + c.len_utf8())..at]);
-        fold(c, |folded| out.push(folded));
-    }
-    out.push_str(&chunk[copied..]);
+    out.push_str(std::str::from_utf8(&kept[..length]).unwrap_or_default());
 }
 
 /// Shows what stands for a character, if anything does.
@@ -74,7 +109,7 @@ fn fold(c: char, mut each: impl FnMut(char)) {
     let ascii = |code: usize| Some(ASCII[code]).filter(|byte| *byte != DROPPED).map(char::from);
     match c {
         '\0'..='\x7f' => ascii(c as usize).into_iter().for_each(each),
-        '一'..='\u{9fa5}' | '。' | '、' => each(c),
+        '一'..='\u{9fa5}' | '。' | '、' | '“' | '”' => each(c),
         '！'..='～' => ascii(c as usize - 0xfee0).into_iter().for_each(each),
         _ if is_han(c) => each(c),
         '·' | '•' | '’' | '\u{200b}' => {}

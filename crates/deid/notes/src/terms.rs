@@ -4,13 +4,13 @@
 //! builds `general_en`, `proper_en` and `medical_*` from the vocabularies that NOTICE credits. A
 //! language model wrote `context_*` and `stock_zh` from general knowledge.
 
-use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::cell::Cell;
 use std::sync::LazyLock;
 
-use foldhash::fast::FixedState;
+use medveil_identifiers::name::is_han;
 
 use crate::token::{Sort, Token};
+use crate::word_table::WordTable;
 
 /// The classes of a word, as bits.
 pub(crate) type Classes = u32;
@@ -71,22 +71,21 @@ pub(crate) const EVERYDAY: Classes = FREQUENT | WORD | FUNCTION;
 pub(crate) const MEDICAL: Classes = TERM | DRUG;
 pub(crate) const ANY_NAME: Classes = GIVEN | SURNAME | NAME;
 
-const ENGLISH: [&str; 4] = [
+static ENGLISH: &str = concat!(
     include_str!("words/general_en.txt"),
     include_str!("words/proper_en.txt"),
     include_str!("words/medical_en.txt"),
     include_str!("words/context_en.txt"),
-];
-const CHINESE: [&str; 2] =
-    [include_str!("words/medical_zh.txt"), include_str!("words/context_zh.txt")];
+);
+static CHINESE: &str =
+    concat!(include_str!("words/medical_zh.txt"), include_str!("words/context_zh.txt"));
+static STOCK_PHRASES: &str = include_str!("words/stock_zh.txt");
 
-type Table = HashMap<&'static [u8], Classes, FixedState>;
-
-static ENGLISH_TABLE: LazyLock<Table> = LazyLock::new(|| table(&ENGLISH, 160_000));
+static ENGLISH_TABLE: LazyLock<WordTable> = LazyLock::new(|| table(ENGLISH));
 
 /// The words of both languages under a heading, such as `drug` or `surname`, for training text.
 pub fn words_under(heading: &str) -> Vec<&'static str> {
-    let all = sections(&ENGLISH).chain(sections(&CHINESE));
+    let all = sections(ENGLISH).chain(sections(CHINESE));
     let chosen = all.filter(|(name, _)| *name == heading);
     chosen.flat_map(|(_, words)| words.split_ascii_whitespace()).collect()
 }
@@ -95,20 +94,21 @@ pub fn words_under(heading: &str) -> Vec<&'static str> {
 pub(crate) fn classify(text: &str, tokens: &[Token]) -> Vec<Classes> {
     let (mut classes, mut capitals) = (vec![0; tokens.len()], 0);
     for (at, token) in tokens.iter().enumerate() {
-        if token.sort == Sort::Word {
-            let word = &text[token.start..token.end];
-            classes[at] = match english(word) {
-                0 if has_medical_ending(word) => TERM,
-                listed
-                    if listed & ANY_NAME != 0
-                        && ends_compound(&text[..token.start], word, listed) =>
-                {
-                    listed & !ANY_NAME | FREQUENT
-                }
-                listed => listed,
-            };
+        if token.sort != Sort::Word {
+            capitals = 0;
+            continue;
         }
-        capitals = if text.as_bytes()[token.start].is_ascii_uppercase() { capitals + 1 } else { 0 };
+        let word = &text[token.start..token.end];
+        classes[at] = match english(word) {
+            0 if has_medical_ending(word) => TERM,
+            listed
+                if listed & ANY_NAME != 0 && ends_compound(&text[..token.start], word, listed) =>
+            {
+                listed & !ANY_NAME | FREQUENT
+            }
+            listed => listed,
+        };
+        capitals = if token.first.is_ascii_uppercase() { capitals + 1 } else { 0 };
         for first in at + 1 - capitals.min(3)..at {
             let place = english(&text[tokens[first].start..token.end]);
             classes[first..=at].iter_mut().for_each(|class| *class |= place);
@@ -147,60 +147,86 @@ fn has_medical_ending(word: &str) -> bool {
 pub(crate) fn english(word: &str) -> Classes {
     thread_local! {
     /// Recent short words. The whole table is far too large for the processor's cache.
-    static RECENT: RefCell<Vec<(u64, Classes)>> = RefCell::new(vec![(0, 0); 1 << 12]);
+    static RECENT: Vec<Cell<(u64, Classes)>> = vec![Cell::default(); 1 << 12];
     }
-    if word.len() > 12 || !word.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+    let (letters, are_letters) =
+        word.bytes().fold((0_u64, true), |(letters, are_letters), byte| {
+            (letters << 5 | u64::from(byte & 31), are_letters & byte.is_ascii_alphabetic())
+        });
+    if word.len() > 12 || !are_letters {
         return look_up(word);
     }
-    let letters = word.bytes().fold(0_u64, |letters, byte| letters << 5 | u64::from(byte & 31));
-    RECENT.with_borrow_mut(|recent| {
-        let slot = &mut recent[(letters.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 52) as usize];
-        if slot.0 != letters {
-            *slot = (letters, look_up(word));
+    RECENT.with(|recent| {
+        let slot = &recent[(letters.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 52) as usize];
+        if slot.get().0 != letters {
+            slot.set((letters, look_up(word)));
         }
-        slot.1
+        slot.get().1
     })
 }
 
 fn look_up(word: &str) -> Classes {
+    // Chinese text never needs the table.
+    if word.starts_with(is_han) {
+        return 0;
+    }
     let mut key = [0; 32];
     let Some(key) = key.get_mut(..word.len()) else { return 0 };
     for (to, byte) in key.iter_mut().zip(word.bytes()) {
         *to = if byte == b' ' { b'_' } else { byte.to_ascii_lowercase() };
     }
-    ENGLISH_TABLE.get(&*key).copied().unwrap_or(0)
+    ENGLISH_TABLE.classes(key)
 }
 
 /// All English words with their classes, in no particular order.
 pub(crate) fn english_words() -> impl Iterator<Item = (&'static [u8], Classes)> {
-    ENGLISH_TABLE.iter().map(|(word, classes)| (*word, *classes))
+    ENGLISH_TABLE.words()
 }
 
 /// Whether a whole text is a Chinese medical term.
 pub(crate) fn is_chinese(term: &str) -> bool {
-    static TABLE: LazyLock<Table> = LazyLock::new(|| table(&CHINESE, 12_000));
-    TABLE.contains_key(term.as_bytes())
+    static TABLE: LazyLock<WordTable> = LazyLock::new(|| table(CHINESE));
+    TABLE.classes(term.as_bytes()) != 0
 }
 
 /// Whether a whole text is a phrase of Chinese admission records, or of traditional medicine.
 pub(crate) fn is_stock_phrase(phrase: &str) -> bool {
-    static TABLE: LazyLock<Table> =
-        LazyLock::new(|| table(&[include_str!("words/stock_zh.txt")], 1_000));
-    TABLE.contains_key(phrase.as_bytes())
+    static TABLE: LazyLock<WordTable> = LazyLock::new(|| table(STOCK_PHRASES));
+    TABLE.classes(phrase.as_bytes()) != 0
 }
 
-/// Whether a Chinese medical term begins with these two characters.
-pub(crate) fn begins_chinese(pair: &str) -> bool {
-    static PAIRS: LazyLock<HashSet<&str, FixedState>> = LazyLock::new(|| {
-        let words = sections(&CHINESE).flat_map(|(_, words)| words.split_ascii_whitespace());
-        words.filter_map(|word| word.get(.."两字".len())).collect()
+/// `false` if a text begins with no Chinese term and no stock phrase.
+#[inline]
+pub(crate) fn may_begin_chinese(text: &str) -> bool {
+    /// A Bloom filter of the first two characters of each, or its only one.
+    static STARTS: LazyLock<Vec<u64>> = LazyLock::new(|| {
+        let mut starts = vec![0; 1 << 11];
+        for (word, _) in words(CHINESE).chain(words(STOCK_PHRASES)) {
+            let [_, at] = start_hashes(word);
+            starts[at / 64] |= 1 << (at % 64);
+        }
+        starts
     });
-    PAIRS.contains(pair)
+    let starts = &*STARTS;
+    start_hashes(text).into_iter().any(|at| starts[at / 64] >> (at % 64) & 1 == 1)
 }
 
-fn sections(files: &[&'static str]) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let sections = files.iter().flat_map(|file| file.split('#'));
-    sections.filter_map(|section| section.split_once(char::is_whitespace))
+/// Hashes of 17 bits: of the first character of a text, and of the first two.
+#[inline]
+fn start_hashes(text: &str) -> [usize; 2] {
+    let mut codes = text.chars().map(u32::from);
+    let (first, second) = (codes.next().unwrap_or(0), codes.next().unwrap_or(0));
+    [first, first ^ second << 16].map(|key| (key.wrapping_mul(0x9e37_79b1) >> 15) as usize)
+}
+
+fn sections(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    text.split('#').filter_map(|section| section.split_once(char::is_whitespace))
+}
+
+fn words(text: &str) -> impl Iterator<Item = (&str, Classes)> {
+    sections(text).flat_map(|(heading, words)| {
+        words.split_ascii_whitespace().zip(std::iter::repeat(class(heading)))
+    })
 }
 
 fn class(heading: &str) -> Classes {
@@ -208,15 +234,8 @@ fn class(heading: &str) -> Classes {
     listed.map_or(0, |(_, class)| *class)
 }
 
-fn table(files: &[&'static str], capacity: usize) -> Table {
-    let mut table = Table::with_capacity_and_hasher(capacity, FixedState::default());
-    for (heading, words) in sections(files) {
-        let class = class(heading);
-        for word in words.split_ascii_whitespace() {
-            *table.entry(word.as_bytes()).or_default() |= class;
-        }
-    }
-    table
+fn table(text: &'static str) -> WordTable {
+    WordTable::new(text, words(text))
 }
 
 #[cfg(test)]
@@ -224,8 +243,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_listed_word_is_found_and_passes_the_filter() {
+        assert!(
+            words(ENGLISH).all(|(word, class)| ENGLISH_TABLE.classes(word.as_bytes()) & class != 0)
+        );
+        assert!(words(CHINESE).all(|(word, _)| is_chinese(word) && may_begin_chinese(word)));
+        for (word, _) in words(STOCK_PHRASES) {
+            assert!(is_stock_phrase(word) && may_begin_chinese(&format!("{word}。")));
+        }
+    }
+
+    #[test]
     fn every_heading_is_a_class_and_a_word_may_have_several() {
-        assert!(sections(&ENGLISH).chain(sections(&CHINESE)).all(|(name, _)| class(name) != 0));
+        assert!(sections(ENGLISH).chain(sections(CHINESE)).all(|(name, _)| class(name) != 0));
         assert_eq!(english("WHITE"), FREQUENT | SURNAME);
         assert_eq!(english("San Diego"), PLACE);
         assert!(is_chinese("奥沙利铂") && !is_chinese("张建国"));

@@ -93,6 +93,7 @@ pub(crate) struct Word {
 
 impl Word {
     /// Whether anybody uses it, and it names no person.
+    #[inline]
     pub(crate) fn is_usual(self) -> bool {
         self.cost <= 4 * 20 && !matches!(self.class, Class::Unknown | Class::Foreign)
     }
@@ -111,6 +112,10 @@ pub(crate) struct Ideograph {
     pub(crate) given: Cost,
     /// At the beginning, in the middle and at the end of a foreign name; 0 if it is in none.
     pub(crate) sounds: [Cost; 3],
+    /// See [`name::given_class`].
+    pub(crate) given_class: u8,
+    /// See [`name::is_transcribing`].
+    pub(crate) is_transcribing: bool,
 }
 
 /// An ideograph that no list has.
@@ -120,13 +125,15 @@ const RARE: Ideograph = Ideograph {
     is_in_compound: false,
     given: 4 * 15,
     sounds: [0; 3],
+    given_class: 0,
+    is_transcribing: false,
 };
 
 /// The lists, ready for looking words up.
 pub(crate) struct Vocabulary {
     /// An open table of words by their hashes; 0 is an empty place.
     table: Vec<(u32, Word)>,
-    /// A bit for some hashes: most pieces of a text are no words, and this small table says so.
+    /// A Bloom filter: most pieces of a text are no words, and this small table says so.
     present: Vec<u64>,
     /// From [`FIRST`] on.
     ideographs: Vec<Ideograph>,
@@ -143,14 +150,15 @@ const IDEOGRAPHS: usize = 0x5200;
 const SHORT: usize = 4;
 
 impl Vocabulary {
+    #[inline]
     pub(crate) fn get() -> &'static Vocabulary {
         static VOCABULARY: OnceLock<Vocabulary> = OnceLock::new();
         VOCABULARY.get_or_init(Vocabulary::new)
     }
 
     #[inline]
-    pub(crate) fn ideograph(&self, c: char) -> Ideograph {
-        self.ideographs.get((c as usize).wrapping_sub(FIRST)).copied().unwrap_or(RARE)
+    pub(crate) fn ideograph(&self, c: char) -> &Ideograph {
+        self.ideographs.get((c as usize).wrapping_sub(FIRST)).unwrap_or(&RARE)
     }
 
     /// The words of two ideographs or more that begin at a place, with their lengths. Lessons do
@@ -180,12 +188,45 @@ impl Vocabulary {
         })
     }
 
+    /// The last of [`words_at`](Self::words_at). Shorter ones are looked up only if need be.
+    #[inline]
+    pub(crate) fn longest_word(
+        &self,
+        ideographs: impl Iterator<Item = char> + Clone,
+    ) -> Option<(usize, Word)> {
+        let (mut hashes, mut hash, mut lengths) = ([0; SHORT], 0, 0_u32);
+        for (at, c) in (0..SHORT).zip(ideographs.clone()) {
+            hash = mix(hash, u32::from(c));
+            hashes[at] = hash;
+            lengths |= u32::from(at > 0 && self.may_have(hash)) << at;
+        }
+        while let Some(at) = lengths.checked_ilog2().map(|at| at as usize) {
+            let word = self.table[self.place(hashes[at])].1;
+            if word.goes_on {
+                return self.words_at(ideographs, false).last();
+            }
+            if word.cost > 0 {
+                return Some((at + 1, word));
+            }
+            lengths ^= 1 << at;
+        }
+        None
+    }
+
+    /// The word that is a whole text.
+    pub(crate) fn whole_word(&self, text: &str) -> Option<Word> {
+        let (length, word) = self.longest_word(text.chars())?;
+        (length == text.chars().count()).then_some(word)
+    }
+
+    #[inline]
+    fn may_have(&self, hash: u32) -> bool {
+        self.present[hash as usize % BITS / 64] & bits(hash) == bits(hash)
+    }
+
     #[inline]
     fn word(&self, hash: u32) -> Word {
-        match self.present[hash as usize % BITS / 64] >> (hash % 64) & 1 {
-            0 => Word::default(),
-            _ => self.table[self.place(hash)].1,
-        }
+        if self.may_have(hash) { self.table[self.place(hash)].1 } else { Word::default() }
     }
 
     /// The place of a hash, or the empty one where it belongs.
@@ -241,8 +282,10 @@ impl Vocabulary {
             {
                 ideograph.surname = RARE_SURNAME;
             }
+            ideograph.given_class = name::given_class(c);
+            ideograph.is_transcribing = name::is_transcribing(c);
             // A fifth of the probability is shared between the places.
-            let anywhere = counts.iter().sum::<u32>() + u32::from(name::is_transcribing(c));
+            let anywhere = counts.iter().sum::<u32>() + u32::from(ideograph.is_transcribing);
             if anywhere > 0 {
                 ideograph.sounds = [0, 1, 2].map(|place| {
                     (quarters(15 * totals[place]) - quarters(12 * counts[place] + anywhere)) as Cost
@@ -278,7 +321,7 @@ impl Vocabulary {
                 continue;
             }
             let at = self.place(hash);
-            self.present[hash as usize % BITS / 64] |= 1 << (hash % 64);
+            self.present[hash as usize % BITS / 64] |= bits(hash);
             self.table[at].0 = hash;
             let word = &mut self.table[at].1;
             if length < last {
@@ -293,6 +336,12 @@ impl Vocabulary {
     }
 }
 
+/// The bits of a hash in its word of [`Vocabulary::present`].
+#[inline]
+fn bits(hash: u32) -> u64 {
+    1 << (hash % 64) | 1 << (hash >> 26)
+}
+
 /// The cost of a surname that is not among the frequent ones.
 pub(crate) const RARE_SURNAME: Cost = 4 * 14;
 
@@ -304,6 +353,16 @@ fn quarters(number: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_longest_word_is_the_last_of_all_words() {
+        let vocabulary = Vocabulary::get();
+        for entry in entries().step_by(7) {
+            let text = entry.word.chars().chain("中心的".chars());
+            let last = vocabulary.words_at(text.clone(), false).last();
+            assert_eq!(vocabulary.longest_word(text).map(|it| it.0), last.map(|it| it.0));
+        }
+    }
 
     #[test]
     fn words_of_any_length_are_found_with_their_class() {

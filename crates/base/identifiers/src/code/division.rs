@@ -211,6 +211,12 @@ pub fn find_in_address(text: &str) -> Option<Match> {
     }
 }
 
+/// `false` if [`find_in_address`] finds nothing in a text that begins with an ideograph.
+#[inline]
+pub(crate) fn may_begin_address(text: &str) -> bool {
+    table().possible_key(text).is_some() || text.starts_with("中")
+}
+
 /// The names of rows at prefecture level that only group counties.
 const PLACEHOLDERS: [&str; 3] = ["市辖区", "省直辖县级行政区划", "自治区直辖县级行政区划"];
 
@@ -275,8 +281,8 @@ struct Table {
     starts: Vec<u16>,
     /// The keys of `names`, in order. They are separate, so that a search stays in the cache.
     keys: Vec<u64>,
-    /// Whether any key has each [`slot`]. Most text has no place, and needs no search.
-    slots: Vec<bool>,
+    /// A bit for the [`slot`] of each key. Most text has no place, and needs no search.
+    slots: Vec<u64>,
     /// The names, and their usual short forms.
     names: Vec<Name>,
 }
@@ -307,6 +313,7 @@ const MUNICIPALITY_WITH_COUNTIES: u32 = 500_000;
 const FIRST_PREFIX: u32 = 1000;
 const LAST_PREFIX: u32 = 9999;
 
+#[inline]
 fn table() -> &'static Table {
     static TABLE: OnceLock<Table> = OnceLock::new();
     TABLE.get_or_init(|| Table::read(include_str!("divisions.txt")))
@@ -360,8 +367,8 @@ impl Table {
             names_of(division, &mut names);
         }
         names.sort_by_key(|(key, name)| (*key, name.division.code));
-        let mut slots = vec![false; 1 << SLOT_BITS];
-        names.iter().for_each(|(key, _)| slots[slot(*key)] = true);
+        let mut slots = vec![0; (1 << SLOT_BITS) / 64];
+        names.iter().for_each(|(key, _)| slots[slot(*key) / 64] |= 1 << (slot(*key) % 64));
         let (keys, names) = names.into_iter().unzip();
         Self { rows, starts, keys, slots, names }
     }
@@ -373,6 +380,13 @@ impl Table {
         }
         let at = (prefix - FIRST_PREFIX) as usize;
         usize::from(self.starts[at])..usize::from(self.starts[at + 1])
+    }
+
+    /// The key of a text, unless it is plain that no name has it.
+    #[inline]
+    fn possible_key(&self, text: &str) -> Option<u64> {
+        let key = key(text.as_bytes().first_chunk::<6>()?.iter().copied())?;
+        (self.slots[slot(key) / 64] >> (slot(key) % 64) & 1 == 1).then_some(key)
     }
 
     /// Reads one name at the start of `rest`. If `within` is given, the division must be in it.
@@ -389,7 +403,7 @@ impl Table {
         {
             return Step::Over("县".len());
         }
-        let Some(key) = key(rest.bytes()).filter(|key| self.slots[slot(*key)]) else {
+        let Some(key) = self.possible_key(rest) else {
             return Step::Stop;
         };
         let first = self.keys.partition_point(|other| *other < key);
@@ -445,6 +459,7 @@ impl Spelling {
 }
 
 /// The first six bytes. Every name has at least two characters of three bytes each.
+#[inline]
 fn key(bytes: impl Iterator<Item = u8>) -> Option<u64> {
     let mut length = 0;
     let key = bytes.take(6).fold(0, |key, byte| {
@@ -454,9 +469,10 @@ fn key(bytes: impl Iterator<Item = u8>) -> Option<u64> {
     (length == 6).then_some(key)
 }
 
-const SLOT_BITS: u32 = 15;
+const SLOT_BITS: u32 = 17;
 
 /// A multiplicative hash of a key.
+#[inline]
 fn slot(key: u64) -> usize {
     (key.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - SLOT_BITS)) as usize
 }

@@ -1,6 +1,5 @@
 //! Turns the guesses of the models into findings.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::Kind;
@@ -12,7 +11,7 @@ use crate::context::Context;
 use crate::finding::{Finding, Layer, merged, touches};
 use crate::model::{self, Guess};
 use crate::needles::Needles;
-use crate::token::{Sort, Token, tokens};
+use crate::token::{Sort, Token};
 use crate::{Reason, lexicon};
 
 impl Cleaner<'_> {
@@ -20,19 +19,16 @@ impl Cleaner<'_> {
     pub(super) fn guess(
         &self,
         text: &str,
+        tokens: &[Token],
         context: Option<&Context<'_>>,
         found: &mut Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
         let opinion = self.language.map(|model| model.read(text));
-        let tokens =
-            context.map_or_else(|| tokens(text).into(), |context| Cow::from(&context.tokens));
         let is_vocabulary =
             |guess: &Finding| context.is_some_and(|context| context.is_vocabulary(guess));
         let has_capitals = tokens.iter().any(|token| {
-            token.sort == Sort::Word
-                && token.end > token.start + 1
-                && text[token.start..].starts_with(char::is_uppercase)
+            token.sort == Sort::Word && token.end > token.start + 1 && token.first.is_uppercase()
         });
         let is_named =
             |kind| matches!(kind, Kind::PersonName | Kind::Geography | Kind::Institution);
@@ -54,7 +50,7 @@ impl Cleaner<'_> {
             // The model takes 桥本 for a man even in the name of his disease. Only a title tells.
             let is_titled = is_somebody && begins_with_title(&text[end..]);
             if !is_titled
-                && (is_protected(text, &tokens, first, name, end) || is_vocabulary(finding))
+                && (is_protected(text, tokens, first, name, end) || is_vocabulary(finding))
             {
                 terms.push(Finding { reason: Reason::MedicalTerm, ..*finding });
                 return false;
@@ -75,10 +71,10 @@ impl Cleaner<'_> {
                 self.model,
                 against_staying,
             ),
-            None => model::guesses(text, &tokens, self.model, against_staying),
+            None => model::guesses(text, tokens, self.model, against_staying),
         };
         for guess in guesses {
-            for (first, mut behind) in apart(&guess, &tokens, &patterns) {
+            for (first, mut behind) in apart(&guess, tokens, &patterns) {
                 // `Ann felt` is no full name.
                 while guess.kind == Kind::PersonName
                     && has_capitals
@@ -96,7 +92,7 @@ impl Cleaner<'_> {
                 let reason = Reason::Guess { lead: guess.lead };
                 let term = Finding { kind: guess.kind, start, end, reason };
                 let uses_short_list = context.is_none() || piece.contains(is_han);
-                if uses_short_list && is_protected(text, &tokens, first, piece, end)
+                if uses_short_list && is_protected(text, tokens, first, piece, end)
                     || is_vocabulary(&term)
                 {
                     terms.push(Finding { reason: Reason::MedicalTerm, ..term });
@@ -170,8 +166,10 @@ const STEP: i16 = 4;
 fn is_protected(text: &str, tokens: &[Token], first: usize, piece: &str, end: usize) -> bool {
     let before =
         |by: usize| first.checked_sub(by).map(|at| &text[tokens[at].start..tokens[at].end]);
-    let titled = before(1).is_some_and(name::is_title)
-        || before(1) == Some(".") && before(2).is_some_and(name::is_title);
+    let titled = || {
+        before(1).is_some_and(name::is_title)
+            || before(1) == Some(".") && before(2).is_some_and(name::is_title)
+    };
     let from = text[..end - piece.len()].char_indices().rev().take(3).map(|(at, _)| at);
     let part = || {
         piece.starts_with(is_han)
@@ -180,7 +178,7 @@ fn is_protected(text: &str, tokens: &[Token], first: usize, piece: &str, end: us
                 .chain([end - piece.len()])
                 .any(|at| lexicon::medicine_at(&text[at..]) > end - at)
     };
-    !titled && (lexicon::is_medicine(piece) || part())
+    (lexicon::is_medicine(piece) || part()) && !titled()
 }
 
 /// The parts of a guess, as ranges of tokens: a name ends where a number or an address on the net
@@ -242,6 +240,7 @@ fn is_plausible(kind: Kind, pieces: &[Token], text: &str, has_capitals: bool) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::token::tokens;
 
     #[test]
     fn parts_of_words_of_medicine_are_no_names() {

@@ -21,7 +21,7 @@ use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
 use crate::plain::Plain;
 use crate::squeezed::Squeezed;
-use crate::token::Sort;
+use crate::token::{Sort, Token, tokens};
 use crate::{Model, Reason, StandIns, demographics, facts, informal, lexicon, markup, shorthand};
 
 /// Finds and replaces what identifies people in texts.
@@ -216,10 +216,12 @@ impl<'a> Cleaner<'a> {
         known: Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
-        let mut found = known.clone();
+        let mut found = Vec::with_capacity(16);
+        found.extend(&known);
         let context =
             self.has_rules().then(|| Context::new(text).with_corrections(self.is_corrected));
         let context = context.as_ref();
+        let tokens = context.map_or_else(|| tokens(text).into(), |it| Cow::from(&it.tokens));
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
             .filter(|span| context.is_none_or(|context| !context.is_false_telephone(span)))
@@ -243,7 +245,7 @@ impl<'a> Cleaner<'a> {
             found.extend(context.findings().into_iter().filter(is_new));
             found.retain(|finding| !context.is_clinical_number(finding));
         }
-        let meant = self.guess(text, context, &mut found, terms);
+        let meant = self.guess(text, &tokens, context, &mut found, terms);
         found.extend(in_name_fields(text));
         if let Some(context) = context {
             context.complete_places(&mut found);
@@ -253,7 +255,11 @@ impl<'a> Cleaner<'a> {
             let rests = found.iter().filter_map(|number| context.rest_of_telephone(number));
             found.extend(rests.collect::<Vec<_>>());
         }
-        let taken = context.map(|_| merged(found.clone())).unwrap_or_default();
+        let mut listed = context.map_or_else(Vec::new, |it| it.listed_names().collect());
+        if !listed.is_empty() {
+            let taken = merged(found.clone());
+            listed.retain(|name| !touches(&taken, name.start, name.end));
+        }
         found.retain(|finding| !self.kept.contains(finding.kind));
         let mut found = merged(found);
         if !self.kept.contains(Kind::PersonName) {
@@ -263,37 +269,36 @@ impl<'a> Cleaner<'a> {
             let missed = missed.filter(|span| !cuts_word(text, span.start));
             let mut missed: Vec<Finding> = missed.map(|span| of(span, span.start)).collect();
             if let Some(context) = context {
-                missed.extend(
-                    context.listed_names().filter(|name| !touches(&taken, name.start, name.end)),
-                );
+                missed.extend(listed);
                 missed.retain(|name| !context.is_vocabulary(name));
             }
             found.extend(missed);
         }
         found.extend(meant);
-        self.apply_optional_rules(text, found, known)
+        self.apply_optional_rules(text, &tokens, found, known)
     }
 
     /// Completes the findings by the rules that later plans added.
     fn apply_optional_rules(
         &self,
         text: &str,
+        tokens: &[Token],
         mut found: Vec<Finding>,
         known: Vec<Finding>,
     ) -> Vec<Finding> {
-        let outline = LazyCell::new(|| Outline::new(text));
+        let outline = LazyCell::new(|| Outline::new(text, tokens));
         if self.finds_informal_forms {
             informal::revise(&outline, &mut found);
         }
         if self.finds_coordinates {
-            found.extend(crate::coordinates::find(text));
+            found.extend(crate::coordinates::find(outline.digit_runs()));
         }
         if !self.demographics.is_empty() {
             demographics::add(&outline, self.demographics, &mut found);
         }
         if self.keeps_facts {
             if self.finds_informal_forms {
-                shorthand::add(text, &mut found);
+                shorthand::add(&outline, &mut found);
             }
             if self.demographics.contains(Kind::Age) {
                 let onsets = outline.numbers.iter().filter(|number| is_bare_onset(**number));
@@ -324,7 +329,11 @@ impl<'a> Cleaner<'a> {
             let head = line.first().zip(line.iter().take(WIDTH).next_back());
             let Some(([first, .., left], (right, last))) = tail.zip(head) else { continue };
             let (before, after) = (&text[first.start..left.end], &text[right.start..last.end]);
-            if left.sort != right.sort || left.sort == Sort::Mark || !before.contains(is_han) {
+            if left.sort != right.sort
+                || left.sort == Sort::Mark
+                || before.is_ascii()
+                || !before.contains(is_han)
+            {
                 continue;
             }
             let cleaner = self.with_language_model(None);
@@ -361,19 +370,23 @@ impl<'a> Cleaner<'a> {
     ) -> (Vec<Finding>, Vec<Finding>) {
         let mut terms = Vec::new();
         let mut decide = |text: &str| {
-            let (found, mut own) = (self.decide(text, known, &mut terms), mentions(text));
+            let (mut found, mut own) = (self.decide(text, known, &mut terms), mentions(text));
             own.retain(|finding| !self.kept.contains(finding.kind));
             if self.keeps_facts {
                 facts::restore(text, &mut own);
             }
-            if own.is_empty() { found } else { merged([found, own].concat()) }
+            if own.is_empty() {
+                return found;
+            }
+            found.extend(own);
+            merged(found)
         };
         let found = match markup::hidden(text) {
             Some(plain) => markup::outside(text, decide(&plain)),
             None => decide(text),
         };
         terms.retain(|term| !touches(&found, term.start, term.end));
-        let chinese = text.chars().any(is_han);
+        let chinese = !text.is_ascii() && text.chars().any(is_han);
         let bands_ages = self.keeps_facts && self.demographics.contains(Kind::Age);
         let ages = Ages::new(text, if bands_ages { &found } else { &[] });
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
@@ -392,7 +405,10 @@ impl<'a> Cleaner<'a> {
             } else {
                 stand_ins.write(finding.kind, &previous, chinese, out);
             }
-            if self.has_rules() && !out[start..].contains(LAYOUT) {
+            if self.has_rules()
+                && piece.bytes().any(|byte| byte < b' ')
+                && !out[start..].contains(LAYOUT)
+            {
                 out.extend(piece.matches(LAYOUT));
             }
             at = finding.end;

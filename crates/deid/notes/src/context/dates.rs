@@ -57,6 +57,16 @@ const LINKS: [&str; 19] = [
 ];
 
 impl Context<'_> {
+    /// `false` for most words and numbers, judged by the token and the next one.
+    #[inline]
+    pub(super) fn may_begin_date(&self, at: At) -> bool {
+        match (self.sort(at), self.sort(at + 1)) {
+            (Sort::Word, _) => begins_like_month(self.word(at)),
+            (_, Sort::Han) => matches!(self.first(at + 1), '年' | '月'),
+            _ => self.digits(at) <= 4 && !matches!(self.first(at + 1), ',' | '，' | '。' | '%'),
+        }
+    }
+
     /// Adds the date at a token and the rest of its series. Returns the index after them.
     pub(super) fn dates(&self, at: At, found: &mut Vec<Finding>) -> At {
         let is_inside = self.is_joined(at)
@@ -303,8 +313,7 @@ impl Context<'_> {
     /// The index after the name of a month, and after the full stop of its abbreviation.
     fn month_name(&self, at: At) -> Option<At> {
         let word = self.word(at);
-        let initial = word.bytes().next()?.to_ascii_lowercase();
-        if word.len() < 3 || !matches!(initial, b'a' | b'd' | b'f' | b'j' | b'm'..=b'o' | b's') {
+        if !begins_like_month(word) {
             return None;
         }
         let is_short =
@@ -370,14 +379,30 @@ impl Context<'_> {
     }
 }
 
+/// Whether a word has the first three letters of a month.
+#[inline]
+fn begins_like_month(word: &str) -> bool {
+    let key = |word: &str| {
+        word.as_bytes()
+            .first_chunk()
+            .map_or(0, |&[a, b, c]| u32::from_le_bytes([a, b, c, 0]) | 0x0020_2020)
+    };
+    let own = key(word);
+    // Without an early exit, all are compared at once.
+    MONTHS.iter().filter(|month| key(month) == own).count() > 0
+}
+
 /// Completes the second date of `2021-12-8、1-5` to `2022-1-5`, so that it can be shifted.
 pub(crate) fn with_year(earlier: &str, link: &str, date: &str) -> Option<String> {
+    if !LINKS.contains(&link.trim()) {
+        return None;
+    }
     let separator = date.chars().find(|c| matches!(c, '-' | '/' | '.'))?;
     let numbers = |date: &str| {
         date.split(separator).map(|part| part.parse().ok()).collect::<Option<Vec<u16>>>()
     };
     match (&numbers(earlier)?[..], &numbers(date)?[..]) {
-        (&[year @ 1900..=2099, last, _], &[month, _]) if LINKS.contains(&link.trim()) => {
+        (&[year @ 1900..=2099, last, _], &[month, _]) => {
             Some(format!("{}{separator}{date}", year + u16::from(month < last)))
         }
         _ => None,

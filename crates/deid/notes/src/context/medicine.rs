@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 use medveil_identifiers::affix;
+use medveil_identifiers::char_set::CharSet;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name;
 
@@ -18,9 +19,11 @@ use crate::{Finding, Layer, Reason, lexicon};
 impl Context<'_> {
     /// Whether a number that a pattern or a rule has found is a measurement.
     pub(crate) fn is_clinical_number(&self, finding: &Finding) -> bool {
+        if !self.is_corrected || finding.layer() == Layer::Record {
+            return false;
+        }
         let span = self.span(finding);
         match finding.kind {
-            _ if !self.is_corrected || finding.layer() == Layer::Record => false,
             Kind::Phone | Kind::UniqueId => {
                 // A result beside its range. The last group of a telephone number is longer.
                 let has_cells = self.text[finding.start..finding.end].contains('\t');
@@ -34,7 +37,11 @@ impl Context<'_> {
 
     /// `4000-11000`, `150 000-400 000`, `Ref 135-145`.
     fn is_round_range(&self, finding: &Finding, span: Range<At>) -> bool {
-        let text = self.text[finding.start..finding.end].rsplit('(').next().unwrap_or_default();
+        let text = &self.text[finding.start..finding.end];
+        if !text.contains(['-', '–']) {
+            return false;
+        }
+        let text = text.rsplit('(').next().unwrap_or_default();
         let text = text.replace([' ', ',', ')'], "");
         let label = self.label_before(span.start);
         let is_reference = self.is(label, &["ref", "reference"]);
@@ -143,18 +150,18 @@ impl Context<'_> {
         // The parts of the guess that phrases cover, which may reach beyond it.
         let is_covered = |at: At| {
             (at - 5..=at)
+                .filter(|from| terms::may_begin_chinese(self.rest(*from)))
                 .any(|from| (at + 1..=from + 6).any(|to| terms::is_stock_phrase(piece(from, to))))
         };
-        let is_person = self.is_beside_person(span.clone());
-        if span.len() <= 12 && (!is_person || lead < DOUBTFUL) && span.clone().all(is_covered) {
+        let is_person = || self.is_beside_person(span.clone());
+        if span.len() <= 12 && span.clone().all(is_covered) && (lead < DOUBTFUL || !is_person()) {
             return true;
         }
-        if guess.kind != Kind::PersonName || is_person || lead >= DOUBTFUL {
+        if guess.kind != Kind::PersonName || lead >= DOUBTFUL || is_person() {
             return false;
         }
         let signs = (first - 16..end + 16).filter(|&at| {
-            self.sort(at) == Sort::Han
-                && (MEDICAL_CHARACTERS.contains(self.word(at)) || SIGNS.contains(self.word(at)))
+            MEDICAL_CHARACTERS.contains(self.first(at)) || SIGNS.contains(self.first(at))
         });
         let text = piece(first, end);
         let is_usual = name::chinese_surname(text).is_some_and(|surname| {
@@ -189,7 +196,7 @@ const SITES: &str = "colon rectum appendix stomach ileum cecum liver gallbladder
     bone kidney bladder prostate uterus cervix ovary placenta thyroid tonsil brain heart hand foot";
 
 /// Further characters of histories, examinations and prescriptions.
-const SIGNS: &str = "病症诊查史药汤舌苔热寒湿咳呕泻眠肢肤音压治疗";
+static SIGNS: CharSet = CharSet::of("病症诊查史药汤舌苔热寒湿咳呕泻眠肢肤音压治疗");
 
 static BEFORE_PEOPLE: LazyLock<Vec<&str>> = LazyLock::new(|| {
     "患者 患儿 病人 家属 儿子 女儿 之子 之女 其子 其女 妻 妻子 丈夫 父 母 父亲 \

@@ -327,9 +327,17 @@ impl Context<'_> {
         if words.is_empty() {
             return;
         }
+        let initials = words
+            .iter()
+            .filter_map(|word| word.bytes().next())
+            .fold(0_u32, |bits, byte| bits | 1 << (byte % 32));
+        let is_found = |word: &str| {
+            word.starts_with(|c: char| !c.is_ascii() || initials >> (c as u32 % 32) & 1 == 1)
+                && words.contains(&word.to_lowercase())
+        };
         let again = (0..self.tokens.len().cast_signed()).filter(|&at| {
             self.is_capitalised(at)
-                && words.contains(&self.word(at).to_lowercase())
+                && is_found(self.word(at))
                 && !self.names_thing(at..at + 1)
                 && !self.is(at - 1, &["a", "an"])
         });
@@ -337,15 +345,12 @@ impl Context<'_> {
         found.extend(again.map(|finding| Finding { reason: Reason::Repeated, ..finding }));
     }
 
-    /// A name in a field of a Chinese form. Two characters may be padded: `医师：张 飞`.
+    /// A name after a colon in a Chinese form. Two characters may be padded: `医师：张 飞`.
     pub(super) fn chinese_field(&self, at: At) -> Option<Finding> {
         const LABELS: [&str; 12] = [
             "姓名", "医师", "医生", "护士", "签名", "签字", "者", "人", "助手", "家属", "审核",
             "主刀",
         ];
-        if self.sort(at - 1) != Sort::Mark || !self.is(at - 1, &[":", "："]) {
-            return None;
-        }
         name::chinese_surname(self.rest(at))?;
         let is_padded = !self.is_joined(at + 1);
         let end =

@@ -137,16 +137,17 @@ impl Context<'_> {
 
     /// Whether a pattern took a range, a code, or a date with its hour, for a telephone number.
     pub(crate) fn is_false_telephone(&self, &Span { kind, start, end }: &Span) -> bool {
+        if kind != Kind::Phone {
+            return false;
+        }
         let span = self.span(&Finding { kind, start, end, reason: Reason::Form });
         let is_range = span.len() == 3
             && end - start <= 9
             && self.is(span.end, &["ml", "cc", "mg", "kcal", "units", "iu", "g", "cgy"]);
-        kind == Kind::Phone
-            && (is_range
-                || self.is_corrected && self.clear_date(span.start) == Some(span.end)
-                || span.len() <= 2 && self.ends_code(span.end)
-                || self.clear_date(span.start) == Some(span.end - 1)
-                    && self.is(span.end, &[":", "："]))
+        is_range
+            || self.is_corrected && self.clear_date(span.start) == Some(span.end)
+            || span.len() <= 2 && self.ends_code(span.end)
+            || self.clear_date(span.start) == Some(span.end - 1) && self.is(span.end, &[":", "："])
     }
 
     /// An age from 90 on (45 CFR 164.514(b)(2)(i)(C)).

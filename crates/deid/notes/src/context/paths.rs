@@ -7,7 +7,8 @@ use crate::{Finding, Reason};
 /// `file:///home/ann/a.html`, `C:\Users\ann\a.docx` and `\\server\ann`.
 pub(super) fn file_paths(text: &str) -> Vec<Finding> {
     let mut found = Vec::new();
-    if !text.contains('\\') && !text.contains("file:/") {
+    let mut separators = memchr::memchr2_iter(b'\\', b'/', text.as_bytes());
+    if !separators.any(|at| text[at..].starts_with('\\') || text[..at].ends_with("file:")) {
         return found;
     }
     let mut after = 0;

@@ -114,7 +114,7 @@ impl Context<'_> {
 
     /// The street, building and room around a house number: `人民路12号3幢602室`.
     pub(super) fn chinese_address(&self, at: At) -> Option<Finding> {
-        if self.word(at + 1) != "号" || self.digits(at) == 0 {
+        if self.first(at + 1) != '号' || self.digits(at) == 0 {
             return None;
         }
         let is_avenue = self.before(at).ends_with("大道") || self.before(at).ends_with("大街");

@@ -3,7 +3,8 @@
 
 use std::sync::LazyLock;
 
-use medveil_identifiers::affix;
+use medveil_identifiers::affix::{self, Affixes};
+use medveil_identifiers::char_set::CharSet;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 
@@ -14,7 +15,8 @@ use crate::{Finding, lexicon};
 
 /// Whether a text ends with the label of a field that only a name can fill.
 pub(super) fn is_label(text: &str) -> bool {
-    LABELS.split(' ').any(|label| text.ends_with(label))
+    static WORDS: LazyLock<Vec<&str>> = LazyLock::new(|| LABELS.split(' ').collect());
+    WORDS.iter().any(|label| affix::ends_with(text, label))
 }
 
 /// Whether a cell lists nothing but names.
@@ -40,16 +42,14 @@ fn has_given_name(text: &str) -> bool {
 impl Context<'_> {
     /// The names after a label, or the name before a rank, that begin at a token.
     pub(super) fn signatures(&self, at: At, found: &mut Vec<Finding>) {
-        if name::chinese_surname(self.rest(at)).is_none() {
-            return;
-        }
         let begins_words = self.sort(at - 1) != Sort::Han || !self.is_joined(at);
-        if !begins_words && !LEADS.iter().any(|lead| affix::ends_with(self.before(at), lead)) {
+        if !begins_words && !LEADS.ends(self.before(at))
+            || name::chinese_surname(self.rest(at)).is_none()
+        {
             return;
         }
         let text = |name: &Finding| &self.text[name.start..name.end];
-        let is_ranked =
-            |end: &At| RANKS.iter().any(|rank| affix::starts_with(self.rest(*end), rank));
+        let is_ranked = |end: &At| RANKS.begins(self.rest(*end));
         let ranked = (at + 2..=at + 4).find(is_ranked);
         let ranked = ranked.and_then(|end| self.finding(Kind::PersonName, at..end));
         let ranked = ranked.filter(|name| can_be_name(text(name)));
@@ -74,7 +74,9 @@ impl Context<'_> {
 
     /// The number in `15床`, `床位：+3` or `Room 412B`.
     pub(super) fn bed(&self, at: At) -> Option<Finding> {
-        if !(1..=4).contains(&self.digits(at)) {
+        static CUE_INITIALS: CharSet = CharSet::of("床号位bBrR");
+        let has_cue = (-3..5).any(|by| CUE_INITIALS.contains(self.first(at + by)));
+        if !has_cue || !(1..=4).contains(&self.digits(at)) {
             return None;
         }
         let has_letter = |at: At| self.is_upper(at) && self.word(at).len() == 1;
@@ -108,15 +110,20 @@ impl Context<'_> {
 
 const LABELS: &str = "姓名 签名 签字 签章 医师 护士 护师 技师 药师 术者 助手 一助 二助 主刀 \
     记录者 记录人 审核者 审核人 报告者 报告人 检验者 检查者 操作者 核对者 联系人 主持人";
-static RANKS: LazyLock<Vec<&str>> = LazyLock::new(|| {
-    "副主任医师 副主任护师 副主任中医师 主任医师 主任护师 主任中医师 主治医师 主治中医师 \
-     住院医师 主管护师"
-        .split(' ')
-        .collect()
-});
+static RANKS: Affixes = Affixes::of(&[
+    "副主任医师",
+    "副主任护师",
+    "副主任中医师",
+    "主任医师",
+    "主任护师",
+    "主任中医师",
+    "主治医师",
+    "主治中医师",
+    "住院医师",
+    "主管护师",
+]);
 /// Words after which the name of a doctor begins without a space.
-static LEADS: LazyLock<Vec<&str>> =
-    LazyLock::new(|| "今日 今晨 请示 汇报 随 请 经 由".split(' ').collect());
+static LEADS: Affixes = Affixes::of(&["今日", "今晨", "请示", "汇报", "随", "请", "经", "由"]);
 /// What stands in such places in the stead of a name, and may begin with a surname.
 const NOT_NAMES: &str = "本人 家属 同上 时间 年龄 年月 日期 费别 性别 上级 高级 值班 经治 管床 \
     责任 门诊 会诊 通知 告知 请示 汇报 今日 经管 \

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use medveil_identifiers::affix::Affixes;
+use medveil_identifiers::char_set::CharSet;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name;
 
@@ -17,9 +19,10 @@ use crate::{Finding, Reason, lexicon, spelling};
 const LONGEST_TERM: At = 9;
 
 /// Characters of anatomy, disease and chemistry, which names hardly have.
-pub(crate) const MEDICAL_CHARACTERS: &str = "肺肝胆胰脾胃肠肾膀胱腺腔膜髂骶椎颈胸腹臀股胫腓肱桡\
-    肋颅颞颌咽喉\
-    睑瞳肌腱骨髓脉血尿便痰脓癌瘤疮疹疝瘘痛肿溃疡菌酶酸胺酯酮醇唑嗪啶苷肽碱钠钾钙液剂囊灶";
+pub(crate) static MEDICAL_CHARACTERS: CharSet = CharSet::of(
+    "肺肝胆胰脾胃肠肾膀胱腺腔膜髂骶椎颈胸腹臀股胫腓肱桡肋颅颞颌咽喉\
+     睑瞳肌腱骨髓脉血尿便痰脓癌瘤疮疹疝瘘痛肿溃疡菌酶酸胺酯酮醇唑嗪啶苷肽碱钠钾钙液剂囊灶",
+);
 /// Below this lead, such a character outweighs the model.
 pub(super) const DOUBTFUL: i32 = 400;
 /// Below this lead, one near the guess does too.
@@ -219,7 +222,7 @@ impl Context<'_> {
     }
 
     fn is_chinese_term(&self, guess: &Finding, span: Range<At>) -> bool {
-        const ENDINGS: [&str; 11] = [
+        static ENDINGS: Affixes = Affixes::of(&[
             "胶囊",
             "丸",
             "注射液",
@@ -231,7 +234,7 @@ impl Context<'_> {
             "氏病",
             "综合征",
             "淋巴结",
-        ];
+        ]);
         let (kind, first, end) = (guess.kind, span.start, span.end);
         let piece = |from: At, to: At| {
             self.token(from)
@@ -241,8 +244,7 @@ impl Context<'_> {
         if kind == Kind::PersonName && crate::chinese::begins_with_title(self.rest(end)) {
             return false;
         }
-        let is_medical =
-            |at| self.sort(at) == Sort::Han && MEDICAL_CHARACTERS.contains(self.word(at));
+        let is_medical = |at| MEDICAL_CHARACTERS.contains(self.first(at));
         let is_doubtful = matches!(guess.reason, Reason::Guess { lead: ..DOUBTFUL });
         let is_masked = self.word(first + 1) == "*" && self.is(first, &["于", "在", "至"]);
         if is_masked || is_doubtful && span.len() <= 4 && (first - 1..end).any(is_medical) {
@@ -268,27 +270,24 @@ impl Context<'_> {
             return true;
         }
         // Terms cover the guess, or all but a character of a long one.
-        let mut covered = vec![false; span.len()];
+        let (mut rest, mut covered) = (span.len(), first);
         for from in first - LONGEST_TERM + 2..end {
-            if !terms::begins_chinese(piece(from, from + 2)) {
+            let pair = piece(from, from + 2);
+            if pair.len() != "两字".len() || !terms::may_begin_chinese(pair) {
                 continue;
             }
             let mut ends = ((from + 2).max(first + 1)..=from + LONGEST_TERM).rev();
             if let Some(to) = ends.find(|to| terms::is_chinese(piece(from, *to))) {
-                covered[(from.max(first) - first).cast_unsigned()
-                    ..(to.min(end) - first).cast_unsigned()]
-                    .fill(true);
+                rest -= (from.max(covered)..to.min(end)).len();
+                covered = covered.max(to);
             }
         }
-        let rest = covered.iter().filter(|is_covered| !**is_covered).count();
         rest <= usize::from(span.len() > 3 || kind != Kind::PersonName)
             || self.is_dose(end)
             || self.word(end - 1) == "征"
                 && (self.is(end, &["阴", "阳"]) || self.is(end + 1, &["-", "+"]))
-            || ENDINGS.iter().any(|ending| {
-                self.rest(end).starts_with(ending)
-                    && (kind != Kind::PersonName || *ending != "淋巴结")
-                    || self.before(end).ends_with(ending)
-            })
+            || ENDINGS.begins(self.rest(end))
+                && (kind != Kind::PersonName || !self.rest(end).starts_with("淋巴结"))
+            || ENDINGS.ends(self.before(end))
     }
 }

@@ -34,13 +34,13 @@ impl Context<'_> {
 
     /// What the rules find if a single line break is read as a space, or after a hyphen as nothing.
     pub(super) fn across_wraps(&self) -> Vec<Finding> {
-        let breaks = (0..self.tokens.len().cast_signed()).filter(|at| self.may_be_wrap(*at));
+        let breaks = (0..self.tokens.len().cast_signed())
+            .filter(|at| self.sort(*at) == Sort::Line && self.may_be_wrap(*at));
         breaks.flat_map(|at| self.across(at).unwrap_or_default()).collect()
     }
 
     fn may_be_wrap(&self, at: At) -> bool {
-        if self.sort(at) != Sort::Line || !matches!(self.word(at).trim_matches(' '), "\n" | "\r\n")
-        {
+        if !matches!(self.word(at).trim_matches(' '), "\n" | "\r\n") {
             return false;
         }
         let last = at - 1 - At::from(self.is(at - 1, &[".", ":", "#"]));

@@ -3,8 +3,13 @@
 //! An age stays hidden unless its words show that it is a threshold, a relative's or a past one.
 //! The last two become bands: an acquaintance may know the exact number.
 
+use std::cell::OnceCell;
+
+use medveil_identifiers::affix;
+
 use super::{clause, sentence};
 use crate::cues::{Phrase, cues, is_digit, is_numeral, leading, splits_word};
+use crate::token::is_letter;
 use crate::{Finding, Kind};
 
 cues!(AGE_UNIT, NUMBER_WORD, RELATIVE, SEX, COMPARISON_LEAD, COMPARISON_TAIL, PAST_LEAD, PAST_TAIL);
@@ -19,19 +24,22 @@ const OLDEST: u8 = 90;
 /// The ages of one text.
 pub(crate) struct Ages<'a> {
     text: &'a str,
-    /// A bit for each number that may be the patient's present age.
-    present: u128,
+    found: &'a [Finding],
+    present: OnceCell<u128>,
 }
 
 impl<'a> Ages<'a> {
-    pub(crate) fn new(text: &'a str, found: &[Finding]) -> Self {
-        let ages = found.iter().filter(|finding| finding.kind == Kind::Age);
-        let present = ages
-            .map(|age| Phrase::new(text, age.start..age.end))
+    pub(crate) fn new(text: &'a str, found: &'a [Finding]) -> Self {
+        Ages { text, found, present: OnceCell::new() }
+    }
+
+    /// A bit for each number that may be the patient's present age.
+    fn find_present(&self) -> u128 {
+        let ages = self.found.iter().filter(|finding| finding.kind == Kind::Age);
+        ages.map(|age| Phrase::new(self.text, age.start..age.end))
             .filter(|age| !is_relatives(*age) && !is_past(*age))
             .filter_map(|age| bounds(age.as_str()))
-            .fold(0, |bits, [years, _]| bits | 1 << years);
-        Ages { text, present }
+            .fold(0, |bits, [years, _]| bits | 1 << years)
     }
 
     /// The band that stands for an age, such as `[30-39]`; `None` if the age must be hidden.
@@ -39,8 +47,8 @@ impl<'a> Ages<'a> {
         let age = Phrase::new(self.text, finding.start..finding.end);
         // 七旬 counts decades.
         let [low, high] = bounds(age.as_str()).filter(|_| !age.after().starts_with('旬'))?;
-        let is_present = self.present & 0b11 << low != 0;
-        if !is_relatives(age) && (!is_past(age) || is_present || is_dated(age)) {
+        let is_present = || self.present.get_or_init(|| self.find_present()) & 0b11 << low != 0;
+        if !is_relatives(age) && (!is_past(age) || is_present() || is_dated(age)) {
             return None;
         }
         let is_decade =
@@ -88,12 +96,19 @@ pub(crate) fn is_threshold(age: Phrase<'_>) -> bool {
 /// 母亲36岁 or `his 8-year-old sister`, but not `a 35-year-old mother`, nor a twin.
 fn is_relatives(age: Phrase<'_>) -> bool {
     let ([before, after], rest) = (sentence(age), after_unit(age));
-    if PEER.find(before).or(PEER.find(after)).is_some() || SEX.begins(rest) {
-        return false;
-    }
+    names_relative(age, before, rest)
+        && PEER.find(before).or(PEER.find(after)).is_none()
+        && !SEX.begins(rest)
+}
+
+/// Whether the words `before` an age, and the `rest` after its unit, make it a relative's.
+fn names_relative(age: Phrase<'_>, before: &str, rest: &str) -> bool {
     if age.after().starts_with('-') {
         let owner = before.trim_end().rsplit(' ').next().unwrap_or_default().to_lowercase();
         return matches!(&*owner, "his" | "her") && RELATIVE.begins(rest);
+    }
+    if !before.contains(|c| RELATIVE.may_end(c) || MORE_RELATIVES.may_end(c)) {
+        return false;
     }
     // The person who was named last is meant.
     let mut ends = before.char_indices().rev().map(|(at, c)| before.split_at(at + c.len_utf8()));
@@ -103,15 +118,14 @@ fn is_relatives(age: Phrase<'_>) -> bool {
         }
         let is_relative = RELATIVE.ends(named) || MORE_RELATIVES.ends(named);
         let is_other = NOT_RELATIVE.ends(named) || PATIENT.ends(named) || SEX.ends(named);
-        let is_near = between.matches([',', '，']).count() <= 1;
-        (is_other || is_relative).then_some(is_relative && is_near && !NOT_RELATIVE.ends(named))
+        let is_near = || between.matches([',', '，']).count() <= 1;
+        (is_other || is_relative).then(|| is_relative && is_near() && !NOT_RELATIVE.ends(named))
     });
     last == Some(true) && !PATIENT.begins(rest)
 }
 
 /// 20岁时确诊 or `menarche at age 13`. The age at the patient's death is the last present one.
 fn is_past(age: Phrase<'_>) -> bool {
-    let [before, after] = clause(age);
     // An introduction runs on into the complaint: 女，45岁绝经后出血, 患者45岁前胸痛.
     let person = age.label().trim_end_matches(['，', ',', '、']);
     if (SEX.ends(person) || PATIENT.ends(person)) && !after_unit(age).starts_with('时') {
@@ -120,9 +134,9 @@ fn is_past(age: Phrase<'_>) -> bool {
     let is_current = |side: &str| PRESENT.find(side).or(DEATH.find(side)).is_some();
     let has_cue = PAST_LEAD.ends(age.label())
         || PAST_TAIL.begins(after_unit(age))
-        || MILESTONE.ends(age.label().trim_end_matches(['约', '为']).trim_end_matches("年龄"))
-        || MILESTONE.find(leading(after_unit(age), 6, char::is_alphabetic)).is_some();
-    has_cue && !is_current(before) && !is_current(after)
+        || MILESTONE.ends(affix::trim_end(age.label().trim_end_matches(['约', '为']), "年龄"))
+        || MILESTONE.find(leading(after_unit(age), 6, is_letter)).is_some();
+    has_cue && !clause(age).into_iter().any(is_current)
 }
 
 /// Whether the sentence says when the patient had this age, which would give the present one.

@@ -1,6 +1,7 @@
 //! Work and journeys that a history names as causes of disease.
 
 use medveil_identifiers::code::us_state;
+use medveil_identifiers::name;
 
 use super::{clause, sentence};
 use crate::cues::{Phrase, cues, is_numeral, trailing};
@@ -27,6 +28,9 @@ fn has_duration(text: &str) -> bool {
 
 /// A country or a state that the patient has travelled to, and does not come from.
 pub(super) fn is_destination(place: Phrase<'_>) -> bool {
+    if place.as_str().starts_with(name::is_han) && !COUNTRY.begins(place.as_str()) {
+        return false;
+    }
     let is_large = |name: &str| {
         COUNTRY.contains(name)
             || name.len() > 2 && us_state::is_state(name) && !LARGE_CITY.contains(name)
@@ -38,7 +42,7 @@ pub(super) fn is_destination(place: Phrase<'_>) -> bool {
     // Georgia and Jordan are people too.
     let sides = sentence(place);
     let is_placed = [" to", " in", " from"].iter().any(|lead| place.label().ends_with(lead));
-    (is_placed || !medveil_identifiers::name::is_western_name(place.as_str()))
+    (is_placed || !name::is_western_name(place.as_str()))
         && sides.iter().any(|side| TRAVEL.find(side).is_some())
         && sides.iter().all(|side| ORIGIN_LEAD.find(side).is_none())
 }

@@ -10,6 +10,8 @@ mod terms;
 #[cfg(test)]
 mod tests;
 
+use medveil_identifiers::char_set::CharSet;
+
 use crate::cues::{Phrase, leading, trailing};
 use crate::{Finding, Kind, Reason};
 
@@ -47,15 +49,17 @@ fn is_fact(phrase: Phrase<'_>, finding: &Finding) -> bool {
 
 /// The rest of a phrase's clause, before and after it.
 pub(crate) fn clause(phrase: Phrase<'_>) -> [&str; 2] {
-    around(phrase, "。；！？，.;!?,\n")
+    static ENDS: CharSet = CharSet::of("。；！？，.;!?,\n");
+    around(phrase, &ENDS)
 }
 
 /// The same for its sentence.
 fn sentence(phrase: Phrase<'_>) -> [&str; 2] {
-    around(phrase, "。；！？.;!?\n")
+    static ENDS: CharSet = CharSet::of("。；！？.;!?\n");
+    around(phrase, &ENDS)
 }
 
-fn around<'a>(phrase: Phrase<'a>, ends: &str) -> [&'a str; 2] {
+fn around<'a>(phrase: Phrase<'a>, ends: &CharSet) -> [&'a str; 2] {
     const REACH: usize = 120;
     let goes_on = |c| !ends.contains(c);
     [trailing(phrase.before(), REACH, goes_on), leading(phrase.after(), REACH, goes_on)]

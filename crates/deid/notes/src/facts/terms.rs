@@ -6,6 +6,7 @@ use super::quantities::last_word;
 use crate::chinese::begins_with_title;
 use crate::cues::{Phrase, cues, leading, trailing};
 use crate::terms::{self, ANY_NAME, DRUG, FUNCTION, HEAD, PLACE, RELATIVE, ROLE, SERVICE, TITLE};
+use crate::token::is_letter;
 
 cues!(CLINICAL_TERM, EPONYM, EPONYM_TAIL, SPECIALTY);
 
@@ -37,7 +38,7 @@ fn is_department(name: Phrase<'_>) -> bool {
 
 /// Whether a listed term covers the phrase: 莫西林 in 阿莫西林, or 男性 in 男性化.
 pub(super) fn is_in_term(phrase: Phrase<'_>) -> bool {
-    let before = trailing(phrase.before(), 8, |c| c.is_alphabetic() || c == '-');
+    let before = trailing(phrase.before(), 8, |c| is_letter(c) || c == '-');
     let starts = before.char_indices().map(|(at, _)| phrase.start - before.len() + at);
     starts.chain([phrase.start]).any(|start| {
         let rest = CLINICAL_TERM.strip_prefix(&phrase.text[start..]);

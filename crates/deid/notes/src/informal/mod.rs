@@ -59,17 +59,17 @@ pub(crate) fn revise(outline: &Outline<'_>, found: &mut Vec<Finding>) {
     });
     let dates = found.iter().filter(|finding| finding.kind == Kind::EventDate);
     let days = Days::from_texts(dates.map(|date| phrase(date).as_str()));
-    found.extend(short_dates::find(text, days));
+    found.extend(short_dates::find(outline.digit_runs(), days));
     for &number in &outline.numbers {
         found.extend(calendar::day_or_month(number).map(|date| date.finding(Kind::EventDate)));
         found.extend(
             places::numbered_organisation(number).map(|name| name.finding(Kind::Institution)),
         );
     }
-    for (cue, at) in SCANNER.scan(outline) {
+    SCANNER.scan(outline, |cue, at| {
         let (_, rule, kind) = &RULES[usize::from(at)];
         found.extend(rule(cue).map(|identifier| identifier.finding(*kind)));
-    }
+    });
     found.retain(|finding| {
         let is_inferred = matches!(finding.reason, Reason::Context | Reason::Guess { .. });
         !(finding.kind == Kind::Institution && is_inferred && prose::is_unnamed(phrase(finding)))

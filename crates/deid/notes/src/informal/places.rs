@@ -1,5 +1,6 @@
 //! Chinese hospitals, employers and villages, by their endings and by what people do there.
 
+use medveil_identifiers::char_set::CharSet;
 use medveil_identifiers::name::{self, is_han};
 
 use crate::context::MEDICAL_CHARACTERS;
@@ -186,12 +187,14 @@ fn is_proper(text: &str) -> bool {
 }
 
 fn has_anatomy(text: &str) -> bool {
-    text.chars().any(|c| MEDICAL_CHARACTERS.contains(c) || "左右侧术疗诊查病症药患肢部".contains(c))
+    static OTHERS: CharSet = CharSet::of("左右侧术疗诊查病症药患肢部");
+    text.chars().any(|c| MEDICAL_CHARACTERS.contains(c) || OTHERS.contains(c))
 }
 
 /// Whether a text can be cut into words that all pass a test.
 pub(super) fn is_made_of(text: &str, is_word: impl Fn(&str) -> bool) -> bool {
-    let mut cuts = vec![0];
+    let mut cuts = Vec::with_capacity(16);
+    cuts.push(0);
     for end in text.char_indices().map(|(at, c)| at + c.len_utf8()) {
         if cuts.iter().any(|start| is_word(&text[*start..end])) {
             cuts.push(end);
@@ -201,14 +204,13 @@ pub(super) fn is_made_of(text: &str, is_word: impl Fn(&str) -> bool) -> bool {
 }
 
 pub(crate) fn is_term(word: &str) -> bool {
-    terms::is_chinese(word) || terms::is_stock_phrase(word) || lexicon::is_medicine(word)
+    terms::may_begin_chinese(word) && (terms::is_chinese(word) || terms::is_stock_phrase(word))
+        || lexicon::is_medicine(word)
 }
 
 /// Whether a word is an everyday or medical one, and no proper name.
 pub(crate) fn is_plain_word(word: &str) -> bool {
-    let length = word.chars().count();
-    let mut listed = Vocabulary::get().words_at(word.chars(), false);
-    listed.any(|(own, it)| own == length && it.is_usual() && it.class != Class::Proper)
+    Vocabulary::get().whole_word(word).is_some_and(|it| it.is_usual() && it.class != Class::Proper)
         || GENERIC.contains(word)
         || is_term(word)
 }

@@ -7,7 +7,8 @@ use medveil_identifiers::code::calendar::{Date, Precision};
 use medveil_identifiers::name::is_han;
 
 use super::places::is_term;
-use crate::cues::{Phrase, cues, find_numeral, is_digit, leading, trailing};
+use crate::cues::{Phrase, cues, is_digit, leading, trailing};
+use crate::token::is_letter;
 use crate::{Finding, Kind, terms};
 
 cues!(UNIT, NOT_UNIT, QUANTITY, DATE_LEAD, SUBJECT, EXAMINATION, EVENT, ROUTE, SETTING);
@@ -44,10 +45,12 @@ impl Days {
 }
 
 /// The short dates of a text. Those of a series, such as `10/6、10/8`, are judged together.
-pub(crate) fn find(text: &str, days: Days) -> Vec<Finding> {
+pub(crate) fn find<'a>(digit_runs: impl Iterator<Item = Phrase<'a>>, days: Days) -> Vec<Finding> {
     let (mut found, mut series, mut at) = (Vec::new(), Vec::new(), 0);
-    while let Some(offset) = find_numeral(&text[at..], is_digit) {
-        let start = at + offset;
+    for digits @ Phrase { text, start, end } in digit_runs {
+        if start < at || end - start != 4 && !has_separator(digits) {
+            continue;
+        }
         found.extend(compact_date(text, start, days).map(|date| date.finding(Kind::EventDate)));
         series.clear();
         series.extend(std::iter::successors(Pair::parse(text, start), Pair::next));
@@ -95,7 +98,7 @@ pub(super) fn is_measurement(phrase: Phrase<'_>) -> bool {
 
 /// Whether a text begins with something that happens on a day.
 pub(crate) fn begins_event(text: &str) -> bool {
-    EVENT.begins(text) || EXAMINATION.find(leading(text, 9, char::is_alphabetic)).is_some()
+    EVENT.begins(text) || EXAMINATION.find(leading(text, 9, is_letter)).is_some()
 }
 
 /// Two numbers that could be a month and a day.
@@ -132,7 +135,10 @@ impl<'a> Pair<'a> {
     }
 
     pub(crate) fn next(&self) -> Option<Self> {
-        let is_link = |c| "、及和与至到~～—–-".contains(c) && c != self.separator;
+        let is_link = |c| {
+            matches!(c, '、' | '及' | '和' | '与' | '至' | '到' | '~' | '～' | '—' | '–' | '-')
+                && c != self.separator
+        };
         let rest = self.phrase.after().trim_start_matches(' ').strip_prefix(is_link)?;
         let start = self.phrase.followed_by(rest.trim_start_matches(' ')).end;
         Pair::parse(self.phrase.text, start).filter(|next| next.separator == self.separator)
@@ -280,6 +286,12 @@ pub(crate) fn has_unit(after: &str) -> bool {
 pub(crate) fn continues_number(after: &str) -> bool {
     let rest = after.strip_prefix(['.', '-', '~', '～', '–', '—', ':']);
     after.starts_with('/') || rest.is_some_and(|rest| rest.starts_with(is_digit))
+}
+
+/// Whether a number is followed by a mark that could make it the first of a [`Pair`].
+#[inline]
+pub(crate) fn has_separator(digits: Phrase<'_>) -> bool {
+    digits.after().starts_with(|c| separator(c).is_some())
 }
 
 fn separator(c: char) -> Option<char> {

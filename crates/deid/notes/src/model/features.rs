@@ -8,6 +8,7 @@ use super::reading::{Edge, Reader, Reading};
 use crate::lexicon::{Sense, is_common, listed, mix};
 use crate::terms::{self, Classes};
 use crate::token::{Sort, Token};
+use crate::vocabulary::Vocabulary;
 
 /// The attributes of each token of a text.
 #[derive(Clone, Debug, Default)]
@@ -86,7 +87,7 @@ impl Attributes {
                 attribute
             })
             .collect();
-        read_rows(text, tokens, some, &mut all);
+        read_rows(tokens, some, &mut all);
         let mut at = 0;
         // Model 2 has its own lists of English words.
         let mut han = tokens.iter().filter(|token| token.sort == Sort::Han);
@@ -124,6 +125,7 @@ impl Attributes {
     }
 
     /// Whether a token is an ideograph.
+    #[inline]
     pub(super) fn is_han(&self, at: usize) -> bool {
         self.all[at].sort() == Sort::Han as u32
     }
@@ -150,70 +152,70 @@ impl Attributes {
     }
 
     /// All features, and how many of them apply to the token.
-    #[inline]
-    pub(super) fn feature_array(&self, at: usize) -> ([u32; FEATURES], usize) {
+    #[inline(always)]
+    pub(super) fn feature_array(&self, at: usize) -> ([u32; LANES], usize) {
         let get = |by: isize| self.all.get(at.wrapping_add_signed(by)).unwrap_or(&EDGE);
         let [c, d, e, this, f, g, h] = [get(-3), get(-2), get(-1), get(0), get(1), get(2), get(3)];
         let Reading { odds, piece, beside, sorts } = this.reading;
         let odds = odds.map(u32::from);
         let mut all = [
             // Scripts have nothing in common.
-            say(1, this.sort() + 1, 0, 0),
-            say(2, this.word, 0, 0),
-            say(3, e.word, 0, 0),
-            say(4, f.word, 0, 0),
-            say(5, d.word, 0, 0),
-            say(6, g.word, 0, 0),
-            say(7, c.word, d.word, e.word),
-            say(8, h.word, 0, 0),
-            say(9, e.word, this.word, 0),
-            say(10, this.word, f.word, 0),
-            say(11, d.word, e.word, 0),
-            say(12, f.word, g.word, 0),
-            say(13, this.head, this.shape, 0),
-            say(14, this.tail[0], this.shape, 0),
-            say(15, this.tail[1], this.shape, 0),
-            say(16, e.shape, this.shape, f.shape),
-            say(17, d.shape, e.shape, this.shape),
-            say(18, this.shape, f.shape, g.shape),
-            say(19, this.listed, this.shape, 0),
-            say(20, e.listed, this.listed, f.listed),
-            say(21, this.listed, f.listed, g.listed),
-            say(22, e.word, this.shape, this.listed),
-            say(23, f.word, this.shape, this.listed),
-            say(24, d.listed, e.listed, this.listed),
-            say(25, d.word, this.shape, this.listed),
-            say(26, g.word, this.shape, this.listed),
-            say(27, this.word, this.shape, 0),
-            say(28, this.word, this.shape, f.shape),
+            [1, this.sort() + 1, 0, 0],
+            [2, this.word, 0, 0],
+            [3, e.word, 0, 0],
+            [4, f.word, 0, 0],
+            [5, d.word, 0, 0],
+            [6, g.word, 0, 0],
+            [7, c.word, d.word, e.word],
+            [8, h.word, 0, 0],
+            [9, e.word, this.word, 0],
+            [10, this.word, f.word, 0],
+            [11, d.word, e.word, 0],
+            [12, f.word, g.word, 0],
+            [13, this.head, this.shape, 0],
+            [14, this.tail[0], this.shape, 0],
+            [15, this.tail[1], this.shape, 0],
+            [16, e.shape, this.shape, f.shape],
+            [17, d.shape, e.shape, this.shape],
+            [18, this.shape, f.shape, g.shape],
+            [19, this.listed, this.shape, 0],
+            [20, e.listed, this.listed, f.listed],
+            [21, this.listed, f.listed, g.listed],
+            [22, e.word, this.shape, this.listed],
+            [23, f.word, this.shape, this.listed],
+            [24, d.listed, e.listed, this.listed],
+            [25, d.word, this.shape, this.listed],
+            [26, g.word, this.shape, this.listed],
+            [27, this.word, this.shape, 0],
+            [28, this.word, this.shape, f.shape],
             // The others are of ideographs alone.
-            say(29, odds[0], 0, 0),
-            say(30, odds[1], 0, 0),
-            say(31, odds[2], odds[3], 0),
-            say(32, odds[0], odds[1], f.reading.odds[1].into()),
-            say(33, e.reading.piece, piece, f.reading.piece),
-            say(34, piece, beside[0], 0),
-            say(35, piece, beside[1], 0),
-            say(36, piece, sorts, 0),
-            say(37, piece, this.word, 0),
+            [29, odds[0], 0, 0],
+            [30, odds[1], 0, 0],
+            [31, odds[2], odds[3], 0],
+            [32, odds[0], odds[1], f.reading.odds[1].into()],
+            [33, e.reading.piece, piece, f.reading.piece],
+            [34, piece, beside[0], 0],
+            [35, piece, beside[1], 0],
+            [36, piece, sorts, 0],
+            [37, piece, this.word, 0],
         ];
-        if this.sort() == Sort::Han as u32 {
-            return (all, FEATURES);
+        let is_han = this.sort() == Sort::Han as u32;
+        if !is_han {
+            all[OF_ANY_TOKEN..OF_ANY_TOKEN + CUES].copy_from_slice(&[
+                [38, this.cues, this.shape, 0],
+                [39, e.cues, this.shape, 0],
+                [40, f.cues, this.shape, 0],
+                [41, d.cues, e.shape, this.shape],
+                [42, g.cues, f.shape, this.shape],
+                [43, h.cues, f.shape, g.shape],
+            ]);
         }
-        all[OF_ANY_TOKEN..OF_ANY_TOKEN + CUES].copy_from_slice(&[
-            say(38, this.cues, this.shape, 0),
-            say(39, e.cues, this.shape, 0),
-            say(40, f.cues, this.shape, 0),
-            say(41, d.cues, e.shape, this.shape),
-            say(42, g.cues, f.shape, this.shape),
-            say(43, h.cues, f.shape, g.shape),
-        ]);
-        (all, self.features)
+        (hashes(&all), if is_han { FEATURES } else { self.features })
     }
 }
 
 /// Reads each row of ideographs.
-fn read_rows(text: &str, tokens: &[Token], some: bool, all: &mut [Attribute]) {
+fn read_rows(tokens: &[Token], some: bool, all: &mut [Attribute]) {
     /// Longer rows are read in parts, so that costs and memory stay small.
     const LONGEST: usize = 4_096;
     thread_local! {
@@ -227,7 +229,7 @@ fn read_rows(text: &str, tokens: &[Token], some: bool, all: &mut [Attribute]) {
         at += tokens.len();
         if tokens[0].sort == Sort::Han {
             row.clear();
-            row.extend(tokens.iter().filter_map(|token| text[token.start..].chars().next()));
+            row.extend(tokens.iter().map(|token| token.first));
             reader.read(&row, some, |at, reading| all[at].reading = reading);
             lay_words(&reader.edges, all);
             lay_names(&row, all);
@@ -253,17 +255,20 @@ fn lay_words(edges: &[Edge], all: &mut [Attribute]) {
 
 /// Says of each ideograph how names are written around it.
 fn lay_names(row: &[char], all: &mut [Attribute]) {
-    let class = |at: usize| row.get(at).map_or(0, |c| u32::from(name::given_class(*c)));
     let mut at = 0;
     for run in row.split(|c| !name::is_transcribing(*c)) {
         let length = run.len().min(7) as u32;
         all[at..at + run.len()].iter_mut().for_each(|attribute| attribute.head = length);
         at += run.len() + 1;
     }
+    let vocabulary = Vocabulary::get();
+    let class =
+        |at: usize| row.get(at).map_or(0, |c| u32::from(vocabulary.ideograph(*c).given_class));
+    let (mut before, mut own, mut next) = (0, class(0), class(1));
     for (at, attribute) in all.iter_mut().enumerate() {
-        let before = at.checked_sub(1).map_or(0, class);
-        attribute.tail =
-            [8 | class(at) | class(at + 1) << 4, 8 | class(at) | before << 4 | class(at + 2) << 7];
+        let last = class(at + 2);
+        attribute.tail = [8 | own | next << 4, 8 | own | before << 4 | last << 7];
+        (before, own, next) = (own, next, last);
     }
 }
 
@@ -274,16 +279,31 @@ const ENDS: u32 = 11;
 const INSIDE: u32 = 13;
 
 /// How many features an ideograph has.
-pub(super) const FEATURES: usize = 37;
+const FEATURES: usize = 37;
+/// The same, padded to whole vectors.
+const LANES: usize = FEATURES.next_multiple_of(8);
 /// How many features every token has.
 const OF_ANY_TOKEN: usize = 28;
 /// How many more features model 2 gives to other tokens than ideographs.
 const CUES: usize = 6;
 
-/// The hash of a feature: its number, and what it is about.
+/// The hash of each feature: its number, and what it is about.
 #[inline(always)]
-fn say(number: u32, a: u32, b: u32, c: u32) -> u32 {
-    mix(mix(mix(number, a), b), c)
+fn hashes(features: &[[u32; 4]; FEATURES]) -> [u32; LANES] {
+    let mut hashes = [0; LANES];
+    for (hash, feature) in hashes.iter_mut().zip(features) {
+        *hash = feature[0];
+    }
+    for part in 1..4 {
+        let mut parts = [0; LANES];
+        for (to, feature) in parts.iter_mut().zip(features) {
+            *to = feature[part];
+        }
+        for (hash, part) in hashes.iter_mut().zip(&parts) {
+            *hash = mix(*hash, *part);
+        }
+    }
+    hashes
 }
 
 /// The attributes of the places before the first token and after the last.
@@ -306,6 +326,7 @@ impl Attribute {
         self.shape >> 1 & 7
     }
 
+    #[inline]
     fn of(
         piece: &str,
         rest: &str,
@@ -335,13 +356,16 @@ impl Attribute {
                 shape |= length << 4;
             }
             Sort::Han => {
-                word = mix(word, u32::from(piece.chars().next().unwrap_or(' ')));
-                listed |= match name::chinese_surname(rest) {
+                word = mix(word, u32::from(token.first));
+                listed |= match name::begins_surname(token.first)
+                    .then(|| name::chinese_surname(rest))
+                    .flatten()
+                {
                     Some(length) if length > piece.len() => bit::SURNAME | bit::TITLE,
                     Some(_) => bit::SURNAME,
                     None => 0,
                 };
-                if piece.chars().all(name::is_given_character) {
+                if name::is_given_character(token.first) {
                     listed |= bit::GIVEN;
                 }
             }
@@ -398,7 +422,7 @@ impl Attribute {
                 }
             }
             Sort::Mark => {
-                word = mix(word, u32::from(piece.chars().next().unwrap_or(' ')));
+                word = mix(word, u32::from(token.first));
                 shape |= (word & 0xffff) << 4;
             }
             Sort::Line => {}

@@ -15,6 +15,9 @@ mod recent;
 pub mod train;
 mod weights;
 
+use std::ops::Range;
+
+use fearless_simd::{Level, dispatch};
 use medveil_identifiers::kind::Kind;
 
 use crate::Finding;
@@ -101,7 +104,7 @@ pub(crate) fn guesses_near_candidates(
     caution: i16,
 ) -> Vec<Guess> {
     let mut found = Vec::new();
-    for passage in candidates::passages(text, &context.tokens, &context.classes, patterns) {
+    for passage in candidates::passages(&context.tokens, &context.classes, patterns) {
         let first = passage.start.saturating_sub(candidates::REACH);
         let seen = first..context.tokens.len().min(passage.end + candidates::REACH);
         let (tokens, classes) = (&context.tokens[seen.clone()], &context.classes[seen]);
@@ -151,16 +154,8 @@ fn label(
                 line.filter(|at| *at > LONGEST / 2).map_or(longest, |at| from + at + 1)
             }
         };
-        let scores = (from..to).map(|at| {
-            let mut scores = weights.scores(attributes, at);
-            if attributes.is_han(at) {
-                scores[begins(0)] += FAVOUR;
-                scores[begins(0) + 1] += FAVOUR;
-            }
-            scores
-        });
-        let scores: Vec<Scores> = scores.collect();
-        let labels = best(&scores, weights, caution);
+        let scores = dispatch!(vectors(), _ => scores(attributes, from..to, weights));
+        let labels = dispatch!(vectors(), _ => best(&scores, weights, caution));
         let mut at = 0;
         while at < labels.len() {
             let label = labels[at];
@@ -189,6 +184,30 @@ fn label(
     found
 }
 
+/// The best vectors of this processor that may be used. All give the same integers.
+fn vectors() -> Level {
+    if medveil_lanes::usable() { Level::new() } else { Level::baseline() }
+}
+
+/// The score of each label for each token.
+#[inline(always)]
+fn scores(attributes: &Attributes, tokens: Range<usize>, weights: &Model) -> Vec<Scores> {
+    let mut all = Vec::with_capacity(tokens.len());
+    for at in tokens.clone() {
+        let (features, count) = attributes.feature_array(at);
+        all.push(weights.scores(&features[..count]));
+    }
+    // In the loop above, touching single labels would split the vectors.
+    for (at, scores) in tokens.zip(&mut all) {
+        scores[LABELS..].fill(0);
+        if attributes.is_han(at) {
+            scores[begins(0)] += FAVOUR;
+            scores[begins(0) + 1] += FAVOUR;
+        }
+    }
+    all
+}
+
 /// The bonus of an ideograph as a part of a name. Real names are less regular than those of
 /// lessons, and a name that stays is worse than a word that goes.
 const FAVOUR: i16 = 80;
@@ -201,32 +220,53 @@ const LONGEST: usize = 2_048;
 
 /// The best sequence of labels (Viterbi). Scores are kept relative to the best one, so that they
 /// fit into 16 bits and all labels are calculated at once. The way back is found again at the end.
+#[inline(always)]
 fn best(scores: &[Scores], weights: &Model, caution: i16) -> Vec<usize> {
-    let mut so_far = [i16::MIN; 16];
-    so_far[0] = 0;
-    let mut all: Vec<Scores> = Vec::with_capacity(scores.len());
-    for scores in scores {
+    let (mut all, mut against) = (vec![[i16::MIN; 16]; scores.len() + 1], [0; 16]);
+    (all[0][0], against[0]) = (0, caution);
+    // Knowing that one label differs, the compiler would split the vectors.
+    let against = std::hint::black_box(against);
+    for (at, scores) in scores.iter().enumerate() {
         let mut next = [i16::MIN; 16];
-        for (before, pairs) in so_far.iter().zip(weights.pairs()) {
+        for (before, pairs) in std::hint::black_box(&all[at]).iter().zip(weights.pairs()) {
             for (next, pair) in next.iter_mut().zip(pairs) {
                 *next = (*next).max(before.saturating_add(*pair));
             }
         }
-        next = std::array::from_fn(|label| next[label].saturating_add(scores[label]));
-        next[0] = next[0].saturating_sub(caution);
-        let top = next.into_iter().fold(i16::MIN, i16::max);
-        so_far = next.map(|score| score.saturating_sub(top));
-        all.push(so_far);
+        let mut top = i16::MIN;
+        for (label, next) in next.iter_mut().enumerate() {
+            *next = next.saturating_add(scores[label]).saturating_sub(against[label]);
+            top = top.max(*next);
+        }
+        for (so_far, next) in all[at + 1].iter_mut().zip(&next) {
+            *so_far = next.saturating_sub(top);
+        }
     }
-    let (mut labels, mut behind) = (vec![0; scores.len()], None);
-    for (label, so_far) in labels.iter_mut().zip(&all).rev() {
-        let score = |label: usize| {
-            let pair = behind.map_or(0, |behind: usize| weights.pairs()[label][behind]);
+    let (mut labels, mut pairs) = (vec![0; scores.len()], &[0; 16]);
+    for (label, so_far) in labels.iter_mut().zip(&all[1..]).rev() {
+        let mut top = i32::MIN;
+        for label in 0..LABELS {
+            let score = i32::from(so_far[label]) + i32::from(pairs[label]);
             // The low bits carry the label, so that the lowest one wins a tie.
-            (i32::from(so_far[label]) + i32::from(pair)) << 4 | (label as i32 ^ 15)
-        };
-        *label = (!(0..LABELS).map(score).fold(i32::MIN, i32::max) & 15) as usize;
-        behind = Some(*label);
+            top = top.max(score << 4 | (label as i32 ^ 15));
+        }
+        *label = (!top & 15) as usize;
+        pairs = weights.preceding(*label);
     }
     labels
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scores_and_labels_are_the_same_with_any_vectors() {
+        let (text, model) = ("患者张建国住文三路138号, seen by Ann Novak.", Model::built_in());
+        let Context { tokens, classes, .. } = Context::new(text);
+        let attributes = Attributes::of(text, &tokens, Some(&classes));
+        let plain = scores(&attributes, 0..tokens.len(), model);
+        assert_eq!(dispatch!(vectors(), _ => scores(&attributes, 0..tokens.len(), model)), plain);
+        assert_eq!(dispatch!(vectors(), _ => best(&plain, model, 8)), best(&plain, model, 8));
+    }
 }

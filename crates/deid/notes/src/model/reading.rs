@@ -4,6 +4,8 @@
 //! row. The cheapest path that has a name at some place says how much likelier that name is than
 //! none. So 于明年 is 于 and 明年, but 于明华 is somebody. The model weighs this with the context.
 
+use std::hint::select_unpredictable;
+
 use medveil_identifiers::name;
 
 use crate::lexicon::mix;
@@ -91,9 +93,9 @@ impl Reader {
             };
             for at in edge.start..edge.end {
                 let [roles @ .., none] = self.roles[at];
-                let odds = roles.map(|cost| match cost {
-                    NEVER => 0,
-                    _ => ((i64::from(none) - i64::from(cost)).div_euclid(8).clamp(-6, 7) + 7) as u8,
+                let odds = roles.map(|cost| {
+                    let steps = ((i64::from(none) - i64::from(cost)) >> 3).clamp(-6, 7) + 7;
+                    select_unpredictable(cost == NEVER, 0, steps as u8)
                 });
                 let place = u32::from(at == edge.start) | u32::from(at + 1 == edge.end) << 1;
                 let piece = place | rarity << 2 | (1 + sort as u32) << 5;
@@ -158,15 +160,18 @@ impl Reader {
         }
         for (number, edge) in edges.iter().enumerate().rev() {
             let rest = edge.cost + from[edge.end].0;
-            from[edge.start] = from[edge.start].min((rest, number));
+            // Of equal paths, that with the earlier edge counts.
+            from[edge.start] =
+                select_unpredictable(rest <= from[edge.start].0, (rest, number), from[edge.start]);
             let [first, others] = match edge.class {
                 Class::Name => [0, 1],
                 Class::Sounds | Class::Foreign => [2, 3],
                 _ => [4, 4],
             };
-            for (at, costs) in roles[edge.start..edge.end].iter_mut().enumerate() {
-                let cost = &mut costs[if at == 0 { first } else { others }];
-                *cost = (*cost).min(to[edge.start] + rest);
+            let (whole, mut role) = (to[edge.start] + rest, first);
+            for costs in &mut roles[edge.start..edge.end] {
+                costs[role] = costs[role].min(whole);
+                role = others;
             }
         }
     }

@@ -6,10 +6,13 @@
 //! number of features. Each feature is the distance of its hash from the one before (LEB128), a bit
 //! for each label that has a weight, and those weights, a byte each.
 
+use std::collections::HashMap;
+use std::hint::select_unpredictable;
 use std::sync::OnceLock;
 
-use super::features::FEATURES;
-use super::{Attributes, LABELS, Scores, may_follow};
+use foldhash::fast::FixedState;
+
+use super::{LABELS, Scores, may_follow};
 
 /// The learnt weights of a model.
 #[derive(Clone)]
@@ -17,20 +20,33 @@ pub struct Model {
     version: u8,
     /// The least number where a label may not follow another.
     pairs: [Scores; LABELS],
-    /// An open table of hashes, each beside its row; 0 is an empty place.
-    rows: Vec<(u32, [i8; 16])>,
-    /// A bit for some hashes: most features have no weight, and this small table says so.
-    present: Vec<u64>,
+    /// The same, by the second label.
+    preceding: [Scores; LABELS],
+    /// For each 32 [prefixes](prefix): a bit for those in use, and the row of the first. Most
+    /// features have no weight, and this small table says so.
+    index: Vec<(u32, u32)>,
+    /// The first feature with each prefix, in order. Without gaps, more of them stay in the cache.
+    rows: Vec<Row>,
+    /// The few further features.
+    others: HashMap<u32, Row, FixedState>,
 }
 
-/// Bits of [`Model::present`].
-const PRESENT: usize = 1 << 20;
+/// The weights of a feature, then whether others have its prefix, then the low half of its hash.
+type Row = [i8; 16];
 
-/// The place of a hash in [`Model::present`]: the word, and the bit in it.
-#[inline]
-fn place(feature: u32) -> (usize, u32) {
-    let at = (feature >> 12) as usize % PRESENT;
-    (at / 64, (at % 64) as u32)
+const PREFIX_BITS: u32 = 20;
+
+/// The place of the high bits of a hash in [`Model::index`]: the entry, and the bit in it.
+#[inline(always)]
+fn prefix(feature: u32) -> (usize, u32) {
+    let prefix = feature >> (32 - PREFIX_BITS);
+    (prefix as usize / 32, prefix % 32)
+}
+
+/// The last two bytes of a feature's row.
+#[inline(always)]
+fn suffix(feature: u32) -> [i8; 2] {
+    [feature as i8, (feature >> 8) as i8]
 }
 
 impl std::fmt::Debug for Model {
@@ -63,31 +79,43 @@ impl Model {
         self.version
     }
 
-    /// Of pairs of labels and of features; the hashes rise.
-    fn new(version: u8, pairs: [[i16; LABELS]; LABELS], features: &[(u32, [i8; 16])]) -> Model {
-        let pairs = std::array::from_fn(|before| {
+    /// Of pairs of labels, with room for so many features.
+    fn new(version: u8, pairs: [[i16; LABELS]; LABELS], features: usize) -> Model {
+        let pairs: [Scores; LABELS] = std::array::from_fn(|before| {
             std::array::from_fn(|label| match label < LABELS && may_follow(before, label) {
                 true => pairs[before][label],
                 false => i16::MIN,
             })
         });
-        let size = (features.len() * 2).next_power_of_two().max(16);
-        let mut weights = Model {
+        let preceding = std::array::from_fn(|label| {
+            std::array::from_fn(|before| pairs.get(before).map_or(i16::MIN, |it| it[label]))
+        });
+        Model {
             version,
             pairs,
-            rows: vec![(0, [0; 16]); size],
-            present: vec![0; PRESENT / 64],
-        };
-        for (key, row) in features {
-            let (word, bit) = place(*key);
-            weights.present[word] |= 1 << bit;
-            let mut at = *key as usize & (size - 1);
-            while weights.rows[at].0 != 0 {
-                at = (at + 1) & (size - 1);
-            }
-            weights.rows[at] = (*key, *row);
+            preceding,
+            index: vec![(0, 0); (1 << PREFIX_BITS) / 32],
+            rows: Vec::with_capacity(features),
+            others: HashMap::default(),
         }
-        weights
+    }
+
+    /// Adds the weights of a feature. The hashes must rise.
+    fn push(&mut self, feature: u32, mut row: Row) {
+        let (entry, bit) = prefix(feature);
+        let (bits, first) = &mut self.index[entry];
+        if let Some(last) = self.rows.last_mut().filter(|_| *bits >> bit & 1 == 1) {
+            last[LABELS] = 1;
+            self.others.entry(feature).or_insert(row);
+            return;
+        }
+        if *bits == 0 {
+            *first = self.rows.len() as u32;
+        }
+        *bits |= 1 << bit;
+        row[LABELS] = 0;
+        row[LABELS + 1..].copy_from_slice(&suffix(feature));
+        self.rows.push(row);
     }
 
     /// For each label, the scores of those that follow it.
@@ -96,36 +124,41 @@ impl Model {
         &self.pairs
     }
 
-    /// The score of each label for a token.
+    /// The scores of the labels that precede one.
     #[inline]
-    pub(super) fn scores(&self, attributes: &Attributes, at: usize) -> Scores {
-        let (features, count) = attributes.feature_array(at);
+    pub(super) fn preceding(&self, label: usize) -> &Scores {
+        &self.preceding[label]
+    }
+
+    /// The score of each label for the features of a token, which are at most 64. The padding
+    /// is arbitrary.
+    #[inline(always)]
+    pub(super) fn scores(&self, features: &[u32]) -> Scores {
         // The first two passes have no branch that depends on the data. Such branches cannot be
         // predicted, and would keep the cache misses from overlapping.
-        let (mut candidates, mut kept) = ([0; FEATURES], 0);
-        for &feature in &features[..count] {
-            let (word, bit) = place(feature);
-            candidates[kept] = feature;
-            kept += (self.present[word] >> bit & 1) as usize;
+        let index = &self.index[..(1 << PREFIX_BITS) / 32];
+        let (mut candidates, mut kept) = ([0; 64], 0_usize);
+        for &feature in features {
+            let (entry, bit) = prefix(feature);
+            candidates[kept % 64] = feature;
+            kept = kept.wrapping_add((index[entry].0 >> bit & 1) as usize);
         }
-        let (candidates, mask) = (&candidates[..kept], self.rows.len() - 1);
-        let mut slots = [0; FEATURES];
-        for (slot, &feature) in slots.iter_mut().zip(candidates) {
-            let home = feature as usize & mask;
-            let key = self.rows[home].0;
-            *slot = (home + usize::from((key != feature) & (key != 0))) & mask;
+        let (mut scores, mut others) = ([0; 16], 0_u64);
+        for (at, &feature) in candidates[..kept].iter().enumerate() {
+            let (entry, bit) = prefix(feature);
+            let (bits, first) = index[entry];
+            let row =
+                &self.rows[first as usize + (bits & !(u32::MAX << bit)).count_ones() as usize];
+            let is_own = row[LABELS + 1..] == suffix(feature);
+            add(&mut scores, select_unpredictable(is_own, row, &[0; 16]));
+            others |= u64::from(!is_own & (row[LABELS] != 0)) << at;
         }
-        let mut scores: Scores = [0; 16];
-        for (&feature, &first) in candidates.iter().zip(&slots) {
-            let mut slot = first;
-            while self.rows[slot].0 != feature && self.rows[slot].0 != 0 {
-                slot = (slot + 1) & mask;
-            }
-            // An empty place has no weights. The sum of so few bytes cannot overflow, and an
-            // overflow check would prevent vector instructions.
-            for (score, weight) in scores.iter_mut().zip(&self.rows[slot].1) {
-                *score = score.wrapping_add(i16::from(*weight));
-            }
+        while others != 0 {
+            add(
+                &mut scores,
+                self.others.get(&candidates[others.trailing_zeros() as usize]).unwrap_or(&[0; 16]),
+            );
+            others &= others - 1;
         }
         scores
     }
@@ -140,7 +173,7 @@ impl Model {
             *weight = i16::from_le_bytes(*take(&mut rest)?);
         }
         let count = u32::from_le_bytes(*take(&mut rest)?) as usize;
-        let mut features = Vec::with_capacity(count.min(rest.len()));
+        let mut model = Model::new(version - b'0', pairs, count.min(rest.len()));
         let mut key = 0_u32;
         for _ in 0..count {
             let (mut distance, mut shift) = (0, 0);
@@ -153,17 +186,16 @@ impl Model {
                 }
             }
             key = key.checked_add(distance)?;
-            let present = u16::from_le_bytes(*take(&mut rest)?);
+            let mut present = u16::from_le_bytes(*take(&mut rest)?);
             let mut row = [0; 16];
-            for (label, weight) in row.iter_mut().enumerate() {
-                if present >> label & 1 == 1 {
-                    let [byte] = *take(&mut rest)?;
-                    *weight = byte.cast_signed();
-                }
+            while present != 0 {
+                let [byte] = *take(&mut rest)?;
+                row[present.trailing_zeros() as usize] = byte.cast_signed();
+                present &= present - 1;
             }
-            features.push((key, row));
+            model.push(key, row);
         }
-        rest.is_empty().then(|| Model::new(version - b'0', pairs, &features))
+        rest.is_empty().then_some(model)
     }
 
     /// The file of these weights.
@@ -193,6 +225,14 @@ impl Model {
     }
 }
 
+/// The sum of so few bytes cannot overflow, and a check would prevent vector instructions.
+#[inline(always)]
+fn add(scores: &mut Scores, row: &Row) {
+    for (score, weight) in scores.iter_mut().zip(row) {
+        *score = score.wrapping_add(i16::from(*weight));
+    }
+}
+
 const MAGIC: &[u8] = b"MVN2";
 
 fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Option<&'a [u8; N]> {
@@ -211,11 +251,14 @@ mod tests {
         pairs[2][1] = -300;
         let mut row = [0; 16];
         (row[0], row[12]) = (-128, 127);
-        let features = [(5, row), (700_000, [1; 16]), (u32::MAX, row)];
+        let features = [(5, row), (6, [2; 16]), (700_000, [1; 16]), (u32::MAX, row)];
         let file = Model::write(&pairs, &features);
         let read = Model::read(&file).unwrap();
         assert_eq!(read.pairs[2][..5], [0, -300, 0, 0, i16::MIN]);
-        assert_eq!(read.rows.iter().filter(|(key, _)| *key != 0).count(), 3);
+        for (feature, row) in features {
+            assert_eq!(read.scores(&[feature])[..LABELS], row.map(i16::from)[..LABELS]);
+        }
+        assert_eq!(read.scores(&[7, 9_000, 700_001]), [0; 16]);
         assert!(Model::read(&file[..file.len() - 1]).is_none());
         assert!(Model::read(&[b"MVN3", &file[4..]].concat()).is_none());
     }

@@ -6,10 +6,12 @@
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::name::is_han;
 
-use crate::cues::{Phrase, cues, find_numeral, is_digit, leading, trailing};
+use crate::cues::{Outline, Phrase, cues, is_digit, leading, trailing};
 use crate::facts::clause;
 use crate::facts::quantities::{is_result, last_word};
-use crate::informal::short_dates::{Days, Pair, begins_event, continues_number, has_unit};
+use crate::informal::short_dates::{
+    Days, Pair, begins_event, continues_number, has_separator, has_unit,
+};
 use crate::terms::{self, DRUG, FUNCTION, SCORE};
 use crate::{Finding, Kind};
 
@@ -19,11 +21,13 @@ cues!(COURSE);
 /// The points that make a date.
 const ENOUGH: i8 = 3;
 
-pub(super) fn find(text: &str, found: &[Finding]) -> Vec<Finding> {
-    let days = std::cell::LazyCell::new(|| known_days(text, found));
+pub(super) fn find(outline: &Outline<'_>, found: &[Finding]) -> Vec<Finding> {
+    let days = std::cell::LazyCell::new(|| known_days(outline.text, found));
     let (mut dates, mut at) = (Vec::new(), 0);
-    while let Some(offset) = find_numeral(&text[at..], is_digit) {
-        let start = at + offset;
+    for Phrase { text, start, .. } in outline.digit_runs().filter(|it| has_separator(*it)) {
+        if start < at {
+            continue;
+        }
         let series = Vec::from_iter(std::iter::successors(Pair::parse(text, start), Pair::next));
         at = series.last().map_or(start, |last| last.phrase.end);
         let whole = Phrase::new(text, start..at);
@@ -36,7 +40,8 @@ pub(super) fn find(text: &str, found: &[Finding]) -> Vec<Finding> {
                 dates.extend(series.iter().map(|pair| pair.phrase.finding(Kind::EventDate)));
             }
         }
-        at += leading(&text[at..], usize::MAX, |c| is_digit(c) || "./-".contains(c)).len();
+        at +=
+            leading(&text[at..], usize::MAX, |c| is_digit(c) || matches!(c, '.' | '/' | '-')).len();
     }
     dates
 }
@@ -169,7 +174,7 @@ fn is_measured(whole: Phrase<'_>) -> bool {
         let mut words = side.split(|c: char| !c.is_ascii_alphabetic());
         MEASURED.find(side).is_some() || words.any(|word| terms::english(word) & SCORE != 0)
     };
-    let before = trailing(whole.before(), 60, |c| !"。.\n".contains(c));
+    let before = trailing(whole.before(), 60, |c| !matches!(c, '。' | '.' | '\n'));
     has_score(before)
         || has_score(clause(whole)[1])
         || terms::english(last_word(whole.before().trim_end())) & DRUG != 0

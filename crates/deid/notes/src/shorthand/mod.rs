@@ -4,10 +4,11 @@ mod dates;
 mod names;
 
 use crate::Finding;
+use crate::cues::Outline;
 
 /// Adds them to the findings of the other rules. The new ones may overlap those.
-pub(crate) fn add(text: &str, found: &mut Vec<Finding>) {
-    let dates = dates::find(text, found);
+pub(crate) fn add(outline: &Outline<'_>, found: &mut Vec<Finding>) {
+    let dates = dates::find(outline, found);
     found.extend(dates);
-    found.extend(names::find(text));
+    found.extend(names::find(outline));
 }

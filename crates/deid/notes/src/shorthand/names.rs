@@ -1,10 +1,13 @@
 //! People and hospitals that an English note names by a word or two, without a title or a type.
 
-use crate::cues::{Phrase, cues, leading, splits_word};
+use medveil_identifiers::affix;
+
+use crate::cues::{Outline, Phrase, cues, leading, splits_word};
 use crate::facts::clause;
 use crate::facts::quantities::last_word;
 use crate::informal::english::{is_generic, names_thing};
 use crate::terms::{self, ANY_NAME, DRUG, EVERYDAY, FUNCTION, GIVEN, MEDICAL, PLACE, SURNAME};
+use crate::token::Token;
 use crate::{Finding, Kind, spelling};
 
 cues!(CONTACT_LEAD, CONTACT_TAIL, SITE_LEAD, SITE_TAIL, SITE_NAME, DOUBTFUL_SITE, NOT_SITE);
@@ -16,9 +19,15 @@ const TOPONYMS: [&str; 10] =
 
 const PERSON: terms::Classes = terms::ROLE | terms::RELATIVE;
 
-pub(super) fn find(text: &str) -> impl Iterator<Item = Finding> {
-    let capitals = text.bytes().enumerate().filter(|(_, byte)| byte.is_ascii_uppercase());
-    capitals.filter(|(at, _)| !splits_word(text, *at)).filter_map(|(at, _)| {
+pub(super) fn find(outline: &Outline<'_>) -> impl Iterator<Item = Finding> {
+    let text = outline.text;
+    let words = outline
+        .tokens
+        .iter()
+        .filter(|it| it.first.is_ascii_uppercase() | (it.hash == Token::MIXED));
+    let capitals =
+        words.flat_map(Token::starts).filter(|at| text.as_bytes()[*at].is_ascii_uppercase());
+    capitals.filter(|at| !splits_word(text, *at)).filter_map(|at| {
         let letters = leading(&text[at..], 24, |c| c.is_ascii_alphabetic() || c == '\'');
         let word = Phrase::new(text, at..at + letters.len());
         let is_contraction =
@@ -33,6 +42,12 @@ pub(super) fn find(text: &str) -> impl Iterator<Item = Finding> {
 
 /// `per Stone`, `Lindqvist aware`, `Rose (daughter)`.
 fn is_person(word: Phrase<'_>) -> bool {
+    let classes = terms::english(word.as_str());
+    let is_listed =
+        classes & (GIVEN | SURNAME) != 0 || classes & ANY_NAME != 0 && classes & EVERYDAY == 0;
+    if !is_listed && classes != 0 || !word.as_str().ends_with(char::is_lowercase) {
+        return false;
+    }
     let after = word.after().trim_start_matches(' ');
     let role = [" (", ", his ", ", her "].iter().find_map(|lead| word.after().strip_prefix(lead));
     let role = leading(role.unwrap_or_default(), 16, char::is_alphabetic);
@@ -44,13 +59,7 @@ fn is_person(word: Phrase<'_>) -> bool {
         || word.before().ends_with('(') && terms::english(last_word(word.label())) & PERSON != 0
         || CONTACT_TAIL.begins(after)
         || terms::english(role) & PERSON != 0;
-    if !has_cue || !word.as_str().ends_with(char::is_lowercase) || is_ordinary(word) {
-        return false;
-    }
-    let classes = terms::english(word.as_str());
-    classes & (GIVEN | SURNAME) != 0
-        || classes & ANY_NAME != 0 && classes & EVERYDAY == 0
-        || classes == 0 && !spelling::resembles_term(word.as_str())
+    has_cue && !is_ordinary(word) && (is_listed || !spelling::resembles_term(word.as_str()))
 }
 
 /// The hospital whose name begins with this word.
@@ -62,7 +71,7 @@ fn hospital(word: Phrase<'_>) -> Option<Phrase<'_>> {
     let second = leading(second.unwrap_or_default(), 24, |c| c.is_ascii_alphabetic());
     let goes_on = second.starts_with(char::is_uppercase) && second.ends_with(char::is_lowercase);
     let name = if goes_on { Phrase { end: word.end + 1 + second.len(), ..word } } else { word };
-    if is_ordinary(word) || !stands_for_site(name) || names_thing(name) {
+    if !stands_for_site(name) || is_ordinary(word) || names_thing(name) {
         return None;
     }
     let letters = word.as_str();
@@ -89,7 +98,7 @@ fn hospital(word: Phrase<'_>) -> Option<Phrase<'_>> {
 
 /// Whether a name stands where a place of care does: `took him to`, `MRI (`, or before `surgeon`.
 fn stands_for_site(name: Phrase<'_>) -> bool {
-    let label = name.label().trim_end_matches(" the");
+    let label = affix::trim_end(name.label(), " the");
     SITE_LEAD.ends(label)
         || SITE_TAIL.begins(name.after().trim_start_matches(' '))
         || name.before().ends_with('(')
@@ -101,7 +110,7 @@ fn stands_for_site(name: Phrase<'_>) -> bool {
 /// Whether a word names a role, a service, a drug or the like.
 fn is_ordinary(word: Phrase<'_>) -> bool {
     const CLASSES: terms::Classes = FUNCTION | DRUG | PERSON | terms::TITLE | terms::DATED;
-    let stem = word.as_str().trim_end_matches("'s");
+    let stem = affix::trim_end(word.as_str(), "'s");
     terms::english(stem) & CLASSES != 0
         || is_generic(stem)
         || stem.ends_with("ology")
