@@ -46,7 +46,7 @@ pub(super) fn fill_profile(
     job: &Job<'_>,
     profile: &mut Profile,
 ) -> Result<(), DatasetError> {
-    let open_columns = profile.findings_mut().enumerate().filter(|(_, finding)| is_open(finding));
+    let open_columns = profile.unread_columns().filter(|(_, finding)| is_open(finding));
     let columns: Vec<usize> = open_columns
         .map(|(at, _)| at)
         .filter(|_| !source.as_stored || source.shape.is_some())

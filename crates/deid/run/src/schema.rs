@@ -1,14 +1,21 @@
 //! Reads all tables before any is changed: once to infer their schema, and once to index their
 //! patients.
 
+use std::num::NonZeroUsize;
+
 use medveil_deid_core::action::Change;
+use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_errors::{io_error, phrase};
-use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
+use medveil_schema::{
+    Cells, Classifier, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError,
+    Table,
+};
 
 use crate::cluster;
 use crate::error::DatasetError;
@@ -58,22 +65,53 @@ impl<'a> InputTables<'a> {
     pub(super) fn profile(
         &self,
         classifier: Classifier,
-        each: &mut dyn FnMut(&str, &Profile),
+        each: &mut (dyn FnMut(&str, &Profile) + Send),
     ) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
-        for (source, job) in &self.tables {
-            if self.limits_size {
-                crate::limits::check_columns(source, job)?;
-            }
-            let Some(profile) = profile(source, job)? else { continue };
+        let mut classify = |table: Option<(&Source, &Job<'_>, Profile)>| {
+            let Some((source, job, profile)) = table else { return };
             each(&source.name, &profile);
             inference.add(profile);
             inference.state_date_order(&source.name, job.hints.dates);
             if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
                 inference.constrain(&source.name, keys.clone());
             }
+        };
+
+        // While one table is read, the one before is classified and the next one is opened.
+        let threads = self.threads();
+        let mut previous = None;
+        let mut head = self.head(0);
+        for (at, (source, job)) in self.tables.iter().enumerate() {
+            let findings = head?;
+            let (next_head, read) = pipeline::join(
+                threads,
+                || {
+                    classify(previous);
+                    self.head(at + 1)
+                },
+                || findings.map(|findings| profile_from(source, findings, None, job)).transpose(),
+            );
+            previous = read?.map(|profile| (*source, job, profile));
+            head = next_head;
         }
+        classify(previous);
         Ok(inference)
+    }
+
+    /// The findings with which a profile begins; `None` for a malformed or missing table.
+    fn head(&self, at: usize) -> Result<Option<Vec<ColumnFinding>>, DatasetError> {
+        let Some((source, job)) = self.tables.get(at) else { return Ok(None) };
+        if self.limits_size {
+            crate::limits::check_columns(source, job)?;
+        }
+        tolerate(source, crate::kinds::for_profile(source, job))
+    }
+
+    /// The threads for passes that run side by side. A cluster takes one request at a time.
+    fn threads(&self) -> NonZeroUsize {
+        let is_local = self.tables.iter().all(|(source, _)| source.spread().is_none());
+        self.tables.first().filter(|_| is_local).map_or(NonZeroUsize::MIN, |(_, job)| job.threads)
     }
 
     /// Infers what `declared` leaves open. It reads no table.
@@ -125,33 +163,107 @@ impl<'a> InputTables<'a> {
         if let Some((_, job)) = self.tables.first() {
             crate::record_store::limit(indexer.identifiers(), job)?;
         }
+        self.fill_index(&mut indexer, schema, plan)?;
+        Ok(indexer)
+    }
+
+    fn fill_index(
+        &self,
+        indexer: &mut Indexer,
+        schema: &Schema,
+        plan: Option<&Plan>,
+    ) -> Result<(), DatasetError> {
+        let mut tables = Vec::new();
         for table in schema.parents_first().map_err(invalid)? {
             let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
             let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
-            let is_kept = |column: &Column| {
-                plan.is_none_or(|plan| {
-                    match plan.rule_in_table(&table.file, &column.name, column.kind) {
-                        Some(rule) => plan.rules[rule].action.method().change == Change::Kept,
-                        None => plan.head.unmatched == Unmatched::Keep,
-                    }
-                })
-            };
-            let kept: Vec<bool> = table.columns.iter().map(is_kept).collect();
+            tables.push((table, *source, job));
+        }
+
+        // A second pass over stored blocks costs little, so the identifiers get their own thread.
+        let is_stored = tables.iter().all(|(_, source, _)| {
+            source.stored.as_ref().is_some_and(|stored| stored.is_complete())
+        });
+        if is_stored
+            && self.threads().get() > 1
+            && let Some(mut second) = indexer.split_off_identifiers(schema)
+        {
+            let (facts, identifiers) = pipeline::join(
+                self.threads(),
+                || index_facts(indexer, schema, &tables),
+                || index_identifiers(&mut second, plan, &tables),
+            );
+            std::mem::swap(indexer.identifiers(), second.identifiers());
+            return facts.and(identifiers);
+        }
+
+        for (table, source, job) in tables {
+            let kept = kept_columns(table, plan);
             match source.spread() {
                 Some(spread) => {
-                    spread.index(schema, table, kept, &mut indexer).map_err(cluster::failed)?
+                    spread.index(schema, table, kept, indexer).map_err(cluster::failed)?
                 }
                 None => read(source, job, &mut |block| indexer.add(table, &kept, block))?,
             }
         }
-        Ok(indexer)
+        Ok(())
     }
 }
 
+/// A table's model, its file, and the way to read it.
+type IndexedTable<'a> = (&'a Table, &'a Source, &'a Job<'a>);
+
+fn index_facts(
+    indexer: &mut Indexer,
+    schema: &Schema,
+    tables: &[IndexedTable<'_>],
+) -> Result<(), DatasetError> {
+    for (table, source, job) in tables {
+        read(source, job, &mut |block| indexer.add_facts(table, block))?;
+    }
+    indexer.find_derived_columns(schema);
+    Ok(())
+}
+
+fn index_identifiers(
+    indexer: &mut Indexer,
+    plan: Option<&Plan>,
+    tables: &[IndexedTable<'_>],
+) -> Result<(), DatasetError> {
+    for (table, source, job) in tables {
+        let kept = kept_columns(table, plan);
+        read(source, job, &mut |block| indexer.add_identifiers(table, &kept, block))?;
+    }
+    Ok(())
+}
+
+/// Whether the plan releases each column unchanged.
+fn kept_columns(table: &Table, plan: Option<&Plan>) -> Vec<bool> {
+    let Some(plan) = plan else { return vec![true; table.columns.len()] };
+    let rules = table.columns.iter().map(|it| plan.rule_in_table(&table.file, &it.name, it.kind));
+    let kept = rules.map(|rule| match rule {
+        Some(rule) => plan.rules[rule].action.method().change == Change::Kept,
+        None => plan.head.unmatched == Unmatched::Keep,
+    });
+    kept.collect()
+}
+
 /// Samples the variables of one table; `None` if it is malformed.
-pub(super) fn profile(source: &Source, job: &Job<'_>) -> Result<Option<Profile>, DatasetError> {
-    let findings = crate::kinds::for_profile(source, job);
-    let Some(findings) = tolerate(source, findings)? else { return Ok(None) };
+pub(super) fn profile(
+    source: &Source,
+    first: Option<FirstProfile>,
+    job: &Job<'_>,
+) -> Result<Option<Profile>, DatasetError> {
+    let findings = tolerate(source, crate::kinds::for_profile(source, job))?;
+    findings.map(|findings| profile_from(source, findings, first, job)).transpose()
+}
+
+fn profile_from(
+    source: &Source,
+    findings: Vec<ColumnFinding>,
+    first: Option<FirstProfile>,
+    job: &Job<'_>,
+) -> Result<Profile, DatasetError> {
     let variables = source.located.as_ref().filter(|_| source.shape.is_some());
     let profile = match variables {
         None => Profile::new(&source.name, findings),
@@ -162,6 +274,13 @@ pub(super) fn profile(source: &Source, job: &Job<'_>) -> Result<Option<Profile>,
                 if located.table.is_whole(at) {
                     *new = old;
                 }
+            }
+            // A cluster samples all columns, and a table read as stored has unrevised findings.
+            let first = first.filter(|_| source.spread().is_none() && !source.as_stored);
+            if let Some((first, shape)) = first.zip(source.shape.as_ref()) {
+                profile.adopt(first, |at| {
+                    located.table.is_whole(at) && !shape.touched().contains(&at)
+                });
             }
             profile
         }
@@ -174,7 +293,7 @@ pub(super) fn profile(source: &Source, job: &Job<'_>) -> Result<Option<Profile>,
         }
         (None, _) => crate::kinds::fill_profile(source, job, &mut profile)?,
     }
-    Ok(Some(profile))
+    Ok(profile)
 }
 
 /// The longest shift in days, if the plan shifts dates and its rules remove the rounds of a survey.

@@ -3,36 +3,32 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use crate::profile::Cells;
+use crate::sample::hash;
 
 pub(crate) struct BlockPatients<'a> {
     /// The patient for each code; empty if unknown.
     pub(crate) ids: Vec<Arc<str>>,
+    /// The hash of each of the `ids` that is known.
+    pub(crate) hashes: Vec<Option<u64>>,
     /// The code of each row.
     pub(crate) codes: Cow<'a, [u32]>,
 }
 
-impl BlockPatients<'_> {
+impl<'a> BlockPatients<'a> {
+    pub(crate) fn new(ids: Vec<Arc<str>>, codes: Cow<'a, [u32]>) -> Self {
+        let hashes = ids.iter().map(|id| (!id.is_empty()).then(|| hash(id))).collect();
+        BlockPatients { ids, hashes, codes }
+    }
+
     pub(crate) fn in_row(&self, row: usize) -> &Arc<str> {
         &self.ids[self.codes[row] as usize]
     }
 
-    /// Each cell of a column with its patient, and the number of neighbouring rows with both.
-    pub(crate) fn runs<'a>(
-        &'a self,
-        block: &'a dyn Cells,
-        column: usize,
-    ) -> Vec<(&'a str, &'a Arc<str>, u64)> {
-        let (values, codes) = block.dictionary(column);
-        let mut runs: Vec<(&str, &Arc<str>, u64)> = Vec::new();
+    /// Each of a column's codes with that of its patient, once for neighbouring rows with both.
+    pub(crate) fn pairs(&self, codes: &[u32]) -> impl Iterator<Item = (usize, usize)> {
         let mut previous = None;
-        for pair @ (&value, &patient) in codes.iter().zip(self.codes.iter()) {
-            match runs.last_mut() {
-                Some((.., rows)) if previous == Some(pair) => *rows += 1,
-                _ => runs.push((values[value as usize], &self.ids[patient as usize], 1)),
-            }
-            previous = Some(pair);
-        }
-        runs
+        let pairs = codes.iter().zip(self.codes.iter());
+        let pairs = pairs.map(|(value, patient)| (*value as usize, *patient as usize));
+        pairs.filter(move |pair| previous.replace(*pair) != Some(*pair))
     }
 }

@@ -1,22 +1,23 @@
 //! The index over all rows that a run builds before it transforms any.
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::{Class, Kind};
 
+use crate::block_dates::BlockDates;
 use crate::block_patients::BlockPatients;
 use crate::common_dates::{DayCounts, has_days, may_have_rounds};
-use crate::dates;
 use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
 use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::model::{Column, Schema, Table};
 use crate::period::Period;
-use crate::profile::Cells;
+use crate::profile::{Cells, count_codes};
 use crate::sample::{Map, hash};
 
 /// Facts from all rows of an extract. It holds patient data.
@@ -288,35 +289,52 @@ impl Indexer {
     /// Adds the next block of a table. `kept` tells for each column whether the plan releases it
     /// unchanged; its values are then no secret.
     pub fn add(&mut self, table: &Table, kept: &[bool], block: &dyn Cells) {
-        // The release refuses a table that has changed since its schema was recorded.
-        if block.columns() != table.columns.len() {
-            return;
+        self.add_facts(table, block);
+        self.add_identifiers(table, kept, block);
+    }
+
+    /// Moves the identifiers to a second indexer, which can [add](Indexer::add_identifiers) to
+    /// them on another thread. `None` if it would need the patients that this one finds by keys.
+    #[doc(hidden)]
+    pub fn split_off_identifiers(&mut self, schema: &Schema) -> Option<Indexer> {
+        self.index.owners.is_empty().then(|| {
+            let mut second = Indexer::new(schema);
+            std::mem::swap(second.identifiers(), self.identifiers());
+            second
+        })
+    }
+
+    /// Searches for derived columns now, instead of when the survey is used. No row may follow.
+    #[doc(hidden)]
+    pub fn find_derived_columns(&self, schema: &Schema) {
+        if let Some(survey) = &self.index.survey {
+            survey.find_derived_columns(schema);
         }
-        let patients = self.patients(table, block);
-        self.lifespans.iter_mut().for_each(|lifespans| lifespans.add(table, block, &patients));
-        if let Some(records) = &mut self.index.identifiers.records {
-            records.add_block(table, block, &patients);
-        }
+    }
+
+    /// The part of [`add`](Indexer::add) for dates, keys and the survey.
+    #[doc(hidden)]
+    pub fn add_facts(&mut self, table: &Table, block: &dyn Cells) {
+        let Some(patients) = self.patients(table, block) else { return };
+        self.add_dates(table, block, &patients);
         if let Some(survey) = &mut self.index.survey {
             survey.add(table, block, &patients);
             self.links.add(table, block, &patients);
         }
+        for at in (0..table.columns.len()).filter(|at| table.columns[*at].key.is_some()) {
+            self.add_keys(table, block, at, &patients);
+        }
+    }
+
+    /// The part of [`add`](Indexer::add) for the identifiers and records of patients.
+    #[doc(hidden)]
+    pub fn add_identifiers(&mut self, table: &Table, kept: &[bool], block: &dyn Cells) {
+        let Some(patients) = self.patients(table, block) else { return };
+        if let Some(records) = &mut self.index.identifiers.records {
+            records.add_block(table, block, &patients);
+        }
         let mut secrets = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
-            if column.key.is_some() {
-                self.add_keys(table, column, || patients.runs(block, at).into_iter());
-            } else if self.counts_days && has_days(column) {
-                let placeholders = dates::placeholders(column);
-                let days = self.days.entry(column.name.clone()).or_default();
-                for (cell, patient, _) in patients.runs(block, at) {
-                    let day = dates::day_of(column.value_type, cell.trim());
-                    if let Some(day) =
-                        day.filter(|day| !patient.is_empty() && !placeholders.contains(day))
-                    {
-                        days.add(day, hash(patient));
-                    }
-                }
-            }
             secrets.extend(secret(table, column).filter(|_| !kept[at]).map(|kind| (at, kind)));
         }
         if secrets.is_empty() {
@@ -378,23 +396,53 @@ impl Indexer {
         Index { common_dates, recalled, joins: self.joins.finish(), implied_ages, ..self.index }
     }
 
-    fn patients<'a>(&self, table: &Table, block: &'a dyn Cells) -> BlockPatients<'a> {
+    /// `None` if the table has changed since its schema was recorded. The release refuses it then.
+    fn patients<'a>(&self, table: &Table, block: &'a dyn Cells) -> Option<BlockPatients<'a>> {
+        if block.columns() != table.columns.len() {
+            return None;
+        }
         let link = table.link().and_then(|link| Some((link, table.position(&link.name)?)));
         let Some((link, at)) = link else {
-            return BlockPatients { ids: vec![Arc::from("")], codes: vec![0; block.rows()].into() };
+            return Some(BlockPatients::new(vec![Arc::from("")], vec![0; block.rows()].into()));
         };
         let (cells, codes) = block.dictionary(at);
         let ids = cells.into_iter().map(|cell| Arc::from(self.index.patient(table, link, cell)));
-        BlockPatients { ids: ids.collect(), codes }
+        Some(BlockPatients::new(ids.collect(), codes))
     }
 
-    fn add_keys<'a, Runs: Iterator<Item = (&'a str, &'a Arc<str>, u64)>>(
+    fn add_dates(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
+        let parsed = Vec::from_iter(table.columns.iter().map(|_| OnceCell::new()));
+        let dates_in =
+            |at: usize| parsed[at].get_or_init(|| BlockDates::new(&table.columns[at], block, at));
+        if let Some(lifespans) = &mut self.lifespans {
+            lifespans.add(table, block, patients, dates_in);
+        }
+
+        for (at, column) in table.columns.iter().enumerate() {
+            if !self.counts_days || column.key.is_some() || !has_days(column) {
+                continue;
+            }
+            let dates = dates_in(at);
+            let days = self.days.entry(column.name.clone()).or_default();
+            for (date, patient) in patients.pairs(&dates.codes) {
+                if let Some((day, patient)) = dates.days[date].zip(patients.hashes[patient])
+                    && !dates.placeholders.contains(&day)
+                {
+                    days.add(day, patient);
+                }
+            }
+        }
+    }
+
+    fn add_keys(
         &mut self,
         table: &Table,
-        column: &Column,
-        runs: impl FnOnce() -> Runs,
+        block: &dyn Cells,
+        at: usize,
+        patients: &BlockPatients<'_>,
     ) {
-        let mut counter = self.joins.counter(table, column);
+        let column = &table.columns[at];
+        let counter = self.joins.counter(table, column);
         let mut owners = column.key.as_ref().and_then(|key| self.index.owners.get_mut(key));
         // A table's own path must not change while it is read.
         if table.through.is_some() && table.link().is_some_and(|link| link.key == column.key) {
@@ -403,17 +451,23 @@ impl Indexer {
         if counter.is_none() && owners.is_none() {
             return;
         }
-        for (cell, patient, times) in runs() {
-            let identity = column.identity(cell);
-            if identity.is_empty() {
-                continue;
+
+        let (cells, codes) = block.dictionary(at);
+        let identities = cells.iter().map(|cell| column.identity(cell));
+        let values = Vec::from_iter(identities.map(|it| (!it.is_empty()).then(|| hash(&it))));
+        if let Some(counter) = counter {
+            for (code, rows) in count_codes(&codes, cells.len()) {
+                // Many databases write 0 for "no such row".
+                if let Some(value) = values[code].filter(|_| cells[code] != "0") {
+                    counter.add(value, || 0, |count| *count += rows);
+                }
             }
-            let value = hash(&identity);
-            // Many databases write 0 for "no such row".
-            if let Some(counter) = counter.as_mut().filter(|_| cell != "0") {
-                counter.add(value, || 0, |count| *count += times);
-            }
-            if let Some(owners) = owners.as_mut().filter(|_| !patient.is_empty()) {
+        }
+
+        let Some(owners) = owners else { return };
+        for (code, patient) in patients.pairs(&codes) {
+            let patient = &patients.ids[patient];
+            if let Some(value) = values[code].filter(|_| !patient.is_empty()) {
                 let owner = owners.entry(value).or_insert_with(|| Some(Arc::clone(patient)));
                 owner.take_if(|owner| owner != patient);
             }

@@ -13,7 +13,7 @@ use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
 use crate::keys::KeyValues;
 use crate::locator::{Clues, has_meaning, spelling};
 use crate::model::{Column, Schema, SchemaError, Table, ValueType, table_name};
-use crate::profile::Profile;
+use crate::profile::{FirstProfile, Profile};
 use crate::redcap::Dictionary;
 use crate::standards::Standard;
 use crate::variables::{Notation, Place};
@@ -53,6 +53,8 @@ pub struct Inference {
     spellings: BTreeMap<String, Vec<Option<Notation>>>,
     /// By file.
     clues: BTreeMap<String, Clues>,
+    /// Those of the longest tables, by file.
+    first_profiles: BTreeMap<String, FirstProfile>,
 }
 
 impl Inference {
@@ -114,22 +116,14 @@ impl Inference {
             let values = KeyValues::new(values);
             fields.push(Field { values, verdict, header, origin, rows, glimpse });
         }
-        let drafts_variables = self.classifier >= Classifier::Variables;
-        if drafts_variables {
+        if self.classifier >= Classifier::Variables {
             self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
         }
-        if profile.located.is_empty() {
-            let guesses = self.classifier >= Classifier::Dictionary && profile.dictionary.is_none();
-            let mut clues = Clues::new(profiles, &fields, guesses);
-            // A typed standard defines its own dates in parts, and its items are public concepts.
-            if drafts_variables && standard.is_some_and(|it| it.keep_types) {
-                clues.follow_standard(profiles);
-            } else {
-                clues.proposes = drafts_variables;
-            }
-            self.clues.insert(profile.file.clone(), clues);
-        }
         let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();
+        if profile.located.is_empty() {
+            self.note_clues(&profile, &fields, standard);
+            self.keep(&profile.file, FirstProfile { rows: profile.rows, columns: profile.columns });
+        }
         self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));
         let table = Table {
             file: profile.file,
@@ -150,6 +144,39 @@ impl Inference {
             items,
             stay,
         });
+    }
+
+    fn note_clues(&mut self, profile: &Profile, fields: &[Field], standard: Option<&Standard>) {
+        let drafts_variables = self.classifier >= Classifier::Variables;
+        let guesses = self.classifier >= Classifier::Dictionary && profile.dictionary.is_none();
+        let mut clues = Clues::new(&profile.columns, fields, guesses);
+        // A typed standard defines its own dates in parts, and its items are public concepts.
+        if drafts_variables && standard.is_some_and(|it| it.keep_types) {
+            clues.follow_standard(&profile.columns);
+        } else {
+            clues.proposes = drafts_variables;
+        }
+        self.clues.insert(profile.file.clone(), clues);
+    }
+
+    /// Within a bound on memory, keeps the profiles that cost most to make again.
+    fn keep(&mut self, file: &str, profile: FirstProfile) {
+        const MOST_COLUMNS: usize = 64;
+
+        let kept = &mut self.first_profiles;
+        if profile.columns.len() <= MOST_COLUMNS {
+            kept.insert(file.to_owned(), profile);
+        }
+        while kept.values().map(|it| it.columns.len()).sum::<usize>() > MOST_COLUMNS {
+            let fewest = kept.values().map(|it| it.rows).min();
+            kept.retain(|_, it| Some(it.rows) > fewest);
+        }
+    }
+
+    /// The profiles of some tables so far, by file.
+    #[doc(hidden)]
+    pub fn take_first_profiles(&mut self) -> BTreeMap<String, FirstProfile> {
+        std::mem::take(&mut self.first_profiles)
     }
 
     /// What the tables so far suggest about variables that are no columns, by file.

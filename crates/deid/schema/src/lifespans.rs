@@ -5,19 +5,21 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
 
+use crate::block_dates::BlockDates;
 use crate::block_patients::BlockPatients;
-use crate::model::{Table, ValueType};
+use crate::model::{Column, Table, ValueType};
 use crate::profile::Cells;
-use crate::sample::{Map, hash};
+use crate::sample::Map;
 use crate::{dates, screen, text};
 
 /// What the rows so far tell of each patient's age, by the hash of the patient.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Lifespans(Map<u64, Lifespan>);
 
-#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, PartialEq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Lifespan {
     /// The earliest year in a column of birth dates.
     birth: i16,
@@ -51,6 +53,14 @@ impl Lifespan {
         self.seen.saturating_sub(self.born).saturating_sub(1)
     }
 
+    fn merge(&mut self, more: Lifespan) {
+        self.birth = self.birth.min(more.birth);
+        self.born = self.born.min(more.born);
+        self.seen = self.seen.max(more.seen);
+        self.last = self.last.max(more.last);
+        self.stated = self.stated.max(more.stated);
+    }
+
     fn years_seen(self) -> i16 {
         self.seen.saturating_sub(self.birth)
     }
@@ -61,42 +71,39 @@ impl Lifespans {
         Lifespans(Map::default())
     }
 
-    /// Adds a block. `patients` has the patient of each row, empty if it is unknown.
-    pub(crate) fn add(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
+    /// Adds a block. `dates` gives the parsed column at a position.
+    pub(crate) fn add<'a, 'b: 'a>(
+        &mut self,
+        table: &Table,
+        block: &dyn Cells,
+        patients: &BlockPatients<'_>,
+        dates: impl Fn(usize) -> &'a BlockDates<'b>,
+    ) {
+        // By the patient's code, so that the large map sees each patient once.
+        let mut spans = vec![UNKNOWN; patients.ids.len()];
         for (at, column) in table.columns.iter().enumerate() {
             if column.is_date() && has_year(column.value_type) {
-                let placeholders = dates::placeholders(column);
-                let is_foreign = |cell: &str| {
-                    let day = || dates::day_of(column.value_type, cell.trim());
-                    column.export_stamp || placeholders.iter().any(|own| Some(*own) == day())
-                };
-                for (cell, patient, _) in patients.runs(block, at) {
-                    let year = year(column.value_type, cell).filter(|_| !patient.is_empty());
-                    let Some(year) = year else { continue };
-                    let found = match column.kind {
-                        Some(Kind::BirthDate) => Lifespan { birth: year, ..UNKNOWN },
-                        _ if is_foreign(cell) => Lifespan { seen: year, ..UNKNOWN },
-                        _ => Lifespan { seen: year, last: year, ..UNKNOWN },
-                    };
-                    self.merge(hash(patient), found);
+                let found = of_dates(column, dates(at));
+                for (date, patient) in patients.pairs(&dates(at).codes) {
+                    spans[patient].merge(found[date]);
                 }
             }
-            let Some(dates) = column.at.as_ref().and_then(|name| table.position(name)) else {
+
+            let Some(when) = column.at.as_ref().and_then(|name| table.position(name)) else {
                 continue;
             };
-            let units = column.unit.as_ref().and_then(|name| table.position(name));
-            let units = units.filter(|units| *units != at);
-            let rows = (0..block.rows()).map(|row| (row, patients.in_row(row)));
-            for (row, patient) in rows.filter(|(_, patient)| !patient.is_empty()) {
-                let unit = units.map(|units| block.text(row, units)).or(column.unit.as_deref());
-                let per_year = unit.and_then(screen::units_per_year).unwrap_or(1.0);
-                let age = youngest(block.text(row, at)).map(|age| age / per_year);
-                let Some(stated) = age.filter(|age| *age <= 130.0).map(|age| age as i16) else {
-                    continue;
-                };
-                let year = year(table.columns[dates].value_type, block.text(row, dates));
-                let born = year.map_or(i16::MAX, |year| year - stated);
-                self.merge(hash(patient), Lifespan { born, stated, ..UNKNOWN });
+            let years = years(table.columns[when].value_type, dates(when));
+            let rows = patients.codes.iter().zip(dates(when).codes.iter());
+            for ((patient, date), stated) in rows.zip(stated_ages(table, block, at)) {
+                let Some(stated) = stated else { continue };
+                let born = years[*date as usize].map_or(i16::MAX, |year| year - stated);
+                spans[*patient as usize].merge(Lifespan { born, stated, ..UNKNOWN });
+            }
+        }
+
+        for (patient, span) in patients.hashes.iter().zip(spans) {
+            if let Some(patient) = patient.filter(|_| span != UNKNOWN) {
+                self.merge(patient, span);
             }
         }
     }
@@ -120,12 +127,7 @@ impl Lifespans {
     }
 
     fn merge(&mut self, patient: u64, more: Lifespan) {
-        let known = self.0.entry(patient).or_insert(UNKNOWN);
-        known.birth = known.birth.min(more.birth);
-        known.born = known.born.min(more.born);
-        known.seen = known.seen.max(more.seen);
-        known.last = known.last.max(more.last);
-        known.stated = known.stated.max(more.stated);
+        self.0.entry(patient).or_insert(UNKNOWN).merge(more);
     }
 }
 
@@ -135,15 +137,51 @@ pub(crate) fn has_year(value_type: ValueType) -> bool {
     matches!(value_type, Date | ShortDate | Month | Year | UnixTime | Period | DecimalYear)
 }
 
-fn year(value_type: ValueType, cell: &str) -> Option<i16> {
-    let cell = cell.trim();
-    let year = match value_type {
-        ValueType::Year => text::integer(cell)?.parse().ok()?,
-        ValueType::Period => dates::year_of_period(cell)?,
-        _ => match dates::day_of(value_type, cell) {
-            Some(day) => Some(day.year()).filter(|_| !dates::is_placeholder(day))?,
-            None => dates::year_of_period(cell)?,
-        },
+/// What each code of a column of dates tells.
+fn of_dates(column: &Column, dates: &BlockDates<'_>) -> Vec<Lifespan> {
+    let years = years(column.value_type, dates).into_iter().zip(&dates.days);
+    let spans = years.map(|(year, day)| {
+        let Some(year) = year else { return UNKNOWN };
+        let is_foreign =
+            column.export_stamp || day.is_some_and(|day| dates.placeholders.contains(&day));
+        match column.kind {
+            Some(Kind::BirthDate) => Lifespan { birth: year, ..UNKNOWN },
+            _ if is_foreign => Lifespan { seen: year, ..UNKNOWN },
+            _ => Lifespan { seen: year, last: year, ..UNKNOWN },
+        }
+    });
+    spans.collect()
+}
+
+/// The age of each row in whole years.
+fn stated_ages(table: &Table, block: &dyn Cells, at: usize) -> Vec<Option<i16>> {
+    let unit = table.columns[at].unit.as_deref();
+    let per_year = match unit.and_then(|name| table.position(name)).filter(|units| *units != at) {
+        Some(units) => map_cells(block, units, screen::units_per_year),
+        None => vec![unit.and_then(screen::units_per_year); block.rows()],
+    };
+    let ages = map_cells(block, at, youngest).into_iter().zip(per_year);
+    let years = ages.map(|(age, per_year)| Some(age? / per_year.unwrap_or(1.0)));
+    years.map(|age| age.filter(|age| *age <= 130.0).map(|age| age as i16)).collect()
+}
+
+/// The number in each row of a column. Each distinct text is read once.
+fn map_cells(block: &dyn Cells, at: usize, read: fn(&str) -> Option<f64>) -> Vec<Option<f64>> {
+    let (texts, codes) = block.dictionary(at);
+    let numbers = Vec::from_iter(texts.into_iter().map(read));
+    codes.iter().map(|code| numbers[*code as usize]).collect()
+}
+
+/// By code.
+fn years(value_type: ValueType, dates: &BlockDates<'_>) -> Vec<Option<i16>> {
+    dates.texts.iter().zip(&dates.days).map(|(cell, day)| year(value_type, cell, *day)).collect()
+}
+
+fn year(value_type: ValueType, cell: &str, day: Option<Date>) -> Option<i16> {
+    let year = match (value_type, day) {
+        (ValueType::Year, _) => text::integer(cell.trim())?.parse().ok()?,
+        (ValueType::Period, _) | (_, None) => dates::year_of_period(cell.trim())?,
+        (_, Some(day)) => Some(day.year()).filter(|_| !dates::is_placeholder(day))?,
     };
     i16::try_from(year).ok().filter(|year| (1880..2250).contains(year))
 }

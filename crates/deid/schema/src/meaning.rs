@@ -5,12 +5,13 @@
 //! | `proposal` | drafts states and groups from headers and keys |
 //! | `survey` | completes a dictionary with what all rows show |
 //! | `rows` | finds what one row is |
-//! | `first_values`, `derivation`, `regression` | find the columns that give back an age |
+//! | `first_values`, `derivation`, `regression`, `hinges` | find the columns that give back an age |
 //! | `groups` | finds related patients, and whose date shift they share |
 
 mod derivation;
 mod first_values;
 mod groups;
+mod hinges;
 mod proposal;
 mod regression;
 mod rows;

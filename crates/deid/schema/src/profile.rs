@@ -1,7 +1,7 @@
 //! Samples a whole table in one pass.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_detect::{ColumnFinding, Options, TableScanner};
 use medveil_identifiers::cell;
@@ -49,6 +49,14 @@ pub struct Profile {
     pub(crate) located: Vec<Column>,
     pub(crate) rows: usize,
     pub(crate) stride: usize,
+    /// The columns that came complete from a [`FirstProfile`].
+    pub(crate) adopted: BTreeSet<usize>,
+}
+
+/// The samples of a file's own columns, kept for the profile of its variables.
+pub struct FirstProfile {
+    pub(crate) rows: usize,
+    pub(crate) columns: Vec<ColumnProfile>,
 }
 
 pub(crate) struct ColumnProfile {
@@ -76,6 +84,7 @@ impl Profile {
             located: Vec::new(),
             rows: 0,
             stride: 1,
+            adopted: BTreeSet::new(),
         }
     }
 
@@ -93,34 +102,54 @@ impl Profile {
         Profile { located: table.columns.clone(), ..Profile::new(file, findings) }
     }
 
+    /// Takes over the samples and findings of the columns that no variable changes.
+    #[doc(hidden)]
+    pub fn adopt(&mut self, first: FirstProfile, is_unchanged: impl Fn(usize) -> bool) {
+        for (at, (own, earlier)) in self.columns.iter_mut().zip(first.columns).enumerate() {
+            if is_unchanged(at) {
+                *own = earlier;
+                self.adopted.insert(at);
+            }
+        }
+    }
+
+    /// The columns that are not [adopted](Profile::adopt), with the detector's proposals.
+    #[doc(hidden)]
+    pub fn unread_columns(&self) -> impl Iterator<Item = (usize, &ColumnFinding)> {
+        let findings = self.columns.iter().map(|column| &column.finding).enumerate();
+        findings.filter(|(at, _)| !self.adopted.contains(at))
+    }
+
     /// Adds the next block.
     pub fn add(&mut self, block: &dyn Cells) {
         let rows = block.rows();
         self.items.add(block, self.rows);
-        for (at, column) in self.columns.iter_mut().enumerate().take(block.columns()) {
-            let (values, codes) = block.dictionary(at);
-            let mut counts = vec![0_u64; values.len()];
-            codes.iter().for_each(|code| counts[*code as usize] += 1);
-            for (text, times) in values.into_iter().zip(counts).filter(|(text, _)| !text.is_empty())
-            {
-                column.values.add(loose_hash(text), || (excerpt(text), 0), |(_, n)| *n += times);
-            }
-        }
-        for row in 0..rows {
-            if self.rows == ROWS * self.stride {
-                self.stride *= 2;
-                for column in &mut self.columns {
-                    column.cells = column.cells.drain(..).step_by(2).collect();
+
+        // The sampled rows are evenly spaced, and thinned whenever they would be too many.
+        let stride = self.stride.max((self.rows + rows).div_ceil(ROWS).next_power_of_two());
+        let first = self.rows.next_multiple_of(stride) - self.rows;
+        let columns = self.columns.iter_mut().enumerate().take(block.columns());
+        for (at, column) in columns.filter(|(at, _)| !self.adopted.contains(at)) {
+            let (texts, codes) = block.dictionary(at);
+            for (code, times) in count_codes(&codes, texts.len()) {
+                let text = texts[code];
+                if !text.is_empty() {
+                    column.values.add(
+                        loose_hash(text),
+                        || (excerpt(text), 0),
+                        |(_, n)| *n += times,
+                    );
                 }
             }
-            // The stride is a power of two, and a division for each row would be slow.
-            if self.rows & (self.stride - 1) == 0 {
-                for (at, column) in self.columns.iter_mut().enumerate().take(block.columns()) {
-                    column.cells.push(excerpt(block.text(row, at)));
-                }
+            if stride > self.stride {
+                column.cells = column.cells.drain(..).step_by(stride / self.stride).collect();
             }
-            self.rows += 1;
+            let sampled = codes.iter().skip(first).step_by(stride);
+            column.cells.extend(sampled.map(|code| excerpt(texts[*code as usize])));
         }
+        self.rows += rows;
+        self.stride = stride;
+
         if let Some(dictionary) = &mut self.dictionary {
             dictionary.add(block);
         }
@@ -181,6 +210,22 @@ impl ColumnProfile {
     }
 }
 
+/// The codes of a [dictionary](Cells::dictionary) that occur, each with the number of its rows.
+pub(crate) fn count_codes(codes: &[u32], texts: usize) -> impl Iterator<Item = (usize, u64)> {
+    const FEW: usize = 256;
+
+    // With few texts, neighbouring rows often agree and would each wait for the same counter.
+    let (fours, rest) = if texts <= FEW { codes.as_chunks::<4>() } else { (&[][..], codes) };
+    let mut lanes = [[0_u32; 4]; FEW];
+    for four in fours {
+        four.iter().enumerate().for_each(|(lane, code)| lanes[*code as usize % FEW][lane] += 1);
+    }
+    let mut counts: Vec<u32> = lanes.iter().take(texts).map(|it| it.iter().sum()).collect();
+    counts.resize(texts, 0);
+    rest.iter().for_each(|code| counts[*code as usize] += 1);
+    counts.into_iter().map(u64::from).enumerate().filter(|(_, rows)| *rows > 0)
+}
+
 /// The header by which a variable is judged. A JSON field has one of its own.
 fn own_header(entry: &Column) -> &str {
     match &entry.place {
@@ -207,3 +252,46 @@ fn excerpt(text: &str) -> String {
 
 pub(crate) const VALUES: usize = 1024;
 pub(crate) const ROWS: usize = 1024;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Two columns with the same cells.
+    struct Block<'a>(&'a [String]);
+
+    impl Cells for Block<'_> {
+        fn rows(&self) -> usize {
+            self.0.len()
+        }
+
+        fn columns(&self) -> usize {
+            2
+        }
+
+        fn text(&self, row: usize, _: usize) -> &str {
+            &self.0[row]
+        }
+    }
+
+    fn empty_profile() -> Profile {
+        Profile::new("t.csv", TableScanner::new(&["a", "b"], Options::default()).finish())
+    }
+
+    #[test]
+    fn samples_depend_neither_on_blocks_nor_on_adoption() {
+        let cells = Vec::from_iter((0..4 * ROWS + 1).map(|row| format!("v{}", row / 3)));
+        for size in [7, ROWS, cells.len()] {
+            let mut first = empty_profile();
+            first.add(&Block(&cells));
+            let mut second = empty_profile();
+            second.adopt(FirstProfile { rows: first.rows, columns: first.columns }, |at| at == 0);
+            cells.chunks(size).for_each(|block| second.add(&Block(block)));
+
+            for column in &second.columns {
+                assert!(column.cells.iter().eq(cells.iter().step_by(8)));
+                assert_eq!(column.values.entries, second.columns[0].values.entries);
+            }
+        }
+    }
+}

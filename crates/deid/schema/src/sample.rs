@@ -86,6 +86,14 @@ impl<T> Sample<T> {
         (comparable().filter(|hash| other.entries.contains_key(hash)).count(), comparable().count())
     }
 
+    /// Drops the values that would leave the sample before this one does.
+    pub(crate) fn narrow_to(&mut self, hash: u64) {
+        if hash.leading_zeros() > self.level {
+            self.raise(hash.leading_zeros());
+            self.entries.shrink_to_fit();
+        }
+    }
+
     fn raise(&mut self, level: u32) {
         self.level = level;
         self.entries.retain(|hash, _| hash.leading_zeros() >= level);

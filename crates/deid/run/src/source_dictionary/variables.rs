@@ -37,6 +37,7 @@ impl VariableSearch<'_> {
         samples: &mut TableSamples,
     ) -> Result<(), DatasetError> {
         let mut clues = inference.take_clues();
+        let mut first_profiles = inference.take_first_profiles();
         let mut tables: Vec<&mut Source> =
             sources.iter_mut().filter(|it| clues.contains_key(&it.name)).collect();
         let entries = self.entries(&tables, &clues);
@@ -62,7 +63,8 @@ impl VariableSearch<'_> {
                 .map(Arc::new);
             source.located = Some(Arc::new(located));
             if source.shape.is_some()
-                && let Some(profile) = schema::profile(source, job)?
+                && let Some(profile) =
+                    schema::profile(source, first_profiles.remove(&source.name), job)?
             {
                 samples.add(&source.name, &profile);
                 inference.replace(profile);

@@ -12,6 +12,7 @@ use medveil_identifiers::kind::Kind;
 use medveil_math::PortableMath;
 
 use super::first_values::{PatientValues, Variable};
+use super::hinges::Hinges;
 use super::regression::{LinearFit, is_seen, middle_and_spread, percentile, trimmed_fit};
 use crate::dates::DAYS_PER_YEAR;
 
@@ -50,15 +51,19 @@ pub(super) fn find(
 /// one closing day.
 fn follows_birth(patients: &[&PatientValues], variable: Variable) -> bool {
     let is_date = matches!(variable, Variable::Date(_));
-    let mut births_by_gap = BTreeMap::<i64, BTreeSet<i64>>::new();
+    let mut births_by_gap = Vec::new();
     for patient in patients {
-        if let Some((value, birth)) = patient.value(variable).zip(patient.value(Variable::Birth)) {
+        if let Some(value) = patient.value(variable)
+            && let Some(birth) = patient.value(Variable::Birth)
+        {
             let gap = if is_date { value - birth } else { value + birth };
-            births_by_gap.entry(gap as i64).or_default().insert(birth as i64);
+            births_by_gap.push((gap as i64, birth as i64));
         }
     }
-    let all: usize = births_by_gap.values().map(BTreeSet::len).sum();
-    births_by_gap.iter().any(|(gap, births)| match gap {
+    births_by_gap.sort_unstable();
+    births_by_gap.dedup();
+    let all = births_by_gap.len();
+    births_by_gap.chunk_by(|a, b| a.0 == b.0).any(|births| match births[0].0 {
         0 if is_date => births.len() >= (all / 100).max(5),
         _ => births.len() >= (all / 5).max(10),
     })
@@ -85,9 +90,10 @@ struct Reading {
 impl Predictor {
     /// `None` if it has too few values to tell ages apart.
     fn new(patients: &[&PatientValues], variable: Variable) -> Option<Predictor> {
-        let values = || patients.iter().filter_map(|patient| patient.value(variable));
-        let distinct: BTreeSet<u64> = values().map(f64::to_bits).collect();
-        let is_positive = percentile(values(), 10) > 0.0;
+        let values = Vec::from_iter(patients.iter().filter_map(|patient| patient.value(variable)));
+        let mut distinct = BTreeSet::new();
+        values.iter().filter(|value| distinct.insert(value.to_bits())).nth(FEWEST_VALUES - 1)?;
+        let is_positive = percentile(values.iter().copied(), 10) > 0.0;
         let reading = |patient: &&PatientValues| {
             let seen = patient.get(variable).filter(|seen| !is_positive || seen.value > 0.0)?;
             let birth = patient.value(Variable::Birth);
@@ -97,8 +103,8 @@ impl Predictor {
             Some(Reading { value: seen.value, log, age })
         };
         let readings: Vec<_> = patients.iter().map(reading).collect();
-        let is_enough = distinct.len() >= 8 && readings.iter().flatten().count() >= FEWEST_CASES;
-        let median = percentile(values(), 50);
+        let is_enough = readings.iter().flatten().count() >= FEWEST_CASES;
+        let median = percentile(values.iter().copied(), 50);
         let mut halves = vec![(0, 0); readings.len().div_ceil(64)];
         for (at, reading) in readings.iter().enumerate() {
             halves[at / 64].0 |= u64::from(reading.is_some()) << (at % 64);
@@ -276,7 +282,8 @@ impl FormulaSearch {
     fn unseen_error(&self, set: &[usize], cases: &[usize], target: &[f64]) -> f64 {
         let mut terms = Vec::from_iter(set.iter().map(|at| self.term(*at, cases, |own| own.log)));
         terms.push(self.sex_term(cases));
-        let further = Vec::from_iter(set.iter().flat_map(|at| self.bends(*at, cases)));
+        let values = Vec::from_iter(set.iter().map(|at| self.term(*at, cases, |own| own.value)));
+        let hinges = Vec::from_iter(set.iter().flat_map(|at| self.hinges(*at, cases)));
 
         let mut errors = vec![0.0; cases.len()];
         for round in 0..=2 * (cases.len() / 12).min(MOST_BENDS) + 1 {
@@ -287,44 +294,59 @@ impl FormulaSearch {
             terms.iter().for_each(|term| fit.add(term));
             errors = fit.residuals.iter().map(|error| error.abs()).collect();
             if round % 2 == 1 {
-                let gains = further.iter().map(|term| (fit.gain(term), term));
-                terms.extend(gains.max_by(|a, b| a.0.total_cmp(&b.0)).map(|best| best.1.clone()));
+                terms.push(best_bend(&fit, &values, &hinges));
             }
         }
         percentile(errors.into_iter().step_by(3), 50)
     }
 
-    /// The terms by which a formula may depart from a power of one predictor.
-    fn bends(&self, at: usize, cases: &[usize]) -> Vec<Vec<f64>> {
+    /// The kinks that a formula may have in one predictor: for each sex, upwards and downwards.
+    fn hinges(&self, at: usize, cases: &[usize]) -> [Hinges; 4] {
         let logs = self.term(at, cases, |own| own.log);
         let sexes = self.sex_term(cases);
-        let mut terms = vec![self.term(at, cases, |own| own.value)];
-        for percent in (0..100).step_by(5) {
-            let knot = percentile(logs.iter().copied(), percent);
-            for (sex, side) in [(0.0, 1.0), (0.0, -1.0), (1.0, 1.0), (1.0, -1.0)] {
-                let hinge = logs.iter().zip(&sexes).map(|(log, own)| {
-                    if *own == sex { f64::max(side * (log - knot), 0.0) } else { 0.0 }
-                });
-                terms.push(hinge.collect());
-            }
-        }
-        terms
+        let knots =
+            Vec::from_iter((0..100).step_by(5).map(|it| percentile(logs.iter().copied(), it)));
+        [(0.0, 1.0), (0.0, -1.0), (1.0, 1.0), (1.0, -1.0)].map(|(sex, side): (f64, f64)| {
+            let points = logs.iter().map(|log| side * log).enumerate();
+            let points = points.filter(|(case, _)| sexes[*case] == sex);
+            Hinges::new(points, knots.iter().map(|knot| side * knot).collect())
+        })
     }
 
     /// The first patients who have all of these values; `None` if they are too few.
     fn cases(&self, set: &[usize], most: usize) -> Option<Vec<usize>> {
-        let complete = (0..self.sexes.len())
-            .filter(|case| set.iter().all(|at| self.predictors[*at].readings[*case].is_some()));
-        Some(Vec::from_iter(complete.take(most))).filter(|cases| cases.len() >= FEWEST_CASES)
+        let mut cases = Vec::with_capacity(most);
+        for word in 0..self.sexes.len().div_ceil(64) {
+            let mut complete =
+                set.iter().fold(u64::MAX, |all, at| all & self.predictors[*at].halves[word].0);
+            while complete != 0 && cases.len() < most {
+                cases.push(64 * word + complete.trailing_zeros() as usize);
+                complete &= complete - 1;
+            }
+        }
+        (cases.len() >= FEWEST_CASES).then_some(cases)
     }
 
+    /// NaN for a case without a reading.
     fn term(&self, at: usize, cases: &[usize], read: impl Fn(Reading) -> f64) -> Vec<f64> {
-        cases.iter().filter_map(|case| self.predictors[at].readings[*case]).map(read).collect()
+        let readings = &self.predictors[at].readings;
+        cases.iter().map(|case| readings[*case].map_or(f64::NAN, &read)).collect()
     }
 
     fn sex_term(&self, cases: &[usize]) -> Vec<f64> {
         cases.iter().map(|case| self.sexes[*case]).collect()
     }
+}
+
+/// The term that improves a fit most, of those by which a formula may depart from powers.
+fn best_bend(fit: &LinearFit, values: &[Vec<f64>], hinges: &[Hinges]) -> Vec<f64> {
+    let plain = values.iter().map(|term| (fit.gain(term), term.clone()));
+    let kinks = hinges.iter().filter_map(|hinges| {
+        let gains = fit.hinge_gains(hinges).into_iter().enumerate();
+        let (at, gain) = gains.max_by(|a, b| a.1.total_cmp(&b.1))?;
+        Some((gain, hinges.term(at, fit.residuals.len())))
+    });
+    plain.chain(kinks).max_by(|a, b| a.0.total_cmp(&b.0)).expect("no set is empty").1
 }
 
 fn with(set: &[usize], more: usize) -> Vec<usize> {
@@ -339,6 +361,7 @@ const LARGEST_ERROR: f64 = 1.5;
 const LEAST_GAIN: f64 = 6.0;
 
 pub(super) const FEWEST_CASES: usize = 40;
+const FEWEST_VALUES: usize = 8;
 const MOST_CASES: usize = 360;
 const MOST_PREDICTORS: usize = 400;
 const MOST_FORMULAS: usize = 8;

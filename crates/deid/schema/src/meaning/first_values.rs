@@ -65,26 +65,31 @@ impl FirstValues {
         let items = item_columns(table);
 
         // The sample is thinned first, so that few rows are parsed in vain.
-        let ids = Vec::from_iter(patients.ids.iter().map(|id| (!id.is_empty()).then(|| hash(id))));
-        let id_in = |row: usize| ids[patients.codes[row] as usize];
-        for id in (0..block.rows()).filter_map(id_in) {
+        let runs = patients.codes.chunk_by(|a, b| a == b);
+        for id in runs.filter_map(|run| patients.hashes[run[0] as usize]) {
             self.sample.add(id, PatientValues::default, |_| ());
         }
+        let ids = Vec::from_iter(
+            patients.hashes.iter().map(|id| id.filter(|id| self.sample.admits(*id))),
+        );
 
-        for row in 0..block.rows() {
-            let id = id_in(row).filter(|id| self.sample.admits(*id));
-            let Some(patient) = id.and_then(|id| self.sample.entries.get_mut(&id)) else {
+        let mut filled: Vec<(usize, Variable, &str)> = Vec::new();
+        for (row, code) in patients.codes.iter().enumerate() {
+            let Some(patient) = ids[*code as usize].and_then(|id| self.sample.entries.get_mut(&id))
+            else {
                 continue;
             };
             let cell = |at: usize| block.text(row, at).trim();
             let day = dates.and_then(|at| read_day(&table.columns[at], cell(at)));
-            let filled = || variables.iter().copied().filter(|(at, _)| !cell(*at).is_empty());
+            let cells = variables.iter().map(|&(at, variable)| (at, variable, cell(at)));
+            filled.clear();
+            filled.extend(cells.filter(|(.., text)| !text.is_empty()));
             let occasion = [
                 dates.into_iter().chain(visits).map(cell).map(hash).fold(SEED, mix),
-                filled().map(|(at, _)| hash(cell(at))).fold(SEED, mix),
+                filled.iter().map(|(.., text)| hash(text)).fold(SEED, mix),
             ];
-            for (at, variable) in filled() {
-                let Some(value) = variable.read(&table.columns[at], cell(at)) else { continue };
+            for &(at, variable, text) in &filled {
+                let Some(value) = variable.read(&table.columns[at], text) else { continue };
                 let day = match variable {
                     Variable::Date(_) => value as i32,
                     _ => day.unwrap_or(UNDATED),

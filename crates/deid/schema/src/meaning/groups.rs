@@ -65,8 +65,10 @@ impl GroupLinks {
             let names_patients = column.key.iter().any(|key| self.patient_keys.contains(key));
             let space = hash(column.key.as_ref().unwrap_or(&column.name));
             let links = self.links.entry(table.qualify(&column.name)).or_default();
-            for (cell, patient, _) in patients.runs(block, at) {
-                let value = column.identity(cell).into_owned();
+            let (cells, codes) = block.dictionary(at);
+            for (cell, patient) in patients.pairs(&codes) {
+                let patient = &patients.ids[patient];
+                let value = column.identity(cells[cell]).into_owned();
                 if patient.is_empty() || !GroupLinks::is_link(&value) {
                     continue;
                 }

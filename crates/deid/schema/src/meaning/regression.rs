@@ -1,5 +1,7 @@
 //! Least squares, one term at a time, by modified Gram-Schmidt.
 
+use super::hinges::Hinges;
+
 /// A linear model with an intercept. It is fitted to some cases, and predicts all of them.
 #[derive(Clone)]
 pub(super) struct LinearFit {
@@ -32,6 +34,29 @@ impl LinearFit {
         slope * slope
     }
 
+    /// The [gain](LinearFit::gain) of each hinge, in one sweep over the cases for each term so far.
+    pub(super) fn hinge_gains(&self, hinges: &Hinges) -> Vec<f64> {
+        let fitted = hinges.among(|case| self.weights[case] > 0.0);
+
+        // The basis is orthonormal, so the length of a new direction follows from Pythagoras.
+        let wholes = Vec::from_iter(fitted.squared_lengths());
+        let mut rests = wholes.clone();
+        for direction in &self.basis {
+            rests.iter_mut().zip(fitted.dots(direction)).for_each(|(rest, dot)| *rest -= dot * dot);
+        }
+        let gains = fitted.dots(&self.residuals).enumerate().map(|(at, dot)| {
+            if rests[at] > 1e-6 * wholes[at] {
+                dot * dot / rests[at]
+            } else if wholes[at] > 0.0 {
+                // The difference has lost too many digits.
+                self.gain(&hinges.term(at, self.weights.len()))
+            } else {
+                0.0
+            }
+        });
+        gains.collect()
+    }
+
     pub(super) fn squared_error(&self) -> f64 {
         self.dot(&self.residuals, &self.residuals)
     }
@@ -49,7 +74,16 @@ impl LinearFit {
     }
 
     fn dot(&self, a: &[f64], b: &[f64]) -> f64 {
-        a.iter().zip(b).zip(&self.weights).map(|((a, b), weight)| a * b * weight).sum()
+        // Partial sums need not wait for each other. Their number is the same on all machines.
+        const LANES: usize = 8;
+
+        let [a, b, weights] = [a, b, &self.weights].map(<[f64]>::as_chunks::<LANES>);
+        let mut sums = [0.0; LANES];
+        for ((a, b), weights) in a.0.iter().zip(b.0).zip(weights.0) {
+            sums = std::array::from_fn(|lane| sums[lane] + a[lane] * b[lane] * weights[lane]);
+        }
+        let rest = a.1.iter().zip(b.1).zip(weights.1);
+        rest.map(|((a, b), weight)| a * b * weight).chain(sums).sum()
     }
 }
 
@@ -85,10 +119,28 @@ pub(super) fn middle_and_spread(values: &[f64]) -> (f64, f64) {
 /// The value below which this percentage lies; 0 if there is none.
 pub(super) fn percentile(values: impl Iterator<Item = f64>, percent: usize) -> f64 {
     let mut values: Vec<f64> = values.collect();
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() * percent / 100).copied().unwrap_or(0.0)
+    let at = values.len() * percent / 100;
+    if at < values.len() { *values.select_nth_unstable_by(at, f64::total_cmp).1 } else { 0.0 }
 }
 
 fn subtract(values: &mut [f64], factor: f64, direction: &[f64]) {
     values.iter_mut().zip(direction).for_each(|(value, step)| *value -= factor * step);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_gain_of_a_hinge_is_the_error_that_it_removes() {
+        let series = |step: u32| Vec::from_iter((0..61).map(|at| f64::from(at * at * step % 53)));
+        let mut fit = LinearFit::new(&series(7), is_seen);
+        let points = series(5).into_iter().map(|value| value + 1e9).enumerate().step_by(2);
+        let hinges = Hinges::new(points, [0.0, 20.0, 20.0, 40.0, 60.0].map(|it| it + 1e9).into());
+        for at in 0..5 {
+            let expected = fit.squared_error() - fit.hinge_gains(&hinges)[at];
+            fit.add(&hinges.term(at, 61));
+            assert!((fit.squared_error() - expected).abs() < 1e-6);
+        }
+    }
 }

@@ -7,7 +7,7 @@ use medveil_identifiers::kind::Kind;
 
 use super::{RowUnit, layout_id};
 use crate::model::{Schema, Table};
-use crate::profile::Cells;
+use crate::profile::{Cells, count_codes};
 use crate::sample::{Sample, hash};
 
 /// How often the patients or visits of each table occur. The order of rows changes nothing.
@@ -34,15 +34,12 @@ impl RowCounts {
     pub fn add(&mut self, table: &Table, block: &dyn Cells) {
         for (at, _) in self.keys(table).into_iter().filter(|(at, _)| *at < block.columns()) {
             let (texts, codes) = block.dictionary(at);
-            let mut rows = vec![0_u8; texts.len()];
-            codes.iter().for_each(|code| increase(&mut rows[*code as usize], 1));
-
             let place = (layout_id(table), at);
             let counts = self.counts.entry(place).or_insert_with(|| Sample::new(CAPACITY));
-            for (text, rows) in texts.into_iter().zip(rows) {
-                let identity = table.columns[at].identity(text);
-                if rows > 0 && !identity.is_empty() {
-                    counts.add(hash(&identity), || 0, |count| increase(count, rows));
+            for (code, rows) in count_codes(&codes, texts.len()) {
+                let identity = table.columns[at].identity(texts[code]);
+                if !identity.is_empty() {
+                    count(counts, hash(&identity), rows.min(2) as u8);
                 }
             }
         }
@@ -94,9 +91,43 @@ impl RowCounts {
     }
 }
 
+fn count(counts: &mut Sample<u8>, key: u64, rows: u8) {
+    let mut recurs = false;
+    counts.add(
+        key,
+        || 0,
+        |count| {
+            increase(count, rows);
+            recurs = *count > 1;
+        },
+    );
+    // One recurring key settles the matter for as long as it stays in the sample.
+    if recurs {
+        counts.narrow_to(key);
+    }
+}
+
 fn increase(count: &mut u8, more: u8) {
     *count = count.saturating_add(more);
 }
 
 /// Of more patients or visits, a sample is followed through all rows.
 const CAPACITY: usize = 100_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn narrowing_the_sample_never_changes_whether_a_key_recurs() {
+        for repeated in 0..100 {
+            let mut samples = [Sample::new(32), Sample::new(32)];
+            for key in [repeated].into_iter().chain(0..100).map(|key| hash(&format!("P{key}"))) {
+                count(&mut samples[0], key, 1);
+                samples[1].add(key, || 0, |rows| increase(rows, 1));
+            }
+            let [narrowed, whole] = samples.map(|it| it.entries.values().any(|rows| *rows > 1));
+            assert_eq!(narrowed, whole);
+        }
+    }
+}

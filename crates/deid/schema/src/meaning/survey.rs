@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::cell::identity;
@@ -20,6 +21,8 @@ pub struct Survey {
     rows: RowCounts,
     /// `None` if the extract has no age to give back.
     values: Option<FirstValues>,
+    #[borsh(skip)]
+    derived: OnceLock<BTreeMap<Variable, Kind>>,
 }
 
 /// What the rows show against the dictionary, or beyond what it can say.
@@ -47,7 +50,11 @@ impl Survey {
     pub(crate) fn new(schema: &Schema) -> Survey {
         let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
         let has_ages = columns.any(|own| matches!(own.kind, Some(Kind::Age | Kind::BirthDate)));
-        Survey { rows: RowCounts::new(schema), values: has_ages.then(FirstValues::new) }
+        Survey {
+            rows: RowCounts::new(schema),
+            values: has_ages.then(FirstValues::new),
+            derived: OnceLock::new(),
+        }
     }
 
     pub(crate) fn add(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
@@ -64,14 +71,25 @@ impl Survey {
         }
     }
 
+    /// The derived variables, each with its trait. They are searched for once.
+    fn derived(&self, schema: &Schema) -> &BTreeMap<Variable, Kind> {
+        self.derived.get_or_init(|| {
+            let patients = self.values.as_ref().map(FirstValues::patients).unwrap_or_default();
+            let mut seen = BTreeSet::new();
+            let all =
+                schema.tables.iter().flat_map(variables).flatten().chain(common_items(&patients));
+
+            derivation::find(&patients, &Vec::from_iter(all.filter(|it| seen.insert(*it))))
+        })
+    }
+
+    pub(crate) fn find_derived_columns(&self, schema: &Schema) {
+        self.derived(schema);
+    }
+
     /// Fills in `row` and `derived_from` where they are open, and corrects a refuted `row`.
     pub fn complete(&self, schema: &mut Schema, items: DerivedItems) -> Vec<SurveyConflict> {
-        let patients = self.values.as_ref().map(FirstValues::patients).unwrap_or_default();
-        let mut seen = BTreeSet::new();
-        let all = schema.tables.iter().flat_map(variables).flatten().chain(common_items(&patients));
-        let derived =
-            derivation::find(&patients, &Vec::from_iter(all.filter(|it| seen.insert(*it))));
-
+        let derived = self.derived(schema);
         let mut conflicts = Vec::new();
         for table in &mut schema.tables {
             let row = self.rows.unit(table);
@@ -81,7 +99,7 @@ impl Survey {
             table.row = row;
 
             for (at, variable) in variables(table).into_iter().enumerate() {
-                for (found, kind) in &derived {
+                for (found, kind) in derived {
                     let item = match *found {
                         Variable::Item(host, item) if variable == Some(Variable::Number(host)) => {
                             self.values.as_ref().and_then(|values| values.items.get(&item))

@@ -13,12 +13,14 @@ use medveil_deid_core::study::Prf;
 
 use super::action_cache::ActionCache;
 use super::encoded::{BlockOrigin, ColumnBlock};
+use crate::reader::ReadExtent;
 
 /// One table during one run. It is empty until a pass has read the whole file.
 pub struct StoredTable {
     store: Arc<SpillStore>,
     /// The key of the leaves in the Merkle tree of the input.
     pub(crate) leaf_key: Prf,
+    pub(crate) extent: ReadExtent,
     /// The settings that decide how the file is cut into blocks.
     settings: (Hints, usize),
     blocks: OnceLock<Vec<StoredBlock>>,
@@ -37,12 +39,29 @@ impl StoredTable {
     /// `job` has the settings with which the run reads the file.
     pub fn new(store: &Arc<SpillStore>, leaf_key: Prf, job: &Job<'_>) -> StoredTable {
         let (store, settings) = (Arc::clone(store), settings(job));
-        StoredTable { store, leaf_key, settings, blocks: OnceLock::new() }
+        StoredTable {
+            store,
+            leaf_key,
+            extent: ReadExtent::CellsAndLeaves,
+            settings,
+            blocks: OnceLock::new(),
+        }
+    }
+
+    /// Saves hashing the records, if no pass will run an action or make a receipt.
+    #[must_use]
+    pub fn without_leaves(self) -> StoredTable {
+        StoredTable { extent: ReadExtent::Cells, ..self }
     }
 
     /// Whether reading the file with these settings gives the same blocks.
     pub(crate) fn serves(&self, job: &Job<'_>) -> bool {
         self.settings == settings(job)
+    }
+
+    /// Whether a pass has read the whole file.
+    pub fn is_complete(&self) -> bool {
+        self.blocks().is_some()
     }
 
     /// All blocks in order; `None` before the file has been read.
