@@ -30,6 +30,8 @@ pub(crate) struct CopyTest {
     kept: Vec<usize>,
     /// Each with the length of the shortest value that counts.
     protected: Vec<(usize, usize)>,
+    /// Whether every protected value counts as hidden, because no action has run.
+    assumes_hidden: bool,
 }
 
 /// The stretches in some consecutive rows, for each kept column that has a value in them.
@@ -65,6 +67,11 @@ impl CopyTest {
             }
         }
         test
+    }
+
+    /// A test that finds every copy that any actions would leave, and perhaps more.
+    pub(crate) fn before_actions(binding: &Binding) -> CopyTest {
+        CopyTest { assumes_hidden: true, ..CopyTest::new(binding) }
     }
 
     /// Compares a block whose first record has this number.
@@ -114,7 +121,7 @@ impl CopyTest {
                         protected,
                         first_record: first + filled().next().unwrap_or(probe) as u64,
                         values: BTreeSet::new(),
-                        discloses: filled().any(is_hidden),
+                        discloses: self.assumes_hidden || filled().any(is_hidden),
                         open_start: start == 0,
                         open_end: end == rows,
                     };
@@ -158,6 +165,10 @@ impl CopiedStretches {
             let (name, notice) = (&model.table.columns[kept].name, Notice::Copy(stretch.protected));
             model.extract.notice(&model.table.file, name, notice, stretch.first_record);
         }
+    }
+
+    pub(crate) fn has_copy(&self) -> bool {
+        self.found().next().is_some()
     }
 
     fn found(&self) -> impl Iterator<Item = (usize, &CopiedStretch)> {
@@ -214,7 +225,7 @@ mod tests {
 
     #[test]
     fn the_shortest_copy_is_found_in_blocks_of_any_size() {
-        let test = CopyTest { kept: vec![1], protected: vec![(0, 1)] };
+        let test = CopyTest { kept: vec![1], protected: vec![(0, 1)], ..CopyTest::default() };
         for (length, gap) in [(DISTINCT, 1), (DISTINCT, 5), (DISTINCT - 1, 1), (DISTINCT - 1, 5)] {
             let copy = |row: usize| match row.is_multiple_of(gap) {
                 true if (25..25 + length * gap).contains(&row) => row.to_string(),

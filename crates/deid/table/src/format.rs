@@ -229,6 +229,19 @@ pub trait TableFormat: Debug + Sync {
         Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
     }
 
+    /// Notes what speaks against the kept columns, as [`deidentify`](Self::deidentify) does.
+    /// Returns `false` if only that can tell all of it.
+    #[doc(hidden)]
+    fn test_kept_columns(
+        &self,
+        _input: File,
+        _terms: &Terms<'_>,
+        _stored: Option<&crate::StoredTable>,
+        _job: &Job<'_>,
+    ) -> Result<bool, TableError> {
+        Ok(false)
+    }
+
     /// Feeds the measure of risk as [`deidentify`](Self::deidentify) would, but writes nothing.
     #[doc(hidden)]
     fn rehearse(
@@ -438,6 +451,16 @@ macro_rules! reader_methods {
         ) -> Result<crate::Observations, TableError> {
             let input = $input(self, input)?;
             crate::local::observe::<$reader>(input, terms, job)
+        }
+
+        fn test_kept_columns(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            stored: Option<&crate::StoredTable>,
+            job: &Job<'_>,
+        ) -> Result<bool, TableError> {
+            crate::disputes::test_kept_columns::<$reader>($input(self, input)?, terms, stored, job)
         }
 
         fn rehearse(

@@ -85,7 +85,7 @@ fn read_and_store<T: Send>(
 ) -> Result<(), TableError> {
     let mut blocks = Vec::new();
     reader.encode(
-        ReadExtent::CellsAndLeaves,
+        stored.extent,
         &stored.leaf_key,
         job,
         &|mut block| Ok((stored.put(&mut block)?, work(block)?)),

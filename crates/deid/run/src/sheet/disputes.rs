@@ -43,16 +43,16 @@ pub(super) fn find(
         let file = FileTerms::new(request, source, job);
         let job = &Job { progress: &|_| (), ..file.job(job) };
         let beside = TableContext { file: &source.name, ..TableContext::default() };
+        let terms = &file.terms(request, beside);
+        let format = source.table()?;
 
         // The sheet must open even if the plan fails on a value, so that it can be corrected.
-        let _ = source.table()?.deidentify(
-            open(source)?,
-            source.size,
-            &mut std::io::sink(),
-            &file.terms(request, beside),
-            Protection::default(),
-            job,
-        );
+        let is_tested =
+            format.test_kept_columns(open(source)?, terms, source.stored.as_deref(), job);
+        if !is_tested.unwrap_or(false) {
+            let (input, sink) = (open(source)?, &mut std::io::sink());
+            let _ = format.deidentify(input, source.size, sink, terms, Protection::default(), job);
+        }
         let mut disputes = noticed(extract, table);
         if !disputes.is_empty() {
             read_cells(source, &mut disputes, job)?;

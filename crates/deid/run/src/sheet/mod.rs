@@ -58,6 +58,8 @@ pub use self::patient_rows::SamplePatients;
 #[doc(hidden)]
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
+#[doc(hidden)]
+pub use crate::table_cache::TableCache;
 
 /// Why an answer or a spreadsheet is refused. It names the column, and never a value.
 pub type SheetError = medveil_errors::Message;

@@ -49,7 +49,8 @@ impl SamplePatients {
     ) -> Result<Self, DatasetError> {
         let mut sources = prepare::for_run(request, job)?;
         sources.take_unreadable();
-        let (decision, samples) = pipeline::propose(request, &mut sources, None, job)?;
+        let (decision, samples) =
+            pipeline::propose(request, &mut sources, None, &mut super::TableCache::default(), job)?;
         let models = decision.model.parents_first().unwrap_or_default();
 
         let mut patients = Vec::from_iter(patient.map(str::to_owned));

@@ -23,6 +23,7 @@ use crate::request::Request;
 use crate::source::Source;
 use crate::source_dictionary::{DictionaryGap, FittedDictionary, list};
 use crate::study_record::StudyRecord;
+use crate::table_cache::TableCache;
 
 impl Sheet {
     /// The sheet of the request's tables under its dictionary. It changes no file.
@@ -30,13 +31,23 @@ impl Sheet {
     /// # Errors
     /// An input cannot be read, or the dictionary contradicts itself.
     pub fn new(request: &Request<'_>, job: &Job<'_>) -> Result<Sheet, DatasetError> {
+        Sheet::with_cache(request, &mut TableCache::default(), job)
+    }
+
+    /// The same for one of several sheets of the same inputs.
+    #[doc(hidden)]
+    pub fn with_cache(
+        request: &Request<'_>,
+        cache: &mut TableCache,
+        job: &Job<'_>,
+    ) -> Result<Sheet, DatasetError> {
         let record = StudyRecord::open(request)?;
         let mut sources = crate::prepare::for_run(request, job)?;
         let unreadable = sources.take_unreadable();
-        let (SchemaDecision { model, findings, fitted }, samples) =
-            pipeline::propose(request, &mut sources, record.as_ref(), job)?;
+        let (SchemaDecision { mut model, findings, fitted }, samples) =
+            pipeline::propose(request, &mut sources, record.as_ref(), cache, job)?;
         let (sources, preview) =
-            (&sources.files, ExamplePreview::new(request, &sources.files, &model, job)?);
+            (&sources.files, ExamplePreview::new(request, &sources.files, &mut model, job)?);
         let mut model = model.with_proposed_roles();
         if request.rules().describes_variables {
             model = medveil_schema::drafting::propose_clinical(model);

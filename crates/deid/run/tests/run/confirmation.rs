@@ -409,3 +409,22 @@ fn every_choice_has_a_name_of_its_own() {
         assert_eq!(choice(one.name()), one);
     }
 }
+
+#[test]
+fn cached_tables_give_the_same_sheet_also_after_a_file_has_changed() {
+    let source = Source::confirmed();
+    let mut cache = medveil_run::sheet::TableCache::default();
+    for is_changed in [false, false, true] {
+        if is_changed {
+            source.write("patients", PATIENTS, |n| patient(n) + "7");
+        }
+        let (run, inputs) = (source.run(), [source.path("in")]);
+        let request = run.request(&inputs, Language::En).unwrap();
+        let cached = Sheet::with_cache(&request, &mut cache, &job(&AtomicBool::new(false)));
+        let [cached, fresh] = [cached.unwrap(), source.sheet()].map(|sheet| {
+            let examples = sheet.entries().flat_map(|entry| &entry.examples);
+            (sheet.models().to_vec(), Vec::from_iter(examples.map(|it| it.input.clone())))
+        });
+        assert_eq!(cached, fresh);
+    }
+}

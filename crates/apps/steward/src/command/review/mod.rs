@@ -11,7 +11,7 @@ use std::path::Path;
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
-use medveil_run::sheet::{Sheet, Values};
+use medveil_run::sheet::{Sheet, TableCache, Values};
 use medveil_run::{DatasetError, Request, Run, RunOptions};
 use medveil_schema::Schema;
 use serde_json::json;
@@ -25,8 +25,9 @@ use crate::failure::Failure;
 /// Applies the answers of the command line, and shows the sheet. At a terminal it asks.
 pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     let dictionary = load_schema(args.schema.as_deref().filter(|file| file.exists()))?;
-    let sheet = make_sheet(args, &dictionary, console)?;
-    let mut review = Review { args, console, dictionary, sheet, is_changed: false };
+    let mut cache = TableCache::default();
+    let sheet = make_sheet(args, &dictionary, &mut cache, console)?;
+    let mut review = Review { args, console, dictionary, sheet, cache, is_changed: false };
     let mut changes = Vec::new();
     if let Some(path) = &args.read_sheet {
         let bytes = std::fs::read(path).map_err(|error| error.to_message());
@@ -89,6 +90,7 @@ struct Review<'a> {
     console: &'a Console,
     dictionary: Schema,
     sheet: Sheet,
+    cache: TableCache,
     is_changed: bool,
 }
 
@@ -96,7 +98,7 @@ impl Review<'_> {
     /// Infers again. Answers that contradict each other fail here, before the file is changed.
     fn update(&mut self, dictionary: Schema) -> Result<(), Failure> {
         if dictionary != self.dictionary {
-            self.sheet = make_sheet(self.args, &dictionary, self.console)?;
+            self.sheet = make_sheet(self.args, &dictionary, &mut self.cache, self.console)?;
             (self.dictionary, self.is_changed) = (dictionary, true);
         }
         Ok(())
@@ -139,8 +141,13 @@ impl Review<'_> {
     }
 }
 
-fn make_sheet(args: &ReviewArgs, dictionary: &Schema, console: &Console) -> Result<Sheet, Failure> {
-    inspect(args, dictionary, console, Sheet::new)
+fn make_sheet(
+    args: &ReviewArgs,
+    dictionary: &Schema,
+    cache: &mut TableCache,
+    console: &Console,
+) -> Result<Sheet, Failure> {
+    inspect(args, dictionary, console, |request, job| Sheet::with_cache(request, cache, job))
 }
 
 /// Reads the inputs under a dictionary, and changes no file.
