@@ -1,7 +1,7 @@
 //! Counts what finally became of the values of each column, in every format.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid_core::account::{Entry, Outcome};
+use medveil_deid_core::account::{Entry, Outcome, Outcomes};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::hierarchy::days_in;
 use medveil_deid_core::kind::Kind;
@@ -10,14 +10,21 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::rules::Rules;
 use medveil_schema::ValueType;
 
+use crate::block::{CodedColumn, RecordBlock, RecordKeys};
 use crate::layout::{Column, Grain, Layout, Role};
-use crate::record::{Record, read_date};
+use crate::record::read_date;
 
 /// After so many records of a table, errors are measured on only one in [`STRIDE`].
 const ALL_RECORDS: u64 = 1 << 14;
 const STRIDE: u64 = 17;
 
 const DAYS_IN_YEAR: f64 = 365.25;
+
+/// The bits of a cell's state: all that decides how it counts, besides its texts.
+const WITHHELD: u8 = 1;
+const HIDDEN: u8 = 2;
+const NEWCOMER: u8 = 4;
+const IGNORED: u8 = 8;
 
 /// What a run's account measures.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -51,11 +58,23 @@ impl AccountTerms {
         self.is_precise && self.waiting.binary_search(&(patient << 1)).is_ok()
     }
 
+    fn state(&self, record: &RecordKeys) -> u8 {
+        let is_new =
+            record.patient.is_some_and(|id| self.newcomers.binary_search(&(id << 1)).is_ok());
+        (if is_new { NEWCOMER } else { 0 }) | if record.is_released { 0 } else { WITHHELD }
+    }
+
+    /// Whether the errors of a record are measured.
+    fn compares(&self, grain: Grain, record: &RecordKeys) -> bool {
+        record.number < ALL_RECORDS
+            || record.number.is_multiple_of(STRIDE)
+            || self.is_precise && grain == Grain::Patient
+    }
+
     /// The distance between a true value and the released one: in years for births, in days for
     /// other dates, and else in the column's own unit. A range or an open class has none.
     fn error(&self, column: &Column, cell: [&str; 2]) -> Option<f64> {
-        let is_measure = column.value_type == ValueType::Number
-            && matches!(column.role, Role::Content | Role::Visit | Role::Demographic);
+        let is_measure = is_measure(column);
         match column.kind {
             Some(Kind::Age) if self.is_precise => distance(cell, number),
             Some(Kind::Age) => {
@@ -81,40 +100,104 @@ impl AccountTerms {
 pub(crate) struct TableAccount(pub(crate) Vec<Entry>);
 
 impl TableAccount {
-    pub(crate) fn add(
-        &mut self,
-        terms: &AccountTerms,
-        layout: &Layout,
-        record: &Record<'_, '_>,
-        hidden: &[usize],
-    ) {
-        let is_sampled = record.number < ALL_RECORDS
-            || record.number.is_multiple_of(STRIDE)
-            || terms.is_precise && layout.grain == Grain::Patient;
-        let is_new =
-            record.patient.is_some_and(|id| terms.newcomers.binary_search(&(id << 1)).is_ok());
-        self.0.resize_with(layout.columns.len(), Entry::default);
-        for (at, (column, entry)) in layout.columns.iter().zip(&mut self.0).enumerate() {
-            let cell @ [raw, released] = (record.cell)(at);
-            let released = if hidden.contains(&at) { "" } else { released };
-            let outcome = Outcome::of(raw, record.is_released.then_some(released));
-            let is_compared = is_sampled && matches!(outcome, Outcome::Exact | Outcome::Changed);
-            let error = if is_compared { terms.error(column, cell) } else { None };
-            for outcomes in
-                std::iter::once(&mut entry.all).chain(is_new.then_some(&mut entry.newcomers))
-            {
-                outcomes.count(outcome);
-                if let Some(error) = error {
-                    outcomes.add_error(error);
-                }
+    pub(crate) fn new(terms: &AccountTerms, layout: &Layout, block: &RecordBlock<'_>) -> Self {
+        let Some(last) = block.records.last() else { return TableAccount::default() };
+        let mut of_records = vec![IGNORED; last.row + 1];
+        let mut compared = Vec::new();
+        for record in &block.records {
+            of_records[record.row] = terms.state(record);
+            if terms.compares(layout.grain, record) {
+                compared.push(record.row);
             }
         }
+
+        let entries = layout.columns.iter().zip(&block.columns).map(|(column, cells)| {
+            let mut states = of_records.clone();
+            for row in cells.hidden_rows.iter().filter(|row| **row <= last.row) {
+                states[*row] |= HIDDEN;
+            }
+            let mut entry = count_outcomes(cells, &states);
+            let is_time =
+                matches!(column.kind, Some(Kind::Age | Kind::BirthDate | Kind::EventDate));
+            if is_time || is_measure(column) {
+                let rows = compared.iter().map(|row| (*row, states[*row]));
+                add_errors(&mut entry, cells, rows, |cell| terms.error(column, cell));
+            }
+            entry
+        });
+        TableAccount(entries.collect())
     }
 
     pub(crate) fn merge(&mut self, other: TableAccount) {
         self.0.resize_with(self.0.len().max(other.0.len()), Entry::default);
         self.0.iter_mut().zip(other.0).for_each(|(sum, more)| *sum += more);
     }
+}
+
+/// Counts the rows of each code in each state, and then judges the codes.
+fn count_outcomes(cells: &CodedColumn<'_>, states: &[u8]) -> Entry {
+    let used_bits = states.iter().fold(0, |all, state| all | state);
+    let mut entry = Entry::default();
+    for state in (0..IGNORED).filter(|state| state & !used_bits == 0) {
+        let mut by_code = vec![0_u32; cells.pairs.len()];
+        for (code, own) in cells.codes.iter().zip(states) {
+            by_code[*code as usize] += u32::from(*own == state);
+        }
+        let mut outcomes = Outcomes::default();
+        for (cell, rows) in cells.pairs.iter().zip(by_code).filter(|(_, rows)| *rows > 0) {
+            *match outcome(*cell, state) {
+                Outcome::Absent => &mut outcomes.absent,
+                Outcome::Exact => &mut outcomes.exact,
+                Outcome::Changed => &mut outcomes.changed,
+                Outcome::Suppressed => &mut outcomes.suppressed,
+                Outcome::Emptied => &mut outcomes.emptied,
+                Outcome::Withheld => &mut outcomes.withheld,
+            } += u64::from(rows);
+        }
+        add(&mut entry, outcomes, state);
+    }
+    entry
+}
+
+/// Adds the errors of some rows, which come with their states.
+fn add_errors(
+    entry: &mut Entry,
+    cells: &CodedColumn<'_>,
+    rows: impl Iterator<Item = (usize, u8)>,
+    error: impl Fn([&str; 2]) -> Option<f64>,
+) {
+    let mut by_code = vec![None; cells.pairs.len()];
+    for (row, state) in rows.filter(|(_, state)| state & (WITHHELD | HIDDEN) == 0) {
+        let found = by_code[cells.codes[row] as usize].get_or_insert_with(|| {
+            match outcome(cells.cell(row), state) {
+                Outcome::Exact | Outcome::Changed => error(cells.cell(row)),
+                _ => None,
+            }
+        });
+        if let Some(error) = *found {
+            let mut outcomes = Outcomes::default();
+            outcomes.add_error(error);
+            add(entry, outcomes, state);
+        }
+    }
+}
+
+fn add(entry: &mut Entry, outcomes: Outcomes, state: u8) {
+    entry.all += outcomes;
+    if state & NEWCOMER != 0 {
+        entry.newcomers += outcomes;
+    }
+}
+
+#[inline]
+fn outcome([raw, released]: [&str; 2], state: u8) -> Outcome {
+    let released = if state & HIDDEN == 0 { released } else { "" };
+    Outcome::of(raw, (state & WITHHELD == 0).then_some(released))
+}
+
+fn is_measure(column: &Column) -> bool {
+    column.value_type == ValueType::Number
+        && matches!(column.role, Role::Content | Role::Visit | Role::Demographic)
 }
 
 fn distance([raw, released]: [&str; 2], read: impl Fn(&str) -> Option<f64>) -> Option<f64> {

@@ -3,6 +3,8 @@
 //! A shift must keep all of the patient's visits within the period of the extract. And if few
 //! visits take place on some weekdays, a shift that moves many visits there is unlikely.
 
+use std::ops::RangeInclusive;
+
 use crate::event::EventDay;
 use crate::history::{PatientHistory, Population};
 
@@ -84,10 +86,16 @@ impl PossibleShifts {
         patients.iter().map(own).collect()
     }
 
+    /// The days that can have been shifted to a released one.
+    #[inline]
+    pub(crate) fn true_days(&self, released: i32) -> RangeInclusive<i32> {
+        released - self.highest..=released - self.lowest
+    }
+
+    /// The probability of the shift from one of the [true days](Self::true_days).
     #[inline]
     pub(crate) fn probability(&self, shift: i32) -> f64 {
-        let fits = self.lowest <= shift && shift <= self.highest;
-        if fits { self.by_weekday[weekday(shift)] } else { 0.0 }
+        self.by_weekday[weekday(shift)]
     }
 }
 

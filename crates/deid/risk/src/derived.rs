@@ -3,14 +3,14 @@
 //! A number gives back its trait exactly. A shifted date gives back the birth as closely as the
 //! release narrows the shifts: to the day for the patients who share a closing day.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::{HashMap, HashSet};
 use medveil_anonymity::fingerprint::{SEED, both, spread};
 use medveil_deid_core::kind::Kind;
 
-use crate::event::{ColumnId, Event, EventDay, FactVisibility};
+use crate::event::{ColumnId, Event, EventDay, FactVisibility, least};
 use crate::history::{Disclosure, PatientHistory, Population};
+use crate::lists::Lists;
 
 /// One patient's true day of birth, and the first released cell of each derived column.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -18,7 +18,7 @@ pub(crate) struct DerivedCells {
     birth: Option<i32>,
     /// The true day of the last shifted date in any column.
     last_day: Option<i32>,
-    cells: BTreeMap<ColumnId, DerivedCell>,
+    cells: Vec<(ColumnId, DerivedCell)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -32,7 +32,7 @@ pub(crate) enum DerivedCell {
 
 impl DerivedCells {
     pub(crate) fn add_birth(&mut self, day: Option<i32>) {
-        self.birth = self.birth.into_iter().chain(day).min();
+        self.birth = least(self.birth, day);
     }
 
     pub(crate) fn add_shifted(&mut self, day: Option<i32>) {
@@ -40,7 +40,10 @@ impl DerivedCells {
     }
 
     pub(crate) fn add(&mut self, column: ColumnId, cell: DerivedCell) {
-        self.cells.entry(column).and_modify(|first| *first = cell.min(*first)).or_insert(cell);
+        match self.cells.iter_mut().find(|(own, _)| *own == column) {
+            Some((_, first)) => *first = cell.min(*first),
+            None => self.cells.push((column, cell)),
+        }
     }
 
     pub(crate) fn absorb(&mut self, other: &DerivedCells) {
@@ -63,11 +66,11 @@ pub(crate) fn disclosures(
 ) -> Vec<Disclosure> {
     let blurs = shift_uncertainties(population);
     let gaps = common_gaps(population);
-    let mut all = Vec::new();
+    let (mut all, mut values) = (Vec::new(), Vec::new());
     for (patient, history) in population.histories.iter().enumerate() {
         let Some(own) = &history.person.derived else { continue };
         let age = || first_value(history.person, &[Kind::Age, Kind::BirthDate]);
-        let cells = own.cells.iter().filter(|(column, _)| counted(**column));
+        let cells = own.cells.iter().filter(|(column, _)| counted(*column));
         let told = cells.filter_map(|(column, cell)| match (cell, own.gap(*cell)) {
             (DerivedCell::Age, _) => age(),
             (DerivedCell::Birth, _) => own.birth.map(|day| day as u64).or_else(age),
@@ -78,21 +81,23 @@ pub(crate) fn disclosures(
             }
             (DerivedCell::Date(date), _) => Some(date.label.into()),
         });
-        let told: BTreeSet<u64> = told.collect();
-        if !told.is_empty() {
+        values.extend(told);
+        values.sort_unstable();
+        values.dedup();
+        if !values.is_empty() {
             all.push(Disclosure {
                 patient,
-                fingerprint: spread(told.into_iter().fold(SEED, both)),
+                fingerprint: spread(values.drain(..).fold(SEED, both)),
             });
         }
     }
     all
 }
 
-/// The share of patients whom these disclosures and their sex find, however large classes are.
-pub(crate) fn least_risk(population: &Population<'_>, disclosures: &[Disclosure]) -> f64 {
+/// The share of patients whom derived columns and their sex find, however large classes are.
+pub(crate) fn least_risk(population: &Population<'_>) -> f64 {
     let histories = &population.histories;
-    let classes: BTreeSet<_> = disclosures
+    let classes: HashSet<_> = population.disclosures[..population.derived_disclosures]
         .iter()
         .map(|own| (own.fingerprint, first_value(histories[own.patient].person, &[Kind::Sex])))
         .collect();
@@ -107,9 +112,9 @@ fn first_value(person: &Event, kinds: &[Kind]) -> Option<u64> {
 }
 
 /// The times from birth that many patients have in a column, such as 18 years.
-fn common_gaps(population: &Population<'_>) -> BTreeSet<(ColumnId, i32)> {
-    let mut counts = BTreeMap::<(ColumnId, i32), usize>::new();
-    let mut totals = BTreeMap::<ColumnId, usize>::new();
+fn common_gaps(population: &Population<'_>) -> HashSet<(ColumnId, i32)> {
+    let mut counts = HashMap::<(ColumnId, i32), usize>::default();
+    let mut totals = HashMap::<ColumnId, usize>::default();
     for own in population.histories.iter().flat_map(|own| &own.person.derived) {
         for (column, gap) in own.cells.iter().filter_map(|(at, it)| Some((*at, own.gap(*it)?))) {
             *counts.entry((column, gap)).or_default() += 1;
@@ -123,15 +128,22 @@ fn common_gaps(population: &Population<'_>) -> BTreeSet<(ColumnId, i32)> {
 /// By patient: the number of days within which a recipient can place a shifted date.
 fn shift_uncertainties(population: &Population<'_>) -> Vec<i32> {
     let histories = &population.histories;
-    let mut patients_by_day = BTreeMap::<i32, usize>::new();
-    for day in histories.iter().flat_map(shifted_days) {
-        *patients_by_day.entry(day).or_default() += 1;
+    let mut patients_by_day = HashMap::<i32, usize>::default();
+    let (mut days, mut own) = (Lists::default(), Vec::new());
+    for history in histories {
+        shifted_days(history).for_each(|day| own.push(day));
+        own.sort_unstable();
+        own.dedup();
+        for day in &own {
+            *patients_by_day.entry(*day).or_default() += 1;
+        }
+        days.push(&mut own);
     }
     let many = (histories.iter().filter_map(last_day).count() / 10).max(5);
+    patients_by_day.retain(|_, patients| *patients >= many);
     let is_revealed = Vec::from_iter(
-        histories
-            .iter()
-            .map(|own| shifted_days(own).iter().any(|day| patients_by_day[day] >= many)),
+        (0..histories.len())
+            .map(|at| days.get(at).iter().any(|it| patients_by_day.contains_key(it))),
     );
 
     // Follow-up often ends within a few weeks for half of the others.
@@ -146,9 +158,9 @@ fn shift_uncertainties(population: &Population<'_>) -> Vec<i32> {
 }
 
 /// The true days of a patient's shifted dates.
-fn shifted_days(history: &PatientHistory<'_>) -> BTreeSet<i32> {
+fn shifted_days(history: &PatientHistory<'_>) -> impl Iterator<Item = i32> {
     let dates = history.events.iter().flat_map(|event| [event.start, event.end]).flatten();
-    dates.filter(|date| date.is_shifted).map(|date| date.day).chain(last_day(history)).collect()
+    dates.filter(|date| date.is_shifted).map(|date| date.day).chain(last_day(history))
 }
 
 fn last_day(history: &PatientHistory<'_>) -> Option<i32> {

@@ -7,16 +7,16 @@
 //!
 //! What only makes a value more likely is a [hint](crate::hints).
 
-use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
 
-use crate::event::{ColumnId, Event, EventDay, Fact, FactVisibility};
+use crate::event::{ColumnId, Event, EventDay, Fact, FactVisibility, STAY, values};
 use crate::hints::{HintColumns, HintModel, HintSource};
 use crate::history::Population;
-use crate::reader::STAY;
+use crate::learning;
 
 /// Something that a recipient learns about one event from knowing one of its hidden facts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,16 +32,15 @@ struct Clue {
 }
 
 /// All that other columns tell about the hidden facts of a population.
-pub(crate) struct ClueSet<'a> {
-    population: &'a Population<'a>,
+pub(crate) struct ClueSet {
     clues: Vec<Clue>,
     pub(crate) hints: HintModel,
 }
 
-impl<'a> ClueSet<'a> {
-    pub(crate) fn find(population: &'a Population<'a>) -> Self {
-        let (hints, mut clues) = (HintModel::learn(population), Vec::new());
-        for history in population.histories.iter().filter(|history| history.is_released()) {
+impl ClueSet {
+    pub(crate) fn find(population: &Population<'_>, threads: NonZeroUsize) -> Self {
+        let (hints, mut clues) = (learning::learn(population, threads), Vec::new());
+        for history in population.released() {
             stated(population, history.first - 1, history.person, &mut clues);
             for (at, event) in population.visits(history) {
                 stated(population, at, event, &mut clues);
@@ -53,7 +52,7 @@ impl<'a> ClueSet<'a> {
             Clue { event, fingerprint, is_text, source: term.column, is_named }
         }));
         clues.sort_unstable();
-        ClueSet { population, clues, hints }
+        ClueSet { clues, hints }
     }
 
     /// Whether texts tell anything. If not, a search finds the same without them.
@@ -62,8 +61,13 @@ impl<'a> ClueSet<'a> {
     }
 
     /// The fingerprint of what the recipient is told about each event.
-    pub(crate) fn by_event(&self, echoes: HintColumns<'_>, only_named: bool) -> Vec<u64> {
-        let (mut all, mut last) = (vec![0_u64; self.population.events.len()], None);
+    pub(crate) fn by_event(
+        &self,
+        population: &Population<'_>,
+        echoes: HintColumns<'_>,
+        only_named: bool,
+    ) -> Vec<u64> {
+        let (mut all, mut last) = (vec![0_u64; population.events.len()], None);
         let counts = |clue: &&Clue| {
             echoes.reads(clue.source, clue.is_text) && (clue.is_named || !only_named)
         };
@@ -72,8 +76,8 @@ impl<'a> ClueSet<'a> {
                 all[clue.event] = all[clue.event].wrapping_add(clue.fingerprint);
             }
         }
-        for own in self.population.disclosures.iter().filter(|_| !only_named) {
-            let person = self.population.histories[own.patient].first - 1;
+        for own in population.disclosures.iter().filter(|_| !only_named) {
+            let person = population.histories[own.patient].first - 1;
             all[person] = all[person].wrapping_add(own.fingerprint);
         }
         all
@@ -81,7 +85,11 @@ impl<'a> ClueSet<'a> {
 
     /// The columns other than texts that tell the most to a recipient with this knowledge, the
     /// worst first.
-    pub(crate) fn worst_columns(&self, knows: Knowledge) -> Vec<ColumnId> {
+    pub(crate) fn worst_columns(
+        &self,
+        population: &Population<'_>,
+        knows: Knowledge,
+    ) -> Vec<ColumnId> {
         let stated = self.clues.iter().filter(|clue| !clue.is_text).map(|clue| HintSource {
             event: clue.event,
             column: clue.source,
@@ -89,21 +97,25 @@ impl<'a> ClueSet<'a> {
             strength: 1.0,
         });
         // By column: the number of events that it tells about, and how much it tells in all.
-        let mut totals: BTreeMap<ColumnId, (usize, f64)> = BTreeMap::new();
-        for HintSource { event, column, is_named, strength } in stated.chain(self.hints.sources()) {
+        let mut totals = vec![(0_usize, 0.0_f64); population.columns.len()];
+        let mut add = |HintSource { event, column, is_named, strength }| {
             let is_used = match knows {
-                Knowledge::Demographics => self.population.events[event].is_person(),
+                Knowledge::Demographics => population.events[event].is_person(),
                 Knowledge::NamedColumns => is_named,
                 _ => true,
             };
-            let info = self.population.columns.get(usize::from(column));
+            let info = population.columns.get(usize::from(column));
             if is_used && info.is_some_and(|info| !info.is_text) {
-                let total = totals.entry(column).or_default();
+                let total = &mut totals[usize::from(column)];
                 *total = (total.0 + 1, total.1 + strength);
             }
-        }
-        let most = totals.values().map(|(events, _)| *events).max().unwrap_or(0);
-        let mut worst = Vec::from_iter(totals.into_iter().filter(|(_, own)| 4 * own.0 >= most));
+        };
+        stated.for_each(&mut add);
+        self.hints.each_source(add);
+
+        let most = totals.iter().map(|(events, _)| *events).fold(1, usize::max);
+        let totals = (0..=ColumnId::MAX).zip(totals);
+        let mut worst = Vec::from_iter(totals.filter(|(_, own)| 4 * own.0 >= most));
         worst.sort_by(|(_, a), (_, b)| b.1.total_cmp(&a.1));
         worst.into_iter().map(|(column, _)| column).collect()
     }
@@ -120,7 +132,12 @@ fn stated(population: &Population<'_>, at: usize, event: &Event, clues: &mut Vec
         clues.push(Clue { event: at, fingerprint, is_text, source: source.unwrap_or(0), is_named });
     };
     let last = event.last_day.zip(event.start.and_then(EventDay::shifted));
-    for (fact, facts) in event.values().filter(|(fact, _)| fact.state != FactVisibility::Shown) {
+    // Without texts and copies, only a stay can be stated. Stays sort last.
+    let has_mention = event.facts.iter().any(|fact| fact.state == FactVisibility::Mentioned);
+    let stays = event.facts.iter().rposition(|fact| fact.kind != STAY).map_or(0, |at| at + 1);
+    let first = if event.has_text || has_mention { 0 } else { stays };
+    let values = values(&event.facts[first..]);
+    for (fact, facts) in values.filter(|(fact, _)| fact.state != FactVisibility::Shown) {
         let (value, is_named) = (fingerprint(fact), population.column(fact.column).is_named);
         // A phrase that many patients' notes have is only a hint.
         let is_copy = |other: &&Fact| {

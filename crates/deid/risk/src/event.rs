@@ -1,5 +1,7 @@
 //! All that the records of one visit hold, before and after the release, as fingerprints.
 
+use std::cmp::Ordering;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both};
 
@@ -10,6 +12,15 @@ pub(crate) type ColumnId = u16;
 
 /// The key of the event that holds a patient's demographics. It sorts before the others.
 pub(crate) const PERSON: u64 = 0;
+
+/// The kind of a fact that is the length of a stay.
+pub(crate) const STAY: u8 = u8::MAX;
+
+/// The kind of a fact in a column without a kind.
+pub(crate) const UNNAMED: u8 = u8::MAX - 1;
+
+/// The value of the fact that a text states the patient's age.
+pub(crate) const ANY_AGE: u32 = u32::MAX;
 
 /// The records of one visit, or the demographics of one patient.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -39,6 +50,15 @@ pub(crate) struct Event {
     pub(crate) entries: Vec<ClinicalEntry>,
     /// Only a person has them, and only if the dictionary has derived columns.
     pub(crate) derived: Option<Box<DerivedCells>>,
+}
+
+/// Some records of an event. These lists are [tidy], and stand for those of `event`.
+#[derive(Clone, Copy)]
+pub(crate) struct EventPart<'a> {
+    pub(crate) event: &'a Event,
+    pub(crate) facts: &'a [Fact],
+    pub(crate) terms: &'a [Term],
+    pub(crate) entries: &'a [ClinicalEntry],
 }
 
 /// How much an event is like a visit. A recipient knows one of the highest standing in the release.
@@ -85,14 +105,16 @@ pub(crate) struct ShiftedDays {
 }
 
 impl ShiftedDays {
-    pub(crate) fn add(&mut self, column: ColumnId, day: i32) {
-        let weight = both(SEED, column.into()) | 1;
-        let weighted_sum = weight.wrapping_mul(day as u64);
-        self.absorb(ShiftedDays { earliest: Some(day), weighted_sum, weights: weight });
+    /// So many records with one day in a column.
+    #[inline]
+    pub(crate) fn new(column: ColumnId, day: i32, records: u64) -> ShiftedDays {
+        let weights = (both(SEED, column.into()) | 1).wrapping_mul(records);
+        ShiftedDays { earliest: Some(day), weighted_sum: weights.wrapping_mul(day as u64), weights }
     }
 
-    fn absorb(&mut self, other: ShiftedDays) {
-        self.earliest = self.earliest.into_iter().chain(other.earliest).min();
+    #[inline]
+    pub(crate) fn absorb(&mut self, other: ShiftedDays) {
+        self.earliest = least(self.earliest, other.earliest);
         self.weighted_sum = self.weighted_sum.wrapping_add(other.weighted_sum);
         self.weights = self.weights.wrapping_add(other.weights);
     }
@@ -127,7 +149,7 @@ pub(crate) enum FactVisibility {
 }
 
 /// A released value that is no known fact, such as the name of a drug.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Term {
     pub(crate) column: ColumnId,
     pub(crate) value: u16,
@@ -152,31 +174,30 @@ pub(crate) enum EntryTopic {
 }
 
 /// An event keeps at most so many values in each list. A long stay can have millions.
-const LONGEST_LIST: usize = 512;
+pub(crate) const LONGEST_LIST: usize = 512;
 
 impl Event {
-    pub(crate) fn id(&self) -> (u64, u64, u64) {
-        (self.rank, self.patient, self.key)
+    #[inline]
+    pub(crate) fn new(rank: u64, patient: u64, key: u64) -> Event {
+        Event { rank, patient, key, ..Event::default() }
+    }
+
+    #[inline]
+    pub(crate) fn as_part(&self) -> EventPart<'_> {
+        EventPart { event: self, facts: &self.facts, terms: &self.terms, entries: &self.entries }
     }
 
     pub(crate) fn is_person(&self) -> bool {
         self.key == PERSON
     }
 
-    /// Each value of its facts: the fact that shows most of it, and all that have it.
-    pub(crate) fn values(&self) -> impl Iterator<Item = (&Fact, &[Fact])> {
-        let values = self.facts.chunk_by(|a, b| (a.kind, a.value) == (b.kind, b.value));
-        values.filter_map(|all| {
-            Some((all.iter().find(|fact| fact.state != FactVisibility::Mentioned)?, all))
-        })
-    }
-
     /// Adds the records of another part of the same event. Their order does not matter.
-    pub(crate) fn absorb(&mut self, other: &mut Event) {
+    pub(crate) fn absorb(&mut self, part: EventPart<'_>) {
+        let other = part.event;
         self.standing = self.standing.max(other.standing);
         self.records = self.records.saturating_add(other.records);
-        self.start = self.start.into_iter().chain(other.start).min();
-        self.end = self.end.into_iter().chain(other.end).min();
+        self.start = least(self.start, other.start);
+        self.end = least(self.end, other.end);
         self.last_day = self.last_day.max(other.last_day);
         self.days.absorb(other.days);
         self.chart = self.chart.wrapping_add(other.chart);
@@ -184,25 +205,12 @@ impl Event {
         self.named = self.named.wrapping_add(other.named);
         self.unconfirmed = self.unconfirmed.wrapping_add(other.unconfirmed);
         self.has_text |= other.has_text;
-        if let Some(more) = other.derived.take() {
-            self.derived.get_or_insert_default().absorb(&more);
+        if let Some(more) = &other.derived {
+            self.derived.get_or_insert_default().absorb(more);
         }
-        extend(&mut self.facts, &mut other.facts, tidy);
-        extend(&mut self.terms, &mut other.terms, tidy);
-        extend(&mut self.entries, &mut other.entries, tidy_entries);
-    }
-
-    /// Returns this event with its lists sorted and without repeats, and goes on with `next`, which
-    /// reuses their memory. `None` for the default event, with which a reader begins.
-    pub(crate) fn close(&mut self, next: Event) -> Option<Event> {
-        let mut closed = std::mem::replace(self, next);
-        tidy(&mut closed.facts);
-        tidy(&mut closed.terms);
-        tidy_entries(&mut closed.entries);
-        self.facts = take_spare_room(&mut closed.facts);
-        self.terms = take_spare_room(&mut closed.terms);
-        self.entries = take_spare_room(&mut closed.entries);
-        (closed.id() != (0, 0, 0)).then_some(closed)
+        merge(&mut self.facts, part.facts, |fact| *fact);
+        merge(&mut self.terms, part.terms, |term| *term);
+        merge(&mut self.entries, part.entries, ClinicalEntry::key);
     }
 
     /// Its size in bytes, the same on every machine. More records never make it smaller.
@@ -211,38 +219,72 @@ impl Event {
     }
 }
 
-/// Moves a list into memory of its exact size, and returns an empty list with the old memory.
-fn take_spare_room<T: Copy>(list: &mut Vec<T>) -> Vec<T> {
-    let mut spare = std::mem::replace(list, list.clone());
-    spare.clear();
-    spare
-}
-
-/// Joins two lists that `tidy` has sorted.
-fn extend<T: Ord>(list: &mut Vec<T>, more: &mut Vec<T>, tidy: fn(&mut Vec<T>)) {
-    if list.is_empty() {
-        std::mem::swap(list, more);
-    } else if more.first() <= list.last() {
-        // Tables repeat each other, and the list would grow only to shrink again.
-        more.retain(|item| list.binary_search(item).is_err());
-    }
-    if !more.is_empty() {
-        list.reserve_exact(more.len());
-        list.append(more);
-        tidy(list);
-        list.shrink_to_fit();
+impl ClinicalEntry {
+    /// Its topic and subject, in their order.
+    #[inline]
+    fn key(&self) -> u64 {
+        (self.topic as u64) << u32::BITS | u64::from(self.subject)
     }
 }
 
-fn tidy<T: Ord>(list: &mut Vec<T>) {
+/// Each value of some sorted facts: the fact that shows most of it, and all that have it.
+pub(crate) fn values(facts: &[Fact]) -> impl Iterator<Item = (&Fact, &[Fact])> {
+    let values = facts.chunk_by(|a, b| (a.kind, a.value) == (b.kind, b.value));
+    values.filter_map(|all| {
+        Some((all.iter().find(|fact| fact.state != FactVisibility::Mentioned)?, all))
+    })
+}
+
+/// The lower of two values, or the only one.
+#[inline]
+pub(crate) fn least<T: Ord>(a: Option<T>, b: Option<T>) -> Option<T> {
+    match (a, b) {
+        (Some(a), Some(b)) => Some(a.min(b)),
+        (a, b) => a.or(b),
+    }
+}
+
+/// Joins two sorted lists in memory of the exact size. Of two items with one key, the lower stays.
+#[inline]
+fn merge<T: Copy + Ord, K: Ord>(list: &mut Vec<T>, mut more: &[T], key: impl Fn(&T) -> K) {
+    let Some(first) = more.first() else { return };
+    let mut merged = Vec::with_capacity(list.len() + more.len());
+    let mut old = list.as_slice();
+    // The columns of a later table sort last.
+    if old.last().is_some_and(|last| key(last) >= key(first)) {
+        while let ([a, after_a @ ..], [b, after_b @ ..]) = (old, more) {
+            let next;
+            (next, old, more) = match key(a).cmp(&key(b)) {
+                Ordering::Less => (a, after_a, more),
+                Ordering::Greater => (b, old, after_b),
+                Ordering::Equal => (a.min(b), after_a, after_b),
+            };
+            merged.push(*next);
+        }
+    }
+    merged.extend_from_slice(old);
+    merged.extend_from_slice(more);
+    merged.truncate(LONGEST_LIST);
+    merged.shrink_to_fit();
+    *list = merged;
+}
+
+/// Sorts a list, and keeps its lowest items, each once.
+pub(crate) fn tidy<T: Ord>(list: &mut Vec<T>) {
     list.sort_unstable();
     list.dedup();
     list.truncate(LONGEST_LIST);
 }
 
 /// Keeps one entry for each subject, and a released one if there is one.
-fn tidy_entries(entries: &mut Vec<ClinicalEntry>) {
-    entries.sort_unstable();
-    entries.dedup_by_key(|entry| (entry.topic, entry.subject));
+pub(crate) fn tidy_entries(entries: &mut Vec<ClinicalEntry>) {
+    entries.sort_unstable_by_key(ClinicalEntry::key);
+    entries.dedup_by(|later, kept| {
+        let is_repeat = later.key() == kept.key();
+        if is_repeat {
+            *kept = (*kept).min(*later);
+        }
+        is_repeat
+    });
     entries.truncate(LONGEST_LIST);
 }

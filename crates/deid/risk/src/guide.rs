@@ -5,9 +5,10 @@ use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 
 use crate::account::AccountTerms;
-use crate::event::ColumnId;
-use crate::layout::{Column, Layout};
+use crate::event::{ColumnId, FactVisibility};
+use crate::layout::{Column, Layout, Role};
 use crate::patient_set::PatientSet;
+use crate::sample::EventSample;
 
 /// What the reader of a table must know of the tables before it.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -37,7 +38,7 @@ pub struct Guide {
     pub(crate) ranked: PatientSet,
 }
 
-#[derive(Clone, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct KnownPatient {
     pub(crate) rank: u64,
     /// The kind and value of the demographics that the release hides.
@@ -56,9 +57,32 @@ impl Guide {
         self.has_groups
     }
 
-    /// A fingerprint of the table.
-    pub(crate) fn table_key(&self) -> u64 {
-        both(self.seed, self.first_column.into())
+    /// Whether the cells of a column are needed.
+    #[doc(hidden)]
+    pub fn reads(&self, column: &Column) -> bool {
+        self.account.is_some() || column.role != Role::Unused
+    }
+
+    /// A fingerprint of the table's record with this number.
+    #[inline]
+    pub(crate) fn record_key(&self, number: u64) -> u64 {
+        both(both(self.seed, self.first_column.into()), number)
+    }
+
+    /// Takes over what a table has changed in the sample.
+    pub(crate) fn follow(&mut self, sample: &mut EventSample) {
+        self.limit = sample.limit();
+        if let Some(limit) = self.limit {
+            self.patients.retain(|_, known| known.rank < limit);
+        }
+        for person in sample.take_changed_persons() {
+            let known = self.patients.entry(person.patient).or_default();
+            let hidden = person.facts.iter().filter(|fact| fact.state == FactVisibility::Hidden);
+            known.rank = person.rank;
+            known.hidden.clear();
+            known.hidden.extend(hidden.map(|fact| (fact.kind, fact.value)));
+            known.hidden.dedup();
+        }
     }
 
     pub(crate) fn column(&self, at: usize) -> ColumnId {

@@ -46,7 +46,7 @@ pub struct Membership {
 }
 
 /// What a column tells a recipient who knows a patient's demographics.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Disclosure {
     /// The index of the patient's history.
     pub(crate) patient: usize,
@@ -68,7 +68,7 @@ pub(crate) struct PatientHistory<'a> {
 
 pub(crate) struct Population<'a> {
     pub(crate) histories: Vec<PatientHistory<'a>>,
-    pub(crate) events: &'a [Event],
+    pub(crate) events: Vec<&'a Event>,
     pub(crate) columns: &'a [ColumnInfo],
     /// The standing of the events that count as visits.
     standing: VisitLikeness,
@@ -82,6 +82,8 @@ pub(crate) struct Population<'a> {
     pub(crate) changing_states: Vec<ColumnId>,
     /// What derived columns and groups tell of these patients.
     pub(crate) disclosures: Vec<Disclosure>,
+    /// So many of those, the first, come from derived columns.
+    pub(crate) derived_disclosures: usize,
 }
 
 impl<'a> Population<'a> {
@@ -90,18 +92,18 @@ impl<'a> Population<'a> {
         columns: &'a [ColumnInfo],
         relatives: &PatientSet,
     ) -> Self {
-        let (events, mut histories, mut first) = (sample.events(), Vec::new(), 0);
-        for own in events.chunk_by(|a, b| a.patient == b.patient) {
+        let (mut events, mut histories) = (Vec::<&Event>::new(), Vec::new());
+        for own in sample.patients() {
             let (person, is_relative) = (&own[0], relatives.contains(own[0].patient));
             histories.push(PatientHistory {
                 person,
                 events: &own[1..],
-                first: first + 1,
+                first: events.len() + 1,
                 is_relative,
                 arrival: None,
                 stand_in: None,
             });
-            first += own.len();
+            events.extend(own);
         }
         let standing = events.iter().map(|event| event.standing).max().unwrap_or_default();
         Population {
@@ -114,6 +116,7 @@ impl<'a> Population<'a> {
             may_hide_all_traits: false,
             changing_states: Vec::new(),
             disclosures: Vec::new(),
+            derived_disclosures: 0,
         }
     }
 
@@ -160,6 +163,11 @@ impl<'a> Population<'a> {
         }
     }
 
+    pub(crate) fn released(&self) -> impl Iterator<Item = &PatientHistory<'a>> {
+        self.histories.iter().filter(|history| history.is_released())
+    }
+
+    #[inline]
     pub(crate) fn column(&self, id: ColumnId) -> ColumnInfo {
         self.columns.get(usize::from(id)).copied().unwrap_or_default()
     }

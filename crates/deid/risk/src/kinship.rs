@@ -9,6 +9,9 @@ use medveil_anonymity::fingerprint::{SEED, both, spread};
 
 use crate::event::ColumnId;
 use crate::history::{Disclosure, Population};
+use crate::labels::{label, salts};
+use crate::layout::Role;
+use crate::selection::BlockSource;
 
 /// The groups that a release shows. The order of records changes nothing.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
@@ -20,12 +23,28 @@ pub(crate) struct Kinship {
 }
 
 impl Kinship {
-    pub(crate) fn add_label(&mut self, place: (u64, u64), label: u32) {
-        self.labels.entry(place).and_modify(|own| *own = label.min(*own)).or_insert(label);
+    /// The groups of a block, and the labels of all its patients.
+    pub(crate) fn new(source: BlockSource<'_>) -> Kinship {
+        let BlockSource { block, layout, guide, .. } = source;
+        let members = block.members.iter().map(|&(at, group, own)| (guide.column(at), group, own));
+        let mut kinship = Kinship { members: members.collect(), labels: HashMap::default() };
+        let columns = layout.columns.iter().zip(&block.columns).zip(salts(layout, guide));
+        for ((column, cells), salt) in columns {
+            if column.role != Role::Demographic {
+                continue;
+            }
+            let fact = u64::from(salt) << u8::BITS | u64::from(column.fact_kind());
+            for record in block.records.iter().filter(|record| record.is_released) {
+                if let label @ 1.. = label(cells.cell(record.row)[1]) {
+                    kinship.add_label((source.patient(record), fact), label);
+                }
+            }
+        }
+        kinship
     }
 
-    pub(crate) fn add_member(&mut self, column: ColumnId, group: u64, patient: u64) {
-        self.members.insert((column, group, patient));
+    fn add_label(&mut self, place: (u64, u64), label: u32) {
+        self.labels.entry(place).and_modify(|own| *own = label.min(*own)).or_insert(label);
     }
 
     pub(crate) fn merge(&mut self, other: Kinship) {

@@ -4,6 +4,8 @@ use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::kind::Kind;
 use medveil_schema::ValueType;
 
+use crate::event::UNNAMED;
+
 /// The columns of a table, and the way in which its records are linked.
 #[derive(Clone, Debug)]
 pub struct Layout {
@@ -108,6 +110,10 @@ impl Role {
 }
 
 impl Column {
+    pub(crate) fn fact_kind(&self) -> u8 {
+        self.kind.map_or(UNNAMED, |kind| kind as u8)
+    }
+
     /// Whether confirming it could add to what a recipient knows of a patient.
     pub(crate) fn may_be_known(&self) -> bool {
         self.role != Role::Demographic && self.role.needs_released_text()

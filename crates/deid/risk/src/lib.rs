@@ -11,15 +11,18 @@
 //! | module | job |
 //! |---|---|
 //! | `layout`, `record` | what each column means to a recipient; a record before and after |
-//! | `reader`, `mentions` | turn records into events; find hidden values in text |
+//! | `block`, `reader` | records as coded columns; collects single records into those |
+//! | `selection`, `parts` | pick the sampled records of a block; turn them into events |
+//! | `labels`, `mentions` | the fingerprints of released facts; find hidden values in text |
 //! | `event`, `sample` | all records of a visit; the events of a bounded number of patients |
 //! | `patient_set` | remembers who was ranked, and whom the records of others name |
 //! | `headcount` | counts the released patients |
 //! | `linker`, `guide` | joins the tables of a run; what one table passes to the next |
 //! | `history`, `calendar` | one patient's events; the shifts that fit them |
 //! | `echo`, `hints` | hidden facts that other columns state, or make more likely |
+//! | `learning`, `term_sets` | learns those hints; counts the patients who have each term |
 //! | `derived`, `kinship` | what derived columns give back; what related patients tell |
-//! | `views`, `search` | what each grade sees of a patient; the search for them |
+//! | `views`, `search`, `matching` | what each grade sees of a patient; the search for them |
 //! | `coverage`, `cumulative` | what a delivery lacks of earlier ones; the risk of them all |
 //! | `usefulness`, `account` | linked analyses before and after; the outcome of each value |
 //!
@@ -27,6 +30,7 @@
 //! that is the same on all machines, and depend neither on threads nor on partitions.
 
 mod account;
+mod block;
 mod calendar;
 mod coverage;
 mod cumulative;
@@ -38,19 +42,28 @@ mod headcount;
 mod hints;
 mod history;
 mod kinship;
+mod labels;
 mod layout;
+mod learning;
 mod linker;
+mod lists;
+mod matching;
 mod mentions;
+mod parts;
 mod patient_set;
 mod reader;
 mod record;
 mod sample;
 mod search;
+mod selection;
+mod term_sets;
 #[cfg(test)]
 mod tests;
 mod usefulness;
 mod views;
 
+#[doc(hidden)]
+pub use block::{CodedColumn, RecordBlock, RecordKeys};
 #[doc(hidden)]
 pub use coverage::Coverage;
 #[doc(hidden)]

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::mem::take;
 use std::num::NonZeroUsize;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
@@ -17,21 +18,24 @@ use medveil_deid_core::study::Study;
 use medveil_schema::Schema;
 
 use crate::account::{AccountTerms, TableAccount};
+use crate::block::RecordBlock;
 use crate::calendar::PossibleShifts;
 use crate::coverage::Coverage;
 use crate::echo::ClueSet;
-use crate::event::{ColumnId, FactVisibility};
-use crate::guide::{Guide, KnownPatient};
+use crate::event::ColumnId;
+use crate::guide::Guide;
 use crate::headcount::Headcount;
 use crate::hints::HintColumns;
 use crate::history::{Arrival, ColumnInfo, Population};
 use crate::kinship::Kinship;
-use crate::layout::{Column, Grain, Layout, Role};
+use crate::layout::{Column, ColumnMarks, Grain, Layout, Role};
+use crate::parts::BlockParts;
 use crate::patient_set::{PatientSet, PatientSlots};
 use crate::reader::Reader;
 use crate::sample::EventSample;
-use crate::search::PatientSearch;
-use crate::{derived, usefulness};
+use crate::search::{PatientSearch, SearchBasis};
+use crate::selection::{BlockSource, Selection};
+use crate::{derived, usefulness, views};
 
 /// A column by its file and its position there.
 pub type Place = (String, usize);
@@ -44,6 +48,8 @@ pub struct TableSample {
     /// The records that the release links to nothing, each as a patient of its own.
     alone: EventSample,
     account: TableAccount,
+    /// Whether the table has released records that belong in `linked`.
+    releases_any: bool,
     ranked: PatientSlots,
     relatives: PatientSlots,
     released: Headcount,
@@ -63,7 +69,11 @@ pub struct Linker {
     has_stand_ins: bool,
     accounts: BTreeMap<String, Vec<Entry>>,
     guide: Guide,
-    table: Mutex<TableSample>,
+    /// The current table. Its linked events, headcount and kinship include the earlier ones.
+    table: RwLock<TableSample>,
+    /// The recent limits of its linked events and of those that are alone. A thread that begins a
+    /// block reads them here, so that it need not wait for the table.
+    limits: Mutex<[Option<u64>; 2]>,
     columns: Vec<ColumnInfo>,
     places: Vec<Place>,
     /// By sampled patient; empty unless the study has earlier deliveries.
@@ -72,11 +82,8 @@ pub struct Linker {
     may_hide_all_traits: bool,
     had_disclosures: bool,
     changing_states: BTreeSet<Place>,
-    linked: EventSample,
     /// The patients whom the released records of others name.
     relatives: PatientSet,
-    released: Headcount,
-    kinship: Kinship,
 }
 
 /// Where the risk under the plan's assumption comes from.
@@ -116,6 +123,7 @@ impl TableSample {
         self.linked.merge(part.linked);
         self.alone.merge(part.alone);
         self.account.merge(part.account);
+        self.releases_any |= part.releases_any;
         self.ranked.merge(part.ranked);
         self.relatives.merge(part.relatives);
         self.released.merge(part.released);
@@ -172,7 +180,8 @@ impl Linker {
                 has_groups: schema.is_some_and(|all| all.has_groups()),
                 ..Guide::default()
             },
-            table: Mutex::default(),
+            table: RwLock::default(),
+            limits: Mutex::default(),
             columns: Vec::new(),
             places: Vec::new(),
             arrivals: HashMap::default(),
@@ -180,10 +189,7 @@ impl Linker {
             may_hide_all_traits: rules.keeps_values_true && plan.recodes_locally(),
             had_disclosures: false,
             changing_states: schema.map(changing_states).unwrap_or_default(),
-            linked: EventSample::default(),
             relatives: PatientSet::default(),
-            released: Headcount::default(),
-            kinship: Kinship::default(),
         }
     }
 
@@ -205,93 +211,82 @@ impl Linker {
         Linker { guide, ..self }
     }
 
-    /// Adds a block of the current table, on any thread. `read` passes its records to a reader, and
-    /// may be called twice.
+    /// Adds a block of the current table, on any thread. `read` passes its records to a reader.
     pub fn add_block<'a>(&'a self, layout: &'a Layout, read: &mut dyn FnMut(&mut Reader<'a>)) {
-        let mut pass = |is_alone: bool, limit: Option<u64>| {
-            let mut reader = Reader::new(layout, &self.guide, is_alone, limit);
-            read(&mut reader);
-            self.table().account.merge(std::mem::take(&mut reader.account));
-            reader
+        let mut reader = Reader::new(layout.columns.len());
+        read(&mut reader);
+        self.add_records(layout, &reader.block);
+    }
+
+    /// The same for records whose columns are already coded.
+    #[doc(hidden)]
+    pub fn add_records(&self, layout: &Layout, block: &RecordBlock<'_>) {
+        let guide = &self.guide;
+        let [linked_limit, alone_limit] = *self.limits();
+        let source = BlockSource { block, layout, guide, is_alone: false };
+        let selection = Selection::new(source, linked_limit.or(guide.limit));
+        let linked = BlockParts::new(source, &selection);
+        let alone = (!layout.is_linked).then(|| {
+            let source = BlockSource { is_alone: true, ..source };
+            BlockParts::new(source, &Selection::new(source, alone_limit))
+        });
+        let account = guide.account.as_ref().map(|terms| TableAccount::new(terms, layout, block));
+        let mut part = TableSample {
+            columns: describe_columns(layout, block.marks),
+            account: account.unwrap_or_default(),
+            releases_any: selection.releases_any,
+            ranked: selection.ranked,
+            kinship: if guide.has_groups { Kinship::new(source) } else { Kinship::default() },
+            ..TableSample::default()
         };
-        let (linked_limit, alone_limit) = {
-            let table = self.table();
-            (table.linked.limit().or(self.guide.limit), table.alone.limit())
-        };
-        let mut reader = pass(false, linked_limit);
-        let released = std::mem::take(&mut reader.released);
-        let kinship = std::mem::take(&mut reader.kinship);
-        let marks = reader.marks;
-        let (linked, ranked, relatives) = reader.finish();
-        let alone = if layout.is_linked { Vec::new() } else { pass(true, alone_limit).finish().0 };
-        let mut table = self.table();
-        table.ranked.merge(ranked);
-        table.relatives.merge(relatives);
+        block.shown_relatives().for_each(|(.., other)| part.relatives.push(other));
+        let released = block.released_patients();
+
+        let mut table = self.table_mut();
+        table.merge(part);
         table.released.extend(released);
-        table.kinship.merge(kinship);
-        table.linked.add(linked);
-        table.alone.add(alone);
-        if table.columns.is_empty() {
-            let info = |(at, column): (usize, &Column)| ColumnInfo {
-                is_text: matches!(column.role, Role::FreeText | Role::RelativeTime | Role::Charge),
-                is_named: column.is_named,
-                is_named_date: column.is_named && column.is_shifted,
-                is_detail: layout.grain == Grain::Detail,
-                is_overruled: marks.get(at).is_some_and(|own| own.is_overruled),
-                is_expendable_group: marks.get(at).is_some_and(|own| own.is_expendable_group),
-                is_expendable_score: marks.get(at).is_some_and(|own| own.is_expendable_score),
-            };
-            table.columns = layout.columns.iter().enumerate().map(info).collect();
+        linked.add_to(&mut table.linked);
+        if let Some(alone) = alone {
+            alone.add_to(&mut table.alone);
         }
+        *self.limits() = [table.linked.limit(), table.alone.limit()];
     }
 
     /// Takes what a partition has read.
     pub fn take_table(&self) -> TableSample {
-        let mut table = std::mem::take(&mut *self.table());
+        let mut table = take(&mut *self.table_mut());
+        take(&mut *self.limits());
         table.settle();
         table
     }
 
     /// Adds what other machines have read of the current table.
     pub fn add_table(&self, part: TableSample) {
-        self.table().merge(part);
+        self.table_mut().merge(part);
     }
 
     /// Ends the current table, which is this file.
     pub fn end_table(&mut self, file: &str) {
-        let TableSample { columns, linked, alone, account, ranked, relatives, released, kinship } =
-            self.take_table();
-        self.accounts.insert(file.to_owned(), account.0);
-        if columns.is_empty() {
-            return;
+        let mut table = self.take_table();
+        self.accounts.insert(file.to_owned(), table.account.0);
+        if !table.columns.is_empty() {
+            self.places.extend((0..table.columns.len()).map(|at| (file.to_owned(), at)));
+            self.columns.extend(table.columns);
+            let has_unlinked = table.alone.patients().next().is_some();
+            self.measurement
+                .files
+                .extend((table.releases_any || has_unlinked).then(|| file.into()));
+            if has_unlinked {
+                self.search_unlinked(&table.alone);
+            }
+            table.linked.settle_ranks();
+            self.guide.follow(&mut table.linked);
+            self.guide.ranked.add(&table.ranked);
+            self.guide.first_column = self.columns.len() as ColumnId;
+            self.relatives.add(&table.relatives);
         }
-        self.places.extend((0..columns.len()).map(|at| (file.to_owned(), at)));
-        self.columns.extend(columns);
-        let mut events = linked.events().iter().chain(alone.events());
-        self.measurement.files.extend(events.any(|event| event.records > 0).then(|| file.into()));
-        let mut measurement = self.measurement.clone();
-        let mut unlinked = Population::new(&alone, &self.columns, &self.relatives);
-        if self.guide.has_derived {
-            unlinked.disclosures = derived::disclosures(&unlinked, &|_| true);
-        }
-        self.search(&unlinked, &mut measurement);
-        self.measurement = measurement;
-        self.linked.merge(linked);
-        self.linked.settle_ranks();
-        let persons = self.linked.events().iter().filter(|event| event.is_person());
-        let patients = persons.map(|person| {
-            let hidden = person.facts.iter().filter(|fact| fact.state == FactVisibility::Hidden);
-            let mut hidden: Vec<_> = hidden.map(|fact| (fact.kind, fact.value)).collect();
-            hidden.dedup();
-            (person.patient, KnownPatient { rank: person.rank, hidden })
-        });
-        self.guide.patients = patients.collect();
-        self.guide.ranked.add(&ranked);
-        self.relatives.add(&relatives);
-        self.released.merge(released);
-        self.kinship.merge(kinship);
-        self.guide.limit = self.linked.limit();
-        self.guide.first_column = self.columns.len() as ColumnId;
+        let TableSample { linked, released, kinship, .. } = table;
+        *self.table_mut() = TableSample { linked, released, kinship, ..TableSample::default() };
     }
 
     /// Also counts what becomes of every value, and apart for these patients.
@@ -330,12 +325,13 @@ impl Linker {
     /// What the searches see, for the comparison with a study's other deliveries.
     #[doc(hidden)]
     pub fn coverage(&self) -> Coverage {
-        Coverage::new(&self.population(&|_| true))
+        Coverage::new(&self.population(&self.table(), &|_| true))
     }
 
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
-        let population = self.population(&|_| true);
+        let table = self.table();
+        let population = self.population(&table, &|_| true);
         let analyse = || {
             let mut figures = usefulness::figures(&population);
             if self.compares_survival {
@@ -349,7 +345,7 @@ impl Linker {
             figures
         };
         let mut measurement = self.measurement.clone();
-        measurement.patients = self.released.total();
+        measurement.patients = table.released.total();
         let search = || self.search(&population, &mut measurement);
         measurement.usefulness = pipeline::join(self.threads, analyse, search).0;
         measurement
@@ -369,21 +365,17 @@ impl Linker {
         needs_echo: &dyn Fn(&Breakdown) -> bool,
     ) -> Option<Breakdown> {
         let counted = |column: ColumnId| !self.columns[usize::from(column)].is_overruled;
-        let population = self.population(&counted);
-        let clues = ClueSet::find(&population);
-        let search = PatientSearch::new(
-            &population,
-            &clues,
-            self.guide.seed,
-            self.exposure,
-            self.shifts(&population),
-        );
+        let table = self.table();
+        let population = self.population(&table, &counted);
+        let basis = self.search_basis(&population);
+        let (search, clues) = (self.patient_search(&population, &basis), &basis.clues);
         let assumed = self.measurement.assumed;
-        let grade = |echoes: HintColumns<'_>| {
-            let alone = self.measurement.grade(assumed).copied();
-            search.grade(assumed, echoes).into_iter().chain(alone).reduce(Grade::or)
+        let with_unlinked = |linked: Option<Grade>| {
+            linked.into_iter().chain(self.measurement.grade(assumed).copied()).reduce(Grade::or)
         };
-        let all = grade(HintColumns::All).filter(|all| all.exceeds(limit))?;
+        let grade = |echoes: HintColumns<'_>| with_unlinked(search.grade(assumed, echoes));
+        let linked = search.grade(assumed, HintColumns::All);
+        let all = with_unlinked(linked).filter(|all| all.exceeds(limit))?;
         let omission = |columns: &[ColumnId], found: Option<Grade>| Omission {
             columns: columns.iter().map(|at| self.places[usize::from(*at)].clone()).collect(),
             guess: found.map_or(0.0, |grade| grade.guess),
@@ -400,24 +392,34 @@ impl Linker {
         }
         let [groups, scores] = expendable.map(|own| {
             (!own.is_empty()).then(|| {
-                omission(&own, self.assumed_grade(&|at| counted(at) && !own.contains(&at)))
+                let without = self.population(&table, &|at| counted(at) && !own.contains(&at));
+                if without.disclosures == population.disclosures {
+                    return omission(&own, linked);
+                }
+                omission(
+                    &own,
+                    self.patient_search(&without, &basis).grade(assumed, HintColumns::All),
+                )
             })
         });
         let derived_floor = match self.guide.has_derived && assumed != Knowledge::NamedColumns {
-            true => derived::least_risk(&population, &derived::disclosures(&population, &counted)),
+            true => derived::least_risk(&population),
             false => 0.0,
         };
         let mut found =
             Breakdown { grade: all, texts, echoes: Vec::new(), groups, scores, derived_floor };
-        let worst = clues.worst_columns(assumed);
+        if !needs_echo(&found) {
+            return Some(found);
+        }
+        let worst = clues.worst_columns(&population, assumed);
         // Often one column is to blame, or a code and its name.
         let few = (1..worst.len().min(3)).map(|count| &worst[..count]);
         let trials = few.map(|columns| (columns, HintColumns::Without(columns)));
         for (columns, echoes) in trials.chain([(worst.as_slice(), HintColumns::None)]) {
+            found.echoes.push(omission(columns, grade(echoes)));
             if !needs_echo(&found) {
                 break;
             }
-            found.echoes.push(omission(columns, grade(echoes)));
         }
         Some(found)
     }
@@ -430,25 +432,22 @@ impl Linker {
         limit.is_some_and(|limit| self.breakdown_while(limit, &|_| false).is_none())
     }
 
-    fn assumed_grade(&self, counted: &dyn Fn(ColumnId) -> bool) -> Option<Grade> {
-        let population = self.population(counted);
-        let clues = ClueSet::find(&population);
-        let shifts = self.shifts(&population);
-        let search =
-            PatientSearch::new(&population, &clues, self.guide.seed, self.exposure, shifts);
-        search.grade(self.measurement.assumed, HintColumns::All)
+    fn search_unlinked(&mut self, sample: &EventSample) {
+        let mut population = Population::new(sample, &self.columns, &self.relatives);
+        if self.guide.has_derived {
+            population.disclosures = derived::disclosures(&population, &|_| true);
+        }
+        let mut measurement = self.measurement.clone();
+        self.search(&population, &mut measurement);
+        self.measurement = measurement;
     }
 
     fn search(&self, population: &Population<'_>, measurement: &mut Measurement) {
         use Knowledge::{Chart, Demographics, Everything, OneVisit, TwoDates};
-        let clues = ClueSet::find(population);
-        let search = PatientSearch::new(
-            population,
-            &clues,
-            self.guide.seed,
-            self.exposure,
-            self.shifts(population),
-        );
+        let basis = self.search_basis(population);
+        // The grades already run side by side.
+        let search =
+            PatientSearch { threads: NonZeroUsize::MIN, ..self.patient_search(population, &basis) };
         let mut all = vec![Demographics, OneVisit, TwoDates, Chart, Everything];
         if !all.contains(&measurement.assumed) {
             all.push(measurement.assumed);
@@ -463,6 +462,24 @@ impl Linker {
         measurement.has_dates |= population.has_dates();
     }
 
+    fn search_basis(&self, population: &Population<'_>) -> SearchBasis {
+        let ((labels, shifts), clues) = pipeline::join(
+            self.threads,
+            || (views::fingerprints(population), self.shifts(population)),
+            || ClueSet::find(population, self.threads),
+        );
+        SearchBasis { clues, labels, shifts }
+    }
+
+    fn patient_search<'a>(
+        &self,
+        population: &'a Population<'a>,
+        basis: &'a SearchBasis,
+    ) -> PatientSearch<'a> {
+        let (seed, exposure, threads) = (self.guide.seed, self.exposure, self.threads);
+        PatientSearch { population, basis, seed, exposure, knows_unconfirmed: false, threads }
+    }
+
     fn shifts(&self, population: &Population<'_>) -> Vec<PossibleShifts> {
         if self.relies_on_shift {
             PossibleShifts::of_all(population)
@@ -472,8 +489,12 @@ impl Linker {
     }
 
     /// The linked patients, with what the `counted` derived columns and group keys tell of them.
-    fn population(&self, counted: &dyn Fn(ColumnId) -> bool) -> Population<'_> {
-        let mut population = Population::new(&self.linked, &self.columns, &self.relatives);
+    fn population<'a>(
+        &'a self,
+        table: &'a TableSample,
+        counted: &dyn Fn(ColumnId) -> bool,
+    ) -> Population<'a> {
+        let mut population = Population::new(&table.linked, &self.columns, &self.relatives);
         for history in &mut population.histories {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
         }
@@ -487,18 +508,40 @@ impl Linker {
         }
         if self.guide.has_derived {
             population.disclosures = derived::disclosures(&population, counted);
+            population.derived_disclosures = population.disclosures.len();
         }
         if self.guide.has_groups {
-            let of_relatives = self.kinship.disclosures(&population, counted);
+            let of_relatives = table.kinship.disclosures(&population, counted);
             population.disclosures.extend(of_relatives);
         }
         population.add_cover(self.had_disclosures);
         population
     }
 
-    fn table(&self) -> MutexGuard<'_, TableSample> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    fn table(&self) -> RwLockReadGuard<'_, TableSample> {
+        self.table.read().unwrap_or_else(PoisonError::into_inner)
     }
+
+    fn table_mut(&self) -> RwLockWriteGuard<'_, TableSample> {
+        self.table.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn limits(&self) -> MutexGuard<'_, [Option<u64>; 2]> {
+        self.limits.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn describe_columns(layout: &Layout, marks: &[ColumnMarks]) -> Vec<ColumnInfo> {
+    let info = |(at, column): (usize, &Column)| ColumnInfo {
+        is_text: matches!(column.role, Role::FreeText | Role::RelativeTime | Role::Charge),
+        is_named: column.is_named,
+        is_named_date: column.is_named && column.is_shifted,
+        is_detail: layout.grain == Grain::Detail,
+        is_overruled: marks.get(at).is_some_and(|own| own.is_overruled),
+        is_expendable_group: marks.get(at).is_some_and(|own| own.is_expendable_group),
+        is_expendable_score: marks.get(at).is_some_and(|own| own.is_expendable_score),
+    };
+    layout.columns.iter().enumerate().map(info).collect()
 }
 
 fn changing_states(schema: &Schema) -> BTreeSet<Place> {

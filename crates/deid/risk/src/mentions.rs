@@ -53,7 +53,8 @@ pub(crate) fn each_phrase(text: &str, mut each: impl FnMut(u32)) {
 
 /// Whether an [`opening`] states an age.
 pub(crate) fn has_age(text: &str) -> bool {
-    let digits = text.bytes().enumerate().filter(|(_, byte)| byte.is_ascii_digit());
+    let pairs = text.as_bytes().windows(2).enumerate();
+    let digits = pairs.filter(|(_, pair)| pair[0].is_ascii_digit() && !pair[1].is_ascii_digit());
     digits.map(|(at, _)| &text[at + 1..]).any(is_unit_of_age)
 }
 

@@ -5,13 +5,14 @@
 //! starts from demographics, and so meets all of its candidates. Only if the memory is full can the
 //! last group be incomplete, which overstates its risk.
 
+use std::collections::BTreeMap;
 use std::mem::take;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 
-use crate::event::Event;
+use crate::event::{Event, EventPart, least};
 
 /// The size of a full sample, in bytes. It is fixed, so that `--memory` changes no release.
 const SIZE: usize = if cfg!(test) { 4 << 20 } else { 48 << 20 };
@@ -34,20 +35,31 @@ pub(crate) fn group(rank: u64) -> u64 {
     rank >> OWN_BITS
 }
 
+/// Events only grow, so whoever is left out early would be left out in the end. The final sample
+/// therefore does not depend on the order of the blocks.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct EventSample {
-    /// Sorted by id, with each id once.
-    events: Vec<Event>,
-    /// The lists that were added since it was last settled. Events are large, so they stay where
-    /// they are until their place is known.
-    pending: Vec<Vec<Event>>,
+    /// By rank and patient.
+    patients: BTreeMap<(u64, u64), PatientEvents>,
     /// The lowest rank that is left out; `None` while the sample has everybody.
     limit: Option<u64>,
-    /// An upper bound on the size of all events.
+    /// The sum of the patients' sizes.
     size: usize,
-    /// The number of patients when it was last settled, and an upper bound on those added since.
-    patients: usize,
-    added: usize,
+    /// The number of patients when their groups were last counted.
+    counted: usize,
+    /// Whether patients have come since ranks were last settled.
+    has_newcomers: bool,
+}
+
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+struct PatientEvents {
+    events: Vec<Event>,
+    /// So many are sorted by key, with each key once. The person is the first.
+    sorted: usize,
+    /// The size of those.
+    size: usize,
+    /// Whether the person is new to the guide, or has new facts.
+    is_changed: bool,
 }
 
 impl EventSample {
@@ -55,109 +67,144 @@ impl EventSample {
         self.limit
     }
 
-    /// The events by patient. The sample must be [settled](EventSample::settle).
-    pub(crate) fn events(&self) -> &[Event] {
-        &self.events
+    /// The events of each patient, by rank. The sample must be [settled](EventSample::settle).
+    pub(crate) fn patients(&self) -> impl Iterator<Item = &[Event]> {
+        self.patients.values().map(|own| own.events.as_slice())
     }
 
-    pub(crate) fn add(&mut self, events: Vec<Event>) {
-        self.size += events.iter().map(Event::size).sum::<usize>();
-        self.added += events.iter().filter(|event| event.is_person()).count();
-        self.pending.extend((!events.is_empty()).then_some(events));
-        if self.size > SIZE + SIZE / 2 || self.added > 2 * self.patients.max(PATIENTS) {
-            self.settle();
+    /// The persons that have changed since the last call.
+    pub(crate) fn take_changed_persons(&mut self) -> impl Iterator<Item = &Event> {
+        self.patients
+            .values_mut()
+            .filter_map(|own| take(&mut own.is_changed).then(|| &own.events[0]))
+    }
+
+    /// Adds parts of the events with this rank and patient. The first part is of the person.
+    pub(crate) fn add(&mut self, id: (u64, u64), parts: &mut Vec<EventPart<'_>>) {
+        if self.limit.is_some_and(|limit| id.0 >= limit) {
+            return;
+        }
+        let own = self.patients.entry(id).or_default();
+        self.has_newcomers |= own.events.is_empty();
+        self.size -= own.size;
+        own.add(id, parts);
+        self.size += own.size;
+        self.limit_size();
+        if self.patients.len() > self.counted.max(PATIENTS) + PATIENTS / 4 {
+            self.limit_groups();
         }
     }
 
     pub(crate) fn merge(&mut self, other: EventSample) {
-        self.limit = self.limit.into_iter().chain(other.limit).min();
-        if self.events.is_empty() && self.pending.is_empty() {
-            *self = EventSample { limit: self.limit, ..other };
-            return;
+        if let Some(limit) = other.limit {
+            self.leave_out_from(limit);
         }
-        self.add(other.events);
-        other.pending.into_iter().for_each(|events| self.add(events));
+        for (id, own) in other.patients {
+            self.add(id, &mut own.events.iter().map(Event::as_part).collect());
+        }
     }
 
-    /// Joins the parts of each event, and leaves out the patients who do not fit. Events only grow,
-    /// so the final sample does not depend on when this is done.
+    /// Joins the parts of each event, and leaves out the patients who do not fit.
     pub(crate) fn settle(&mut self) {
-        if let Some(limit) = self.limit {
-            self.events.truncate(self.events.partition_point(|event| event.rank < limit));
-        }
-        self.absorb_pending();
-        (self.size, self.patients, self.added) = (0, 0, 0);
-        let (mut kept, mut groups, mut last_group) = (0, 0, None);
-        for own in self.events.chunk_by(|a, b| a.rank == b.rank) {
-            let (rank, size) = (own[0].rank, own.iter().map(Event::size).sum::<usize>());
-            let is_new_group = last_group.replace(group(rank)) != Some(group(rank));
-            if is_new_group && self.patients >= PATIENTS && groups >= GROUPS {
-                self.limit = Some(group(rank) << OWN_BITS);
-                break;
-            }
-            if self.size + size > SIZE {
-                self.limit = Some(rank);
-                break;
-            }
-            (self.size, self.patients) = (self.size + size, self.patients + 1);
-            (kept, groups) = (kept + own.len(), groups + usize::from(is_new_group));
-        }
-        self.events.truncate(kept);
+        self.patients.values_mut().for_each(PatientEvents::settle);
+        self.size = self.patients.values().map(|own| own.size).sum();
+        self.limit_groups();
+        self.limit_size();
     }
 
     /// Settles the sample at the end of a table. A patient whose records disagree on demographics
     /// has had several ranks until now, and keeps the lowest.
     pub(crate) fn settle_ranks(&mut self) {
         self.settle();
-        let (mut lowest, mut is_changed) = (HashMap::default(), false);
-        for own in self.events.chunk_by_mut(|a, b| (a.rank, a.patient) == (b.rank, b.patient)) {
-            let rank = *lowest.entry(own[0].patient).or_insert(own[0].rank);
-            if rank != own[0].rank {
-                own.iter_mut().for_each(|event| event.rank = rank);
-                is_changed = true;
-            }
+        if !take(&mut self.has_newcomers) {
+            return;
         }
-        if is_changed {
-            self.pending.push(take(&mut self.events));
+        let mut lowest = HashMap::default();
+        let higher =
+            Vec::from_iter(self.patients.extract_if(.., |&(rank, patient), _| {
+                *lowest.entry(patient).or_insert(rank) != rank
+            }));
+        self.size -= higher.iter().map(|(_, own)| own.size).sum::<usize>();
+        for ((_, patient), own) in higher {
+            let mut parts = own.events.iter().map(Event::as_part).collect();
+            self.add((lowest[&patient], patient), &mut parts);
+        }
+        self.settle();
+    }
+
+    fn limit_size(&mut self) {
+        while self.size > SIZE
+            && let Some((&(highest, _), _)) = self.patients.last_key_value()
+        {
+            self.leave_out_from(highest);
+        }
+    }
+
+    fn limit_groups(&mut self) {
+        let mut ranks = Vec::from_iter(self.patients.keys().map(|(rank, _)| *rank));
+        ranks.dedup();
+        let mut patients = 0;
+        for (groups, own) in ranks.chunk_by(|a, b| group(*a) == group(*b)).enumerate() {
+            if patients >= PATIENTS && groups >= GROUPS {
+                self.leave_out_from(group(own[0]) << OWN_BITS);
+                break;
+            }
+            patients += own.len();
+        }
+        self.counted = self.patients.len();
+    }
+
+    fn leave_out_from(&mut self, rank: u64) {
+        self.limit = least(self.limit, Some(rank));
+        while let Some(last) = self.patients.last_entry().filter(|last| last.key().0 >= rank) {
+            self.size -= last.remove().size;
+        }
+    }
+}
+
+impl PatientEvents {
+    fn add(&mut self, (rank, patient): (u64, u64), parts: &mut Vec<EventPart<'_>>) {
+        self.is_changed |= self.events.is_empty() || !parts[0].facts.is_empty();
+        let known = &mut self.events[..self.sorted];
+        parts.retain(|part| {
+            let Ok(at) = known.binary_search_by_key(&part.event.key, |event| event.key) else {
+                return true;
+            };
+            self.size -= known[at].size();
+            known[at].absorb(*part);
+            self.size += known[at].size();
+            false
+        });
+
+        parts.sort_unstable_by_key(|part| part.event.key);
+        let new = parts.chunk_by(|a, b| a.event.key == b.event.key);
+        self.events.reserve_exact(new.clone().count());
+        for same in new {
+            let mut event = Event::new(rank, patient, same[0].event.key);
+            for part in same {
+                event.absorb(*part);
+            }
+            self.events.push(event);
+        }
+        // Sorting after each new event would take quadratic time for a patient with very many.
+        if 4 * (self.events.len() - self.sorted) > self.sorted {
             self.settle();
         }
     }
 
-    /// Adds the pending parts to their events, and inserts the events that are new.
-    fn absorb_pending(&mut self) {
-        let (mut pending, limit) = (take(&mut self.pending), self.limit);
-        let parts =
-            pending.iter_mut().flatten().filter(|part| limit.is_none_or(|limit| part.rank < limit));
-        let mut parts: Vec<_> = parts.map(|part| (part.id(), part)).collect();
-        parts.sort_unstable_by_key(|(id, _)| *id);
-        let mut new: Vec<&mut Event> = Vec::new();
-        let mut next = 0;
-        for (id, part) in parts {
-            next += self.events[next..].iter().take_while(|event| event.id() < id).count();
-            let latest = new.last_mut().map(|event| &mut **event);
-            let mut candidates = self.events.get_mut(next).into_iter().chain(latest);
-            match candidates.find(|event| event.id() == id) {
-                Some(event) => event.absorb(part),
-                None => new.push(part),
-            }
-        }
-        self.insert(new);
-    }
-
-    /// Merges sorted events in from the back, so that none moves twice.
-    fn insert(&mut self, mut new: Vec<&mut Event>) {
-        if self.events.is_empty() {
-            self.events = new.into_iter().map(take).collect();
+    fn settle(&mut self) {
+        if self.sorted == self.events.len() {
             return;
         }
-        let mut unmoved = self.events.len();
-        self.events.resize_with(unmoved + new.len(), Event::default);
-        while let Some(event) = new.pop() {
-            while unmoved > 0 && self.events[unmoved - 1].id() > event.id() {
-                self.events.swap(unmoved - 1, unmoved + new.len());
-                unmoved -= 1;
+        self.events.sort_unstable_by_key(|event| event.key);
+        self.events.dedup_by(|later, kept| {
+            let is_same = later.key == kept.key;
+            if is_same {
+                kept.absorb(later.as_part());
             }
-            self.events[unmoved + new.len()] = take(event);
-        }
+            is_same
+        });
+        self.sorted = self.events.len();
+        self.size = self.events.iter().map(Event::size).sum();
     }
 }

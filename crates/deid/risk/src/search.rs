@@ -5,13 +5,19 @@
 //! needs. The recipient picks the most probable patient. A second search also weighs
 //! [hints](crate::hints), and the better of the two counts.
 
+use std::convert::Infallible;
+use std::num::NonZeroUsize;
+
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::{Grade, Knowledge};
+use medveil_deid_core::pipeline::{self, Width};
 
 use crate::calendar::PossibleShifts;
 use crate::echo::ClueSet;
-use crate::hints::{HintColumns, HintScope};
+use crate::event::least;
+use crate::hints::{CandidateHints, HintColumns, HintScope};
 use crate::history::Population;
+use crate::matching::{BestMatch, CandidateView, GroupMatcher, TIE, ViewSearch};
 use crate::sample;
 use crate::views::{DatePairing, EventLabels, PatientView};
 
@@ -27,36 +33,30 @@ const FEWEST_SOUGHT: usize = 600;
 /// A match of this probability counts as certain.
 const CERTAIN: f64 = 0.9;
 
-/// Probabilities that differ by less than this share are equal.
-const TIE: f64 = 1e-9;
+/// A thread takes at least so many views at a time.
+const BATCH: usize = 2048;
 
 /// The standard deviations of a 95 % interval.
 const Z: f64 = 1.96;
 
+#[derive(Clone, Copy)]
 pub(crate) struct PatientSearch<'a> {
-    population: &'a Population<'a>,
-    clues: &'a ClueSet<'a>,
-    labels: EventLabels<'a>,
-    shifts: Vec<PossibleShifts>,
-    seed: u64,
+    pub(crate) population: &'a Population<'a>,
+    pub(crate) basis: &'a SearchBasis,
+    pub(crate) seed: u64,
     /// The probability of a match above which a search counts as exposed.
-    exposure: f64,
-    knows_unconfirmed: bool,
+    pub(crate) exposure: f64,
+    pub(crate) knows_unconfirmed: bool,
+    pub(crate) threads: NonZeroUsize,
 }
 
-/// A view, with the index of its patient.
-#[derive(Clone, Copy)]
-struct CandidateView {
-    key: u64,
-    patient: usize,
-    day: Option<i32>,
-    visit: Option<usize>,
-    /// The probability that this view of the patient is the known one.
-    weight: f64,
-    /// Its weight among the searches for its patient; 0 if it is not looked for.
-    sought: f64,
-    /// The factor by which patients who have left add to its matches.
-    cover: f64,
+/// What all searches of a sample share, whatever its derived columns and groups disclose.
+pub(crate) struct SearchBasis {
+    pub(crate) clues: ClueSet,
+    /// By event: the fingerprint of its released labels.
+    pub(crate) labels: Vec<u64>,
+    /// By patient.
+    pub(crate) shifts: Vec<PossibleShifts>,
 }
 
 /// The results of the searches for one patient, weighted.
@@ -71,35 +71,7 @@ struct SearchOutcome {
     highest: f64,
 }
 
-/// The best match for a known view.
-#[derive(Clone, Copy, Default)]
-struct BestMatch {
-    total: f64,
-    best: f64,
-    /// The number of patients with the best score.
-    ties: f64,
-}
-
 impl<'a> PatientSearch<'a> {
-    pub(crate) fn new(
-        population: &'a Population<'a>,
-        clues: &'a ClueSet<'a>,
-        seed: u64,
-        exposure: f64,
-        shifts: Vec<PossibleShifts>,
-    ) -> Self {
-        let labels = EventLabels::new(population);
-        PatientSearch {
-            population,
-            clues,
-            labels,
-            shifts,
-            seed,
-            exposure,
-            knows_unconfirmed: false,
-        }
-    }
-
     /// The search of a recipient who also knows the unconfirmed columns; `None` if they release
     /// nothing.
     pub(crate) fn knowing_unconfirmed(self) -> Option<Self> {
@@ -109,32 +81,36 @@ impl<'a> PatientSearch<'a> {
 
     /// `None` if the release has no patient, or no column for this knowledge.
     pub(crate) fn grade(&self, knows: Knowledge, echoes: HintColumns<'_>) -> Option<Grade> {
-        let has_hints = self.population.may_hide_all_traits && !self.clues.hints.is_empty();
+        let has_hints = self.population.may_hide_all_traits && !self.basis.clues.hints.is_empty();
         let is_offered = match knows {
             Knowledge::Demographics | Knowledge::OneVisit if has_hints => true,
-            _ if !self.knows_unconfirmed => self.labels.offers(knows),
+            _ if !self.knows_unconfirmed => self.labels().offers(knows),
             // No dictionary changes which columns these two mean.
             Knowledge::NamedColumns | Knowledge::Everything => false,
-            Knowledge::TwoDates => self.labels.offers(knows),
+            Knowledge::TwoDates => self.labels().offers(knows),
             _ => true,
         };
         if !is_offered {
             return None;
         }
         let only_named = knows == Knowledge::NamedColumns;
-        let clues = self.clues.by_event(echoes, only_named);
+        let clues = self.basis.clues.by_event(self.population, echoes, only_named);
         let scope = HintScope { only_named, echoes };
         let mut grades = Vec::new();
-        for &pairing in self.labels.pairings(knows) {
+        for &pairing in self.labels().pairings(knows) {
             let mut all = self.candidates((knows, pairing), &clues);
             grades.extend(self.summarise(knows, &self.run(&mut all, None)));
             // Where the whole chart is known, all candidates have the same terms.
             let knows_terms = matches!(knows, Knowledge::Chart | Knowledge::Everything);
-            if echoes != HintColumns::None && !knows_terms && !self.clues.hints.is_empty() {
+            if echoes != HintColumns::None && !knows_terms && !self.basis.clues.hints.is_empty() {
                 grades.extend(self.summarise(knows, &self.run(&mut all, Some(scope))));
             }
         }
         grades.into_iter().reduce(Grade::or)
+    }
+
+    fn labels(&self) -> EventLabels<'a> {
+        EventLabels::new(self.population, &self.basis.labels)
     }
 
     /// All views, sorted by their labels and then by patient.
@@ -145,9 +121,9 @@ impl<'a> PatientSearch<'a> {
         // Absent patients share only their labels with the present ones.
         let has_cover = knows_no_visit && !self.knows_unconfirmed;
         let mut all = Vec::new();
-        let histories = self.population.histories.iter().enumerate();
+        let histories = (0..).zip(&self.population.histories);
         for (patient, history) in histories.filter(|(_, history)| history.is_released()) {
-            let mut views = self.labels.views(history, knowledge, clues);
+            let mut views = self.labels().views(history, knowledge, clues);
             if self.knows_unconfirmed {
                 views.iter_mut().for_each(|view| *view = view.with_unconfirmed(history.person));
             }
@@ -161,7 +137,8 @@ impl<'a> PatientSearch<'a> {
             all.extend(views.into_iter().map(|PatientView { key, day, visit }| {
                 let key = class.map_or(key, |membership| both(key, membership.class));
                 let key = both(key, intake << 1 | u64::from(day.is_some()));
-                CandidateView { key, patient, day, visit, weight, sought: weight, cover }
+                let (person, visit) = (history.first as u32 - 1, visit.map(|at| at as u32));
+                CandidateView { key, patient, day, person, visit, weight, sought: weight, cover }
             }));
         }
         all.sort_unstable_by_key(|one| (one.key, one.patient, one.day, one.visit));
@@ -181,13 +158,15 @@ impl<'a> PatientSearch<'a> {
         if costs.iter().sum::<usize>() <= COMPARISONS {
             return;
         }
-        let draw = |(at, one): (usize, &CandidateView)| {
-            let patient = both(self.seed, self.population.histories[one.patient].person.patient);
-            (patient, both(patient, at as u64), at)
-        };
-        let mut order: Vec<_> = all.iter().enumerate().map(draw).collect();
+        let histories = self.population.histories.iter();
+        let lots = Vec::from_iter(histories.map(|own| both(self.seed, own.person.patient)));
+        let mut drawn = vec![None; lots.len()];
+        for (at, one) in all.iter().enumerate() {
+            let (lot, own) = (lots[one.patient as usize], &mut drawn[one.patient as usize]);
+            *own = least(*own, Some((lot, both(lot, at as u64), at)));
+        }
+        let mut order = Vec::from_iter(drawn.into_iter().flatten());
         order.sort_unstable();
-        order.dedup_by_key(|(patient, ..)| *patient);
         all.iter_mut().for_each(|one| one.sought = 0.0);
         let mut spent = 0;
         for (count, (.., at)) in order.into_iter().enumerate() {
@@ -206,73 +185,30 @@ impl<'a> PatientSearch<'a> {
     fn run(&self, all: &mut [CandidateView], hints: Option<HintScope<'_>>) -> Vec<SearchOutcome> {
         self.limit_work(all, hints.is_some());
         let mut outcomes = vec![SearchOutcome::default(); self.population.histories.len()];
-        for group in all.chunk_by(|a, b| a.key == b.key) {
-            let patients: Vec<_> = group.chunk_by(|a, b| a.patient == b.patient).collect();
-            let hints = hints.filter(|_| patients.len() > 1);
-            let is_same_for_all = group[0].day.is_none() && hints.is_none();
-            let shared = is_same_for_all.then(|| self.belief(&patients, &group[0], None));
-            for own in &patients {
-                let shared = shared.map(|belief| (belief, self.score(own, &own[0], None)));
-                for target in own.iter().filter(|target| target.sought > 0.0) {
-                    let (belief, score) = shared.unwrap_or_else(|| {
-                        (self.belief(&patients, target, hints), self.score(own, target, hints))
-                    });
-                    let outcome = &mut outcomes[target.patient];
-                    outcome.add(target.sought, belief, score);
-                    // Hints give good guesses, but no reliable probabilities.
-                    if hints.is_none() {
-                        outcome.add_probability(target.sought, belief, self.exposure);
-                    } else {
-                        outcome.expected += target.sought * belief.is_right(score);
-                    }
-                }
+        let search = |views| {
+            let hints = hints.map(|scope| CandidateHints::new(&self.basis.clues.hints, scope));
+            GroupMatcher::new(&self.basis.shifts, hints).search(views)
+        };
+        let mut add = |searches: Vec<ViewSearch<'_>>| {
+            for search in searches {
+                outcomes[search.view.patient as usize].add(&search, self.exposure);
             }
+        };
+        let mut batches = batches(all);
+        if self.threads == NonZeroUsize::MIN || all.len() <= BATCH {
+            batches.map(search).for_each(add);
+        } else {
+            let Ok(()) = pipeline::run::<_, _, Infallible>(
+                Width::new(self.threads),
+                || Ok(batches.next()),
+                |views| Ok(search(views)),
+                |searches| {
+                    add(searches);
+                    Ok(())
+                },
+            );
         }
         outcomes
-    }
-
-    /// The likelihood that one patient's matching views are the one that the recipient knows.
-    #[inline]
-    fn score(
-        &self,
-        own: &[CandidateView],
-        target: &CandidateView,
-        hints: Option<HintScope<'_>>,
-    ) -> f64 {
-        let shifts = &self.shifts[own[0].patient];
-        let known = target.day.map(|day| day - self.shifts[target.patient].actual);
-        let ratio = |events: Option<(usize, usize)>| match events.zip(hints) {
-            Some(((known, candidate), scope)) => self.clues.hints.ratio(known, candidate, scope),
-            None => 1.0,
-        };
-        let fit = |one: &CandidateView| match one.day.zip(known) {
-            Some((released, known)) => match shifts.probability(released - known) {
-                0.0 => 0.0,
-                probability => probability * ratio(target.visit.zip(one.visit)),
-            },
-            None => ratio(target.visit.zip(one.visit)),
-        };
-        let score = own[0].weight * own.iter().map(fit).sum::<f64>();
-        let person = |one: &CandidateView| self.population.histories[one.patient].first - 1;
-        score * ratio((hints.is_some() && score > 0.0).then(|| (person(target), person(&own[0]))))
-    }
-
-    fn belief(
-        &self,
-        patients: &[&[CandidateView]],
-        target: &CandidateView,
-        hints: Option<HintScope<'_>>,
-    ) -> BestMatch {
-        let mut belief = BestMatch::default();
-        for score in patients.iter().map(|own| self.score(own, target, hints)) {
-            belief.total += score;
-            if score > belief.best * (1.0 + TIE) {
-                (belief.best, belief.ties) = (score, 1.0);
-            } else if score >= belief.best * (1.0 - TIE) {
-                belief.ties += 1.0;
-            }
-        }
-        BestMatch { total: belief.total * target.cover, ties: belief.ties * target.cover, ..belief }
     }
 
     /// Patients with and without demographics are summed up apart. If the tables do not join, the
@@ -281,7 +217,7 @@ impl<'a> PatientSearch<'a> {
         let histories = &self.population.histories;
         let released = (0..histories.len()).filter(|at| histories[*at].is_released());
         let (described, others): (Vec<usize>, Vec<usize>) =
-            released.partition(|at| self.labels.has_demographics(&histories[*at]));
+            released.partition(|at| self.labels().has_demographics(&histories[*at]));
         let largest = described.len().max(others.len());
         let grade = |patients: Vec<usize>| {
             let sought = patients.iter().filter(|at| outcomes[**at].weight > 0.0);
@@ -338,19 +274,18 @@ impl<'a> PatientSearch<'a> {
     }
 }
 
-impl BestMatch {
-    /// The chance that the recipient picks a patient with this score.
-    fn is_right(self, score: f64) -> f64 {
-        if score > 0.0 && score >= self.best * (1.0 - TIE) { 1.0 / self.ties } else { 0.0 }
-    }
-}
-
 impl SearchOutcome {
-    /// Adds a search in which the right patient has this score.
-    fn add(&mut self, weight: f64, belief: BestMatch, score: f64) {
+    fn add(&mut self, search: &ViewSearch<'_>, exposure: f64) {
+        let (weight, belief, score) = (search.view.sought, search.belief, search.score);
         self.weight += weight;
         self.right += weight * belief.is_right(score);
         self.certain += weight * f64::from(score > 0.0 && score >= CERTAIN * belief.total);
+        // Hints give good guesses, but no reliable probabilities.
+        if search.weighs_hints {
+            self.expected += weight * belief.is_right(score);
+        } else {
+            self.add_probability(weight, belief, exposure);
+        }
     }
 
     fn add_probability(&mut self, weight: f64, belief: BestMatch, exposure: f64) {
@@ -359,4 +294,12 @@ impl SearchOutcome {
         self.exposed += weight * f64::from(probability > exposure * (1.0 + TIE));
         self.highest = self.highest.max(probability);
     }
+}
+
+/// Splits sorted views between their groups.
+fn batches(mut views: &[CandidateView]) -> impl Iterator<Item = &[CandidateView]> {
+    std::iter::from_fn(move || {
+        let last = views.get(BATCH).or(views.last())?.key;
+        views.split_off(..views.partition_point(|view| view.key <= last))
+    })
 }

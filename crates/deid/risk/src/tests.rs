@@ -1,3 +1,5 @@
+use std::num::NonZeroUsize;
+
 use medveil_anonymity::fingerprint::spread;
 use medveil_deid_core::assess::{Analysis, Knowledge, Measurement};
 use medveil_deid_core::code::calendar::Date;
@@ -6,7 +8,9 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_schema::ValueType;
 
-use crate::{Column, Grain, Layout, Linker, Record, Role, Topic};
+use crate::{
+    CodedColumn, Column, Grain, Layout, Linker, Record, RecordBlock, RecordKeys, Role, Topic,
+};
 
 /// A visit: its patient, and its cells before and after the release.
 type Row = (u64, Vec<[String; 2]>);
@@ -48,8 +52,12 @@ fn shifted(patient: u64, day: u64) -> [String; 2] {
     [0, shift].map(|shift| Date::from_day_number(19_000 + day as i32 + shift).unwrap().to_iso())
 }
 
+fn plan() -> Plan {
+    Plan::from_toml(builtin::text("gbt-37964-controlled").unwrap()).unwrap()
+}
+
 fn linker() -> Linker {
-    let plan = Plan::from_toml(builtin::text("gbt-37964-controlled").unwrap()).unwrap();
+    let plan = plan();
     let study = Study::new(&MasterKey::from_bytes([1; 32]), "test", plan.head.suite, None);
     Linker::new(&plan, &study)
 }
@@ -284,4 +292,50 @@ fn the_column_that_tells_most_is_offered_first() {
     assert!(found.echoes[0].guess < 0.2 && linker.breakdown(1.0).is_none());
     let first = linker.breakdown_while(0.2, &|found| found.echoes.is_empty()).unwrap();
     assert_eq!((first.echoes.len(), first.echoes[0].guess), (1, found.echoes[0].guess));
+}
+
+#[test]
+fn scattered_records_give_the_same_figures_with_any_blocks_and_threads() {
+    // Large blocks have more drugs than fit into a word, and small ones have fewer.
+    let row = |visit: u64| {
+        let (patient, code) = (spread(visit) % 150, visit % 40);
+        let drug = kept(format!("drug {code} {}", visit % 3));
+        (patient, vec![kept(patient % 20), hidden(code), drug, shifted(patient, visit % 900)])
+    };
+    let rows = Vec::from_iter((0..3000).map(row));
+    let columns = [place(), diagnosis(), column(None, Role::Content), admission()];
+    let figures = [(3000, 1), (7, 3)].map(|(size, threads)| {
+        let mut linker = linker().on_threads(NonZeroUsize::new(threads).unwrap());
+        let blocks = rows.chunks(size).enumerate().map(|(at, rows)| (at * size, rows));
+        add_table(&mut linker, &columns, blocks.rev());
+        let measurement = linker.measure();
+        let rehearsed = linker.breakdown(0.0).unwrap().grade;
+        assert_eq!(measurement.grade(Knowledge::OneVisit), Some(&rehearsed));
+        measurement
+    });
+    assert_eq!(figures[0], figures[1]);
+}
+
+#[test]
+fn rows_that_share_a_code_each_have_their_own_outcome() {
+    // Row 1 is no record, row 2 stays behind, row 3 is emptied later, and row 4 is a newcomer's.
+    let records = [0, 2, 3, 4].map(|row| {
+        let number = row as u64;
+        RecordKeys { row, patient: Some(number), visit: None, number, is_released: row != 2 }
+    });
+    let ages = CodedColumn {
+        pairs: vec![["70", "70"], ["43", "45"]],
+        codes: vec![1; 6].into(),
+        hidden_rows: vec![1, 3, 5],
+    };
+    let block = RecordBlock { records: records.into(), columns: vec![ages], ..Default::default() };
+    let columns = vec![column(Some(Kind::Age), Role::Demographic)];
+    let mut linker = linker().with_account(&plan(), vec![4], Vec::new());
+    linker.add_records(&Layout { columns, grain: Grain::Patient, is_linked: true }, &block);
+    linker.end_table("patients.csv");
+
+    let entry = linker.account("patients.csv")[0];
+    assert_eq!([entry.all.changed, entry.all.withheld, entry.all.emptied], [2, 1, 1]);
+    assert_eq!((entry.all.values(), entry.all.compared), (4, 2));
+    assert_eq!((entry.newcomers.values(), entry.newcomers.mean_error()), (1, Some(2.0)));
 }

@@ -3,7 +3,6 @@
 //! The diagnoses, drugs and tests are chosen on the input, as the most common ones.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use medveil_deid_core::assess::{Analysis, LinkedFigure};
@@ -42,7 +41,7 @@ pub(crate) fn figures(population: &Population<'_>) -> Vec<LinkedFigure> {
     let diagnoses = most_common(histories.iter(), EntryTopic::Diagnosis, DIAGNOSES);
     let cohorts = SIDES.map(|side| side.cohorts(histories, &diagnoses));
     let sizes = cohorts.each_ref().map(|all| Some(members(all)));
-    let drugs: Vec<Option<u32>> = cohorts[0].iter().map(|own| usual_drug(histories, own)).collect();
+    let drugs = usual_drugs(histories, &cohorts[0]);
     let delays = [0, 1].map(|at| SIDES[at].days_to_drug(histories, &cohorts[at], &drugs));
     let relative = [
         (Analysis::Cohorts, sizes),
@@ -98,28 +97,36 @@ fn patients_by_subject<'a>(
     histories: impl Iterator<Item = &'a PatientHistory<'a>>,
     topic: EntryTopic,
 ) -> HashMap<u32, u32> {
-    let mut counts = HashMap::default();
-    for history in histories {
-        for (subject, _) in DataSide::Input.first_days(history, topic) {
-            *counts.entry(subject).or_default() += 1;
+    // By subject: its patients, and the last of them, from 1.
+    let mut counts = HashMap::<u32, (u32, u32)>::default();
+    for (patient, history) in (1..).zip(histories) {
+        for event in history.events {
+            for entry in DataSide::Input.entries(event, topic) {
+                let (count, last) = counts.entry(entry.subject).or_default();
+                *count += u32::from(std::mem::replace(last, patient) != patient);
+            }
         }
     }
-    counts
+    counts.into_iter().map(|(subject, (count, _))| (subject, count)).collect()
 }
 
-/// The drug that a cohort takes most, compared with as many other patients. Only a sample of those
-/// is needed.
-fn usual_drug(histories: &[PatientHistory<'_>], cohort: &DiagnosisCohort) -> Option<u32> {
+/// The drug that each cohort takes most, compared with as many other patients. Only a sample of
+/// those is needed.
+fn usual_drugs(histories: &[PatientHistory<'_>], cohorts: &[DiagnosisCohort]) -> Vec<Option<u32>> {
     const SAMPLE: usize = 2000;
-    let members = cohort.iter().step_by(cohort.len() / SAMPLE + 1).map(|(at, _)| &histories[*at]);
     let others = histories.iter().step_by(histories.len() / SAMPLE + 1);
-    let ratio = members.len() as f64 / others.len() as f64;
-    let usual = patients_by_subject(others, EntryTopic::Drug);
-    let excess = |(drug, patients): (u32, u32)| {
-        (f64::from(patients) - ratio * f64::from(usual.get(&drug).copied().unwrap_or(0)), drug)
-    };
-    let drugs = patients_by_subject(members, EntryTopic::Drug).into_iter().map(excess);
-    drugs.max_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1))).map(|(_, drug)| drug)
+    let usual = patients_by_subject(others.clone(), EntryTopic::Drug);
+    let drugs = cohorts.iter().map(|cohort| {
+        let members =
+            cohort.iter().step_by(cohort.len() / SAMPLE + 1).map(|(at, _)| &histories[*at]);
+        let ratio = members.len() as f64 / others.len() as f64;
+        let excess = |(drug, patients): (u32, u32)| {
+            (f64::from(patients) - ratio * f64::from(usual.get(&drug).copied().unwrap_or(0)), drug)
+        };
+        let drugs = patients_by_subject(members, EntryTopic::Drug).into_iter().map(excess);
+        drugs.max_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1))).map(|(_, drug)| drug)
+    });
+    drugs.collect()
 }
 
 /// The trend that the release changes most, of those of common tests in each cohort.
@@ -155,7 +162,8 @@ impl DataSide {
     }
 
     fn entries(self, event: &Event, topic: EntryTopic) -> impl Iterator<Item = &ClinicalEntry> {
-        let entries = event.entries.iter().filter(move |entry| entry.topic == topic);
+        let from_topic = event.entries.iter().skip_while(move |entry| entry.topic < topic);
+        let entries = from_topic.take_while(move |entry| entry.topic == topic);
         entries.filter(move |entry| self == DataSide::Input || !entry.is_lost)
     }
 
@@ -241,8 +249,8 @@ impl DataSide {
             cohort.iter().for_each(|(patient, _)| memberships[*patient].push(number));
         }
         let mut trends = vec![TrendSums::default(); (cohorts.len() + 1) * tests.len()];
+        let mut series = vec![Vec::new(); tests.len()];
         for (history, memberships) in histories.iter().zip(memberships) {
-            let mut series: BTreeMap<usize, Vec<(f64, f64)>> = BTreeMap::new();
             for event in history.events.iter().filter(|_| history.events.len() > 1) {
                 let Some(day) = self.day(event.start) else { continue };
                 for entry in self.entries(event, EntryTopic::Result) {
@@ -251,11 +259,13 @@ impl DataSide {
                     };
                     let value =
                         f32::from_bits(entry.numbers[usize::from(self == DataSide::Release)]);
-                    series.entry(test).or_default().push((day.into(), value.into()));
+                    series[test].push((day.into(), value.into()));
                 }
             }
-            for (test, results) in series {
-                let own = TrendSums::of_patient(&results);
+            for (test, results) in series.iter_mut().enumerate().filter(|(_, own)| !own.is_empty())
+            {
+                let own = TrendSums::of_patient(results);
+                results.clear();
                 memberships.iter().for_each(|cohort| trends[cohort * tests.len() + test].add(own));
             }
         }

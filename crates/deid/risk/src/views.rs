@@ -1,7 +1,5 @@
 //! What a recipient with some knowledge compares, when looking for a patient in the release.
 
-use std::collections::BTreeSet;
-
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
@@ -37,16 +35,12 @@ pub(crate) enum DatePairing {
 /// The released labels of the known facts, as one fingerprint for each event.
 pub(crate) struct EventLabels<'a> {
     population: &'a Population<'a>,
-    by_event: Vec<u64>,
+    by_event: &'a [u64],
 }
 
 impl<'a> EventLabels<'a> {
-    pub(crate) fn new(population: &'a Population<'a>) -> Self {
-        let mut by_event = Vec::with_capacity(population.events.len());
-        for history in &population.histories {
-            by_event.push(demographics(history.person, |_| true));
-            by_event.extend(history.events.iter().map(|event| visit(population, event)));
-        }
+    /// `by_event` are the population's [`fingerprints`].
+    pub(crate) fn new(population: &'a Population<'a>, by_event: &'a [u64]) -> Self {
         EventLabels { population, by_event }
     }
 
@@ -72,7 +66,7 @@ impl<'a> EventLabels<'a> {
                         && (event.chart != 0 || event.has_text)
                 };
                 self.by_event.iter().any(|labels| *labels != 0)
-                    || population.events.iter().any(may_tell)
+                    || population.events.iter().copied().any(may_tell)
                     || has_demographics()
                     || population.has_dates()
             }
@@ -109,7 +103,7 @@ impl<'a> EventLabels<'a> {
             Knowledge::NamedColumns => history.person.named,
             // The class has the first age. An increment shows later ones, which tell of visits.
             Knowledge::Demographics if history.has_class() => {
-                demographics(history.person, |fact| {
+                LabelSet::default().demographics(history.person, |fact| {
                     fact.kind != Kind::Age as u8
                         || self.population.changing_states.contains(&fact.column)
                 })
@@ -135,13 +129,14 @@ impl<'a> EventLabels<'a> {
                 visits.map(view).collect()
             }
             Knowledge::EveryVisit => {
-                vec![person.with_all(visits.map(|(at, event)| (known(at), event.start)).collect())]
+                let visits = visits.map(|(at, event)| (known(at), event.start));
+                vec![person.with_all(&mut Vec::from_iter(visits))]
             }
             Knowledge::Everything => {
                 let events = history.released().map(|(at, e)| (both(known(at), chart(e)), e.start));
                 // Whoever finds a patient also finds those whom that patient's records name.
                 let own = history.is_relative.then_some((history.person.patient, None));
-                vec![person.with_all(events.chain(own).collect())]
+                vec![person.with_all(&mut Vec::from_iter(events.chain(own)))]
             }
         };
         if views.is_empty() { vec![person] } else { views }
@@ -177,7 +172,7 @@ impl<'a> EventLabels<'a> {
         };
         let visits = dates(true);
         let others = if pairing == DatePairing::Visits { Vec::new() } else { dates(false) };
-        let pair = |a: EventDay, b: EventDay| person.with_all(vec![(0, Some(a)), (0, Some(b))]);
+        let pair = |a: EventDay, b: EventDay| person.with_all(&mut [(0, Some(a)), (0, Some(b))]);
         let among = |dates: &[EventDay]| -> Vec<PatientView> {
             let with_later = |at: usize| (at + 1..dates.len()).map(move |later| (at, later));
             (0..dates.len()).flat_map(with_later).map(|(a, b)| pair(dates[a], dates[b])).collect()
@@ -195,9 +190,9 @@ impl<'a> EventLabels<'a> {
         // Of a patient with a single visit, the two dates are its beginning and its end.
         if views.is_empty() {
             let stays = self.population.visits(history).filter_map(|(_, visit)| {
-                Some(vec![(0, Some(known_day(visit.start)?)), (1, Some(known_day(visit.end)?))])
+                Some([(0, Some(known_day(visit.start)?)), (1, Some(known_day(visit.end)?))])
             });
-            views.extend(stays.map(|ends| person.with_all(ends)));
+            views.extend(stays.map(|mut ends| person.with_all(&mut ends)));
         }
         if views.is_empty() {
             views.extend(visits.iter().chain(&others).map(|only| person.with(0, Some(*only))));
@@ -228,11 +223,11 @@ impl PatientView {
         PatientView { visit: Some(visit), ..self }
     }
 
-    fn with_all(self, mut events: Vec<(u64, Option<EventDay>)>) -> PatientView {
+    fn with_all(self, events: &mut [(u64, Option<EventDay>)]) -> PatientView {
         events.sort_unstable_by_key(|(labels, date)| {
             (date.and_then(EventDay::shifted), date.map_or(0, |date| date.label), *labels)
         });
-        events.into_iter().fold(self, |view, (labels, date)| view.with(labels, date))
+        events.iter().fold(self, |view, &(labels, date)| view.with(labels, date))
     }
 }
 
@@ -242,44 +237,88 @@ fn known_day(date: Option<EventDay>) -> Option<EventDay> {
     Some(EventDay { label: if date.is_shifted { 1 } else { date.label }, ..date })
 }
 
-/// The fingerprint of a set; 0 if it is empty.
-fn set(mut members: Vec<u64>) -> u64 {
-    members.sort_unstable();
-    members.dedup();
-    members.into_iter().fold(0, u64::wrapping_add)
-}
-
-/// Of each column of ages only the lowest counts here, because the others tell of later visits.
-fn demographics(person: &Event, is_known: impl Fn(&Fact) -> bool) -> u64 {
-    let mut columns = BTreeSet::new();
-    let facts = person.facts.iter().filter(|fact| {
-        fact.label != 0 && fact.state != FactVisibility::Mentioned && is_known(fact)
-    });
-    let facts = facts.filter(|fact| fact.kind != Kind::Age as u8 || columns.insert(fact.column));
-    set(facts.map(|fact| both(fact.kind.into(), fact.label.into())).collect())
-}
-
-/// The labels of a visit, and the length of its longest list of each kind. In a table of visits the
-/// column matters, because it marks the principal diagnosis.
-fn visit(population: &Population<'_>, event: &Event) -> u64 {
-    let mut members = Vec::new();
-    for facts in event.facts.chunk_by(|a, b| a.kind == b.kind) {
-        let (kind, mut listed) = (u64::from(facts[0].kind), Vec::<ColumnId>::new());
-        for fact in facts
-            .iter()
-            .filter(|fact| matches!(fact.state, FactVisibility::Shown | FactVisibility::Hidden))
-        {
-            let is_detail = population.column(fact.column).is_detail;
-            let place = if is_detail { 0 } else { u64::from(fact.column) + 1 };
-            members.extend((fact.label != 0).then(|| both(kind << 32 | place, fact.label.into())));
-            listed.extend(is_detail.then_some(fact.column));
+/// By event: the fingerprint of its released labels; 0 if it has none.
+pub(crate) fn fingerprints(population: &Population<'_>) -> Vec<u64> {
+    let mut set = LabelSet::default();
+    let all = population.events.iter().map(|event| {
+        if event.is_person() {
+            set.demographics(event, |_| true)
+        } else {
+            set.visit(population, event)
         }
-        listed.sort_unstable();
-        let longest = listed.chunk_by(ColumnId::eq).map(<[_]>::len).max();
-        members
-            .extend(longest.filter(|length| *length > 1).map(|length| both(kind, length as u64)));
+    });
+    all.collect()
+}
+
+/// Collects the labels of one event after the other. It has few, so lists are quick to search.
+#[derive(Default)]
+struct LabelSet {
+    members: Vec<u64>,
+    /// The number of facts in each column.
+    lengths: Vec<(ColumnId, u64)>,
+}
+
+impl LabelSet {
+    /// Of each column of ages only the lowest counts here, because the others tell of later visits.
+    fn demographics(&mut self, person: &Event, is_known: impl Fn(&Fact) -> bool) -> u64 {
+        self.lengths.clear();
+        for fact in person.facts.iter().filter(|fact| fact.label != 0 && is_known(fact)) {
+            if fact.state != FactVisibility::Mentioned
+                && (fact.kind != Kind::Age as u8 || self.count(fact.column) == 1)
+            {
+                self.insert(both(fact.kind.into(), fact.label.into()));
+            }
+        }
+        self.take_sum()
     }
-    set(members)
+
+    /// The labels of a visit, and the length of its longest list of each kind. In a table of visits
+    /// the column matters, because it marks the principal diagnosis.
+    fn visit(&mut self, population: &Population<'_>, event: &Event) -> u64 {
+        for facts in event.facts.chunk_by(|a, b| a.kind == b.kind) {
+            let (kind, mut longest) = (u64::from(facts[0].kind), 0);
+            self.lengths.clear();
+            for fact in facts {
+                if !matches!(fact.state, FactVisibility::Shown | FactVisibility::Hidden) {
+                    continue;
+                }
+                let is_detail = population.column(fact.column).is_detail;
+                let place = if is_detail { 0 } else { u64::from(fact.column) + 1 };
+                if fact.label != 0 {
+                    self.insert(both(kind << 32 | place, fact.label.into()));
+                }
+                if is_detail {
+                    longest = longest.max(self.count(fact.column));
+                }
+            }
+            if longest > 1 {
+                self.insert(both(kind, longest));
+            }
+        }
+        self.take_sum()
+    }
+
+    #[inline]
+    fn insert(&mut self, member: u64) {
+        if !self.members.contains(&member) {
+            self.members.push(member);
+        }
+    }
+
+    /// Counts a fact, and returns how many its column has now.
+    #[inline]
+    fn count(&mut self, column: ColumnId) -> u64 {
+        let Some((_, length)) = self.lengths.iter_mut().find(|(own, _)| *own == column) else {
+            self.lengths.push((column, 1));
+            return 1;
+        };
+        *length += 1;
+        *length
+    }
+
+    fn take_sum(&mut self) -> u64 {
+        self.members.drain(..).fold(0, u64::wrapping_add)
+    }
 }
 
 /// All that is released of an event, with the intervals between its shifted dates.

@@ -2,16 +2,16 @@
 
 use medveil_anonymity::fingerprint::push;
 use medveil_deid_core::assess::{NOBODY, person};
-use medveil_deid_core::cell::identity;
+use medveil_deid_core::cell::{identity, is_same};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
-use medveil_risk::{ColumnMarks, Layout, Linker, Role};
+use medveil_risk::{CodedColumn, ColumnMarks, Layout, Linker, RecordBlock, RecordKeys, Role};
 use medveil_schema::meaning::GroupLinks;
 
 use crate::bind::Binding;
-use crate::block::ColumnBlock;
+use crate::block::{ColumnBlock, NewValue};
 use crate::execute::{BlockSelection, transform};
-use crate::fingerprints::{ids, people, people_in};
+use crate::fingerprints::{NO_ID, ids, people, people_in};
 use crate::generalise::ChosenRecoding;
 use crate::knowledge;
 use crate::pass::BoundTable;
@@ -60,41 +60,88 @@ impl<'a> RiskFeed<'a> {
         (people, done): (&[u64], &TransformedBlock),
         hidden: &[Vec<usize>],
     ) {
-        let unlisted = binding.unlisted_rows(rows);
-        let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
-        let answers = binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default();
-        let columns = self.layout.columns.iter().enumerate();
-        let relatives: Vec<(usize, Vec<u64>)> = columns
-            .filter(|(_, column)| column.role == Role::Relative)
-            .map(|(at, _)| (at, people_in(binding, rows, at)))
-            .collect();
-        let compared = done.compared(binding, rows);
-        let memberships = match self.linker.guide().has_groups() {
-            true => memberships(binding, rows, (people, done)),
-            false => Vec::new(),
+        let mut block = RecordBlock {
+            records: record_keys(binding, rows, (people, done)),
+            marks: &self.marks,
+            answers: binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default(),
+            ..RecordBlock::default()
         };
-        self.linker.add_block(&self.layout, &mut |reader| {
-            reader.set_marks(&self.marks);
-            for &(at, group, patient) in &memberships {
-                reader.add_member(at, group, patient);
+        let guide = self.linker.guide();
+        for (at, column) in self.layout.columns.iter().enumerate() {
+            let coded = guide.reads(column).then(|| coded_column(binding, rows, done, at));
+            block.columns.push(coded.unwrap_or_default());
+            if column.role == Role::Relative {
+                let named = people_in(binding, rows, at).into_iter().enumerate();
+                let named = named.filter(|(_, other)| *other != NOBODY);
+                block.relatives.extend(named.map(|(row, other)| (row, at, other)));
             }
-            for row in (0..rows.rows()).filter(|row| !done.empty[*row] && !unlisted[*row]) {
-                let own = &answers[answers.partition_point(|(other, ..)| *other < row)..];
-                let own = own.iter().take_while(|(other, ..)| *other == row);
-                let named = relatives.iter().map(|(at, people)| (*at, people[row]));
-                let record = medveil_risk::Record {
-                    relatives: &Vec::from_iter(named.filter(|(_, other)| *other != NOBODY)),
-                    answers: &Vec::from_iter(own.map(|(_, at, kind)| (*at, *kind))),
-                    patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
-                    visit: visits.get(row).copied().filter(|visit| *visit != 0),
-                    number: rows.origin.first + row as u64,
-                    is_released: !done.dropped[row],
-                    cell: &|at| compared[at].cell(row),
-                };
-                reader.add_hiding(record, hidden.get(row).map_or(&[], Vec::as_slice));
+        }
+        for (row, entries) in hidden.iter().enumerate() {
+            for at in entries {
+                block.columns[*at].hidden_rows.push(row);
             }
+        }
+        if guide.has_groups() {
+            block.members = memberships(binding, rows, (people, done));
+        }
+        self.linker.add_records(&self.layout, &block);
+    }
+}
+
+/// A column before and after the plan. A row shares its code with the last one that has its raw
+/// text, if both leave alike.
+fn coded_column<'a>(
+    binding: &Binding,
+    rows: &'a ColumnBlock,
+    done: &'a TransformedBlock,
+    at: usize,
+) -> CodedColumn<'a> {
+    let (old, is_released) = (&rows.columns[at], binding.columns[at].released());
+    let values = old.values();
+    let Some(new) = done.columns[at].as_ref().filter(|_| is_released) else {
+        let pairs = values.into_iter().map(|raw| [raw, if is_released { raw } else { "" }]);
+        let (pairs, codes) = (pairs.collect(), old.codes().into());
+        return CodedColumn { pairs, codes, hidden_rows: Vec::new() };
+    };
+    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(values.len());
+    let mut latest = vec![u32::MAX; values.len()];
+    let codes = old.codes().iter().enumerate().map(|(row, &old)| {
+        let (raw, code) = (values[old as usize], &mut latest[old as usize]);
+        let released = match new.get(row) {
+            NewValue::Kept => raw,
+            NewValue::Removed => "",
+            NewValue::New(text) => text,
+        };
+        let known = pairs.get(*code as usize).map(|[_, known]| known.as_bytes());
+        if !known.is_some_and(|known| is_same(known, released.as_bytes())) {
+            *code = pairs.len() as u32;
+            pairs.push([raw, released]);
+        }
+        *code
+    });
+    let codes = codes.collect();
+    CodedColumn { pairs, codes, hidden_rows: Vec::new() }
+}
+
+/// The records of a block that have a value, and that the study lists.
+fn record_keys(
+    binding: &Binding,
+    rows: &ColumnBlock,
+    (people, done): (&[u64], &TransformedBlock),
+) -> Vec<RecordKeys> {
+    let unlisted = binding.unlisted_rows(rows);
+    let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
+    let mut records = Vec::with_capacity(rows.rows());
+    for row in (0..rows.rows()).filter(|row| !done.empty[*row] && !unlisted[*row]) {
+        records.push(RecordKeys {
+            row,
+            patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
+            visit: visits.get(row).copied().filter(|visit| *visit != NO_ID),
+            number: rows.origin.first + row as u64,
+            is_released: !done.dropped[row],
         });
     }
+    records
 }
 
 /// The groups that a block shows: each column, group and member.
