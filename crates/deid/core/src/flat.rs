@@ -127,12 +127,16 @@ impl Rows {
 
 #[inline]
 fn push_number(number: usize, out: &mut String) {
-    out.push(char::from_u32(number as u32).expect("it is below the surrogates"));
+    match u8::try_from(number) {
+        Ok(byte @ ..0x80) => out.push(char::from(byte)),
+        _ => out.push(char::from_u32(number as u32).expect("it is below the surrogates")),
+    }
 }
 
 #[inline]
 fn push_text(text: &str, out: &mut String) {
-    let text = &text[..text.floor_char_boundary(MAX_TEXT)];
+    let text =
+        if text.len() > MAX_TEXT { &text[..text.floor_char_boundary(MAX_TEXT)] } else { text };
     push_number(text.len(), out);
     out.push_str(text);
 }

@@ -147,7 +147,7 @@ impl RecentPrf {
 
     /// The tag of a value.
     pub fn tag(&self, value: &[u8]) -> [u8; 32] {
-        self.recall(self.id, value, || self.prf.tag(&[value]))
+        Self::recall(self.id, value, || self.prf.tag(&[value]))
     }
 
     /// The tag of the identity that a value [names](identity). The identity is only computed if the
@@ -155,10 +155,22 @@ impl RecentPrf {
     pub(crate) fn tag_of_identity(&self, value: &str) -> [u8; 32] {
         // The memory has the value as it was typed. So it needs another id than a value that is
         // hashed directly.
-        self.recall(self.id ^ 2, value.as_bytes(), || self.prf.tag(&[identity(value).as_bytes()]))
+        Self::recall(self.id ^ 2, value.as_bytes(), || self.prf.tag(&[identity(value).as_bytes()]))
     }
 
-    fn recall(&self, id: u64, value: &[u8], make: impl FnOnce() -> [u8; 32]) -> [u8; 32] {
+    /// Remembers the tags of these identities. Computed together, they take a fraction of the time.
+    pub(crate) fn prefetch_identities(&self, values: &[&str]) {
+        if self.prf.lanes().is_none() {
+            return;
+        }
+        let identities = Vec::from_iter(values.iter().map(|value| identity(value)));
+        let tags = self.prf.tags(&[], identities.iter().map(|text| text.as_bytes()));
+        for (value, tag) in values.iter().zip(tags) {
+            Self::recall(self.id ^ 2, value.as_bytes(), || tag);
+        }
+    }
+
+    fn recall(id: u64, value: &[u8], make: impl FnOnce() -> [u8; 32]) -> [u8; 32] {
         RECENT.with_borrow_mut(|recent| {
             // A collision costs a computation, but never gives a wrong result.
             let (words, rest) = value.as_chunks();
@@ -180,10 +192,9 @@ impl RecentPrf {
     }
 }
 
-/// The number of values that a thread remembers, a power of two. It is small, so that the memory
-/// stays in the fastest cache even if all values differ. With 1024 places, `deid` of a table took 3
-/// % longer.
-const PLACES: usize = 64;
+/// The number of values that a thread remembers, a power of two. A few dozen prefetched values
+/// seldom displace each other.
+const PLACES: usize = 1024;
 
 #[derive(Default)]
 struct Recent {
@@ -195,4 +206,24 @@ struct Recent {
 thread_local! {
     static RECENT: RefCell<Vec<Recent>> =
         RefCell::new(std::iter::repeat_with(Recent::default).take(PLACES).collect());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prefetching_changes_no_tag() {
+        let values = ["P1", " P1 ", "12.0", "", "P1"];
+        for suite in [Suite::International, Suite::National] {
+            let [own, other] = [1, 2].map(|key| RecentPrf::new(Prf::new(suite, &[key; 32])));
+            own.prefetch_identities(&values);
+            for value in values {
+                for recent in [&own, &other] {
+                    let tag = recent.prf.tag(&[identity(value).as_bytes()]);
+                    assert_eq!(recent.tag_of_identity(value), tag);
+                }
+            }
+        }
+    }
 }

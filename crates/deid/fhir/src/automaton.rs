@@ -32,6 +32,7 @@ use crate::model::{Category, TypeId};
 use crate::name::Name;
 use crate::path::{Criteria, Step};
 use crate::recurring::KnownTexts;
+use crate::walk::Trace;
 
 mod meaning;
 mod program;
@@ -347,6 +348,19 @@ impl Automaton {
     /// valid and had nothing to change.
     #[inline]
     pub fn recurs(&mut self, state: StateId, bytes: &[u8], at: usize, depth: u32) -> Option<usize> {
+        self.recall(state, bytes, at, depth)
+            .and_then(|(end, trace)| trace.is_empty().then_some(end))
+    }
+
+    /// The same for any valid object or list, with the trace of its reading.
+    #[inline]
+    pub(crate) fn recall(
+        &mut self,
+        state: StateId,
+        bytes: &[u8],
+        at: usize,
+        depth: u32,
+    ) -> Option<(usize, &Trace)> {
         let list = usize::from(bytes.get(at) == Some(&b'['));
         self.states[state as usize].recurring[list].find(bytes, at, depth)
     }
@@ -354,10 +368,24 @@ impl Automaton {
     /// Remembers a valid object or list in this state in which nothing changes.
     #[inline]
     pub fn remember(&mut self, state: StateId, bytes: &[u8], at: usize, end: usize, depth: u32) {
+        self.remember_with(state, bytes, at, end, depth, |_| ());
+    }
+
+    /// Remembers a valid object or list in this state, whose trace `record` writes.
+    #[inline]
+    pub(crate) fn remember_with(
+        &mut self,
+        state: StateId,
+        bytes: &[u8],
+        at: usize,
+        end: usize,
+        depth: u32,
+        record: impl FnOnce(&mut Trace),
+    ) {
         if self.remembered < REMEMBERED {
             let list = usize::from(bytes.get(at) == Some(&b'['));
             let recurring = &mut self.states[state as usize].recurring[list];
-            self.remembered += recurring.remember(bytes, at, end, depth);
+            self.remembered += recurring.remember(bytes, at, end, depth, record);
         }
     }
 

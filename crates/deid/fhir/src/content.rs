@@ -122,7 +122,7 @@ impl ContentCounts {
 }
 
 /// An element that is accounted for.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Item {
     pub(crate) content: Content,
     /// Its entry on the tape, or [`NONE`] if nothing in it changes.

@@ -64,16 +64,32 @@ fn any(bytes: &[u8], at: usize, path: &[String], test: &dyn Fn(usize) -> bool) -
 }
 
 /// The members of the object at `at`: their keys and the offsets of their values.
-pub(super) fn members(bytes: &[u8], at: usize) -> impl Iterator<Item = (scan::Token, usize)> {
-    let mut next = (bytes.get(at) == Some(&b'{')).then(|| scan::space(bytes, at + 1));
-    let mut last = None;
-    std::iter::from_fn(move || {
+#[inline]
+pub(super) fn members(bytes: &[u8], at: usize) -> Members<'_> {
+    let first = (bytes.get(at) == Some(&b'{')).then(|| scan::space(bytes, at + 1));
+    Members { bytes, first, last_value: None }
+}
+
+pub(super) struct Members<'a> {
+    bytes: &'a [u8],
+    first: Option<usize>,
+    last_value: Option<usize>,
+}
+
+impl Iterator for Members<'_> {
+    type Item = (scan::Token, usize);
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Self::Item> {
         // Skips the last value only when the caller asks for the next member.
-        let at = next.take().or_else(|| following(bytes, last?, b'}'))?;
-        let member = scan::key(bytes, at).ok();
-        last = member.map(|(_, value)| value);
-        member
-    })
+        let at = match self.first.take() {
+            Some(first) => first,
+            None => following(self.bytes, self.last_value.take()?, b'}')?,
+        };
+        let (key, value) = scan::key(self.bytes, at).ok()?;
+        self.last_value = Some(value);
+        Some((key, value))
+    }
 }
 
 /// The items of the list at `at`.
@@ -87,6 +103,7 @@ pub(super) fn items(bytes: &[u8], at: usize) -> impl Iterator<Item = usize> {
     })
 }
 
+#[inline]
 fn following(bytes: &[u8], value: usize, close: u8) -> Option<usize> {
     scan::next(bytes, scan::pass(bytes, value)?, close, "").ok()?.ok()
 }

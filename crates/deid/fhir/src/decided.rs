@@ -5,6 +5,8 @@
 //! The outcome is remembered under the bytes of that node. This only saves time and never changes
 //! an outcome.
 
+use foldhash::HashMap;
+
 use crate::automaton::StateId;
 use crate::criteria::{is_named, members};
 use crate::model::{Model, TypeId};
@@ -20,11 +22,11 @@ pub(super) struct CriteriaCache {
     plain: bool,
     /// An object made of these members of the current node, as they are written.
     found: Vec<u8>,
-    slots: Vec<(Vec<u8>, StateId)>,
+    outcomes: HashMap<Box<[u8]>, StateId>,
 }
 
-/// The number of remembered outcomes; a power of two.
-const SLOTS: usize = 1024;
+/// The number of remembered outcomes.
+const REMEMBERED: usize = 1024;
 
 /// The longest members, in bytes, whose outcome is remembered.
 const LONGEST: usize = 512;
@@ -36,7 +38,7 @@ impl CriteriaCache {
         let model = Model::r4();
         let is_plain = |name: &String| model.element(ty, name).is_some() || !model.is_choice(name);
         let plain = names.iter().flatten().all(is_plain);
-        CriteriaCache { names, plain, found: Vec::new(), slots: Vec::new() }
+        CriteriaCache { names, plain, found: Vec::new(), outcomes: HashMap::default() }
     }
 
     /// Copies the deciding members of the node at `at`, and returns the state that equal members
@@ -65,9 +67,7 @@ impl CriteriaCache {
             }
         }
         self.found.push(b'}');
-        let place = place(&self.found);
-        let mut met = [place, place ^ 1].into_iter().filter_map(|place| self.slots.get(place));
-        met.find(|(found, _)| *found == self.found).map(|(_, state)| *state)
+        self.outcomes.get(&self.found[..]).copied()
     }
 
     /// Returns the members that `find` copied, unless the whole node decides.
@@ -78,30 +78,13 @@ impl CriteriaCache {
     /// Remembers the state that a node with these members led to.
     pub(super) fn remember(&mut self, found: Vec<u8>, state: StateId) {
         if found.len() <= LONGEST {
-            if self.slots.is_empty() {
-                self.slots.resize_with(SLOTS, Default::default);
+            if self.outcomes.len() == REMEMBERED {
+                self.outcomes.clear();
             }
-            // The old outcome moves to the neighbouring slot, so that two outcomes with the same
-            // place do not displace each other.
-            let place = place(&found);
-            self.slots.swap(place, place ^ 1);
-            let slot = &mut self.slots[place];
-            slot.0.clear();
-            slot.0.extend_from_slice(&found);
-            slot.1 = state;
+            self.outcomes.insert(found[..].into(), state);
         }
         self.found = found;
     }
-}
-
-fn place(bytes: &[u8]) -> usize {
-    let mix =
-        |hash: u64, word: u64| (hash.rotate_left(5) ^ word).wrapping_mul(0x517c_c1b7_2722_0a95);
-    let (words, rest) = bytes.as_chunks();
-    let hash =
-        words.iter().fold(bytes.len() as u64, |hash, word| mix(hash, u64::from_le_bytes(*word)));
-    let rest = rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
-    (mix(hash, rest) >> 32) as usize % SLOTS
 }
 
 #[cfg(test)]

@@ -6,8 +6,7 @@ use medveil_deid_core::assess::{ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::kind::Kind;
 use serde::Deserialize;
 
-use crate::scan;
-use crate::scan::Skimmer;
+use crate::{criteria, scan};
 
 /// The number of equivalence classes of patients that are counted exactly.
 const MAX_CLASSES: usize = 1 << 19;
@@ -170,14 +169,7 @@ fn single_patient(json: &[u8]) -> Option<Person> {
 /// The members of the object at `at`, which has been validated: their keys as they are written, and
 /// the offsets of their values. Empty if there is no object.
 fn members(json: &[u8], at: usize) -> impl Iterator<Item = (&[u8], usize)> {
-    let mut skimmer = Skimmer::default();
-    let mut next = (json.get(at) == Some(&b'{')).then(|| scan::space(json, at + 1));
-    std::iter::from_fn(move || {
-        let (key, value) = scan::key(json, next.take()?).ok()?;
-        let end = skimmer.value(json, value, 0).ok()?;
-        next = scan::next(json, end, b'}', "").ok()?.ok();
-        Some((key.raw(json), value))
-    })
+    criteria::members(json, at).map(|(key, value)| (key.raw(json), value))
 }
 
 /// The string at `at`, if there is one.

@@ -19,6 +19,7 @@ use memchr::memmem;
 
 use crate::extremes::{Dated, Extremes};
 use crate::opening::Openings;
+use crate::prefetch::PREFETCHED;
 use crate::relabel::Edit;
 use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
 
@@ -184,7 +185,7 @@ pub fn deidentify_to(
     let scratches: ReusedValues<(Scratch, Openings)> = ReusedValues::default();
     let buffers = ReusedValues::default();
     let mut tree = Builder::new(suite);
-    let mut bytes_in = 0;
+    let (mut leaves, mut bytes_in) = (Vec::new(), 0);
     let mut source = Lines::new(input, lines, job);
     let mut dropped_records = Vec::new();
     pipeline::run(
@@ -206,9 +207,13 @@ pub fn deidentify_to(
             done
         },
         |done: BlockResult| {
-            let first = tree.count();
+            let first = tree.count() + leaves.len() as u64;
             dropped_records.extend(done.dropped.iter().map(|record| first + record));
-            tree.extend(&done.leaves_in);
+            leaves.extend(&done.leaves_in);
+            if leaves.len() >= LEAVES {
+                tree.extend(&leaves);
+                leaves.clear();
+            }
             bytes_in += done.bytes_in;
             patients.absorb(done.part);
             (job.progress)(done.bytes_in);
@@ -218,7 +223,8 @@ pub fn deidentify_to(
             Ok(())
         },
     )?;
-    let output = outgoing.finish().map_err(FhirFileError::Write)?;
+    tree.extend(&leaves);
+    let output = outgoing.finish_on(job.threads).map_err(FhirFileError::Write)?;
     let mut tally = Tally::default();
     while let Some((scratch, _)) = scratches.take() {
         tally.add(&executor.tally(&scratch));
@@ -286,7 +292,7 @@ pub fn dry_run(
 
 /// Values that are used again, so that the system need not allocate and clear memory for each
 /// block.
-struct ReusedValues<T>(Mutex<Vec<T>>);
+pub(super) struct ReusedValues<T>(Mutex<Vec<T>>);
 
 impl<T> Default for ReusedValues<T> {
     fn default() -> Self {
@@ -296,11 +302,11 @@ impl<T> Default for ReusedValues<T> {
 
 impl<T> ReusedValues<T> {
     // A panicking thread ends the whole run, so the lock is never poisoned here.
-    fn take(&self) -> Option<T> {
+    pub(super) fn take(&self) -> Option<T> {
         self.0.lock().ok().and_then(|mut spare| spare.pop())
     }
 
-    fn give(&self, spare: T) {
+    pub(super) fn give(&self, spare: T) {
         if let Ok(mut all) = self.0.lock() {
             all.push(spare);
         }
@@ -388,7 +394,7 @@ pub(super) fn for_each_record(
 
 /// Whole records, in source order.
 pub(super) struct Block {
-    bytes: Vec<u8>,
+    pub(super) bytes: Vec<u8>,
     /// The line of the first record, from 1.
     first_line: u64,
     lines: bool,
@@ -447,18 +453,21 @@ impl<R: Read> Lines<R> {
     }
 
     /// Reads the next block, into the memory of one that is no longer needed.
-    fn next_block_in(&mut self, spare: Option<Vec<u8>>) -> Result<Option<Block>, FhirFileError> {
+    pub(super) fn next_block_in(
+        &mut self,
+        spare: Option<Vec<u8>>,
+    ) -> Result<Option<Block>, FhirFileError> {
+        if self.done {
+            return Ok(None);
+        }
         let mut buffer = spare.unwrap_or_default();
-        buffer.clear();
-        buffer.append(&mut self.carry);
+        let mut filled = self.carry.len();
+        buffer.splice(..filled.min(buffer.len()), self.carry.drain(..));
         let mut wanted = if self.lines { self.block_size } else { self.limit.saturating_add(1) };
         while !self.done {
-            let missing = wanted.saturating_sub(buffer.len());
-            if self.lines {
-                buffer.reserve(missing);
-            }
-            let read = self.input.by_ref().take(missing as u64).read_to_end(&mut buffer);
-            self.done = read.map_err(FhirFileError::Read)? < missing;
+            self.fill(&mut buffer, filled, wanted).map_err(FhirFileError::Read)?;
+            filled = buffer.len();
+            self.done = filled < wanted;
             if self.done {
                 break;
             }
@@ -482,7 +491,30 @@ impl<R: Read> Lines<R> {
         self.next_line += memchr::memchr_iter(b'\n', &block.bytes).count() as u64;
         Ok(Some(block))
     }
+
+    /// Reads on after `filled` bytes, until there are `wanted`. Old bytes are overwritten, because
+    /// the standard library would clear new room first.
+    fn fill(
+        &mut self,
+        buffer: &mut Vec<u8>,
+        mut filled: usize,
+        wanted: usize,
+    ) -> std::io::Result<()> {
+        if self.lines && filled < wanted {
+            buffer.resize(wanted, 0);
+            match self.input.read(&mut buffer[filled..]) {
+                Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
+                read => filled += read?,
+            }
+        }
+        buffer.truncate(filled);
+        let missing = wanted.saturating_sub(filled) as u64;
+        self.input.by_ref().take(missing).read_to_end(buffer).map(drop)
+    }
 }
+
+/// The number of leaves that go into the tree at once. Fewer leave the lanes of the hash idle.
+const LEAVES: usize = 4096;
 
 /// Stands for a withheld resource that was a file of its own.
 const WITHHELD: &str =
@@ -520,6 +552,26 @@ fn label_visits(
     out.splice(start.., new);
 }
 
+/// Recodes the patients of that record, and adds their rows.
+fn recode_patients(
+    executor: &FhirExecutor,
+    raw: &[u8],
+    scratch: &mut Scratch,
+    out: &mut Vec<u8>,
+    start: usize,
+) {
+    if let Some(recoder) = &executor.recoder
+        && let Some(recoded) =
+            recode::record(raw, &out[start..], recoder, executor.protects_answers)
+    {
+        executor.amend(&out[start..], &recoded, scratch);
+        out.splice(start.., recoded);
+    }
+    if let Some(flat) = scratch.flattener() {
+        flat.add_patients(raw, &out[start..]);
+    }
+}
+
 fn process(
     block: &Block,
     executor: &FhirExecutor,
@@ -531,11 +583,13 @@ fn process(
 ) -> Result<BlockResult, FhirFileError> {
     out.clear();
     out.reserve(block.bytes.len() + block.bytes.len() / 8);
+    let places = Vec::from_iter(block.places());
+    let records = places.iter().map(|(_, place)| &block.bytes[place.clone()]);
     let mut done = BlockResult {
         out,
         ends: Vec::new(),
         ranks: Vec::new(),
-        leaves_in: merkle::leaves(&keys.input_leaves, block.records().map(|(_, record)| record)),
+        leaves_in: merkle::leaves(&keys.input_leaves, records),
         leaves_out: Vec::new(),
         dropped: Vec::new(),
         part: Part::new(spec),
@@ -545,7 +599,11 @@ fn process(
     // the error names the right one.
     let text = simdutf8::basic::from_utf8(&block.bytes).ok();
     let mut written = Vec::with_capacity(done.leaves_in.len());
-    for (n, (line, place)) in block.places().enumerate() {
+    for (n, (line, place)) in places.iter().cloned().enumerate() {
+        if let Some(text) = text.filter(|_| n % PREFETCHED == 0) {
+            let next = places[n..].iter().take(PREFETCHED);
+            executor.prefetch(next.map(|(_, place)| &text[place.clone()]), scratch);
+        }
         let bytes = &block.bytes[place.clone()];
         // The line number is part of the record's identity, so that equal lines get different
         // noise.
@@ -566,17 +624,7 @@ fn process(
         label_visits(executor, json, scratch, &mut done.out, start);
         let is_written = done.out.len() > start;
         let is_omitted = outcome == RecordOutcome::Written && !is_written;
-        if let Some(recoder) = &executor.recoder
-            && let Some(recoded) =
-                recode::record(json, &done.out[start..], recoder, executor.protects_answers)
-        {
-            executor.amend(&done.out[start..], &recoded, scratch);
-            done.out.truncate(start);
-            done.out.extend(recoded);
-        }
-        if let Some(flat) = scratch.flattener() {
-            flat.add_patients(json, &done.out[start..]);
-        }
+        recode_patients(executor, json, scratch, &mut done.out, start);
         if scratch.may_hold_patients() {
             executor.kept.observe(json, &done.out[start..]);
             demographics::observe(

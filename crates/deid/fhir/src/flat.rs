@@ -175,7 +175,8 @@ impl<'a> Splicer<'a> {
     pub(crate) fn flatten(&mut self) {
         let flat = self.work.review.as_mut().and_then(|review| review.flat.take());
         let Some(mut flat) = flat else { return };
-        let (encounters, mut texts) = (self.encounters_by_url(), self.texts());
+        let encounters = (self.tape.resources.len() > 1).then(|| self.encounters_by_url());
+        let mut texts = self.texts();
         let is_labelled = self.work.review.as_ref().is_some_and(|review| review.labeller.is_some());
         flat.visits =
             vec![Default::default(); if is_labelled { self.tape.resources.len() } else { 0 }];
@@ -197,7 +198,10 @@ impl<'a> Splicer<'a> {
             }
             let own = resource.id.filter(|_| table == Table::Visits).map(|id| id.of(self.text));
             let reference = own.or_else(|| self.raw_value(found.encounter?)).unwrap_or_default();
-            let visit = match (encounters.get(&*reference), Reference::parse(&reference)) {
+            let visit = match (
+                encounters.as_ref().and_then(|all| all.get(&*reference)),
+                Reference::parse(&reference),
+            ) {
                 (Some(id), _) => &**id,
                 (None, Reference::Id { id, .. }) => id,
                 (None, _) => &*reference,
@@ -205,14 +209,19 @@ impl<'a> Splicer<'a> {
             if let Some(keys) = flat.visits.get_mut(number as usize) {
                 *keys = [patient, visit].map(str::to_owned);
             }
-            let mut cells = found.cells.map(|node| self.cell(node));
+            let [date, code, third, fourth] = found.cells;
+            let mut cells = [
+                self.cell(date),
+                self.cell(code),
+                self.cell(third),
+                self.cell(fourth),
+                self.cell(found.onset),
+            ];
+            cells[4][0] = Cow::Borrowed("");
             if table.is_list() {
-                cells[2][1] = format!("{name}/{}", cells[2][1]).into();
+                cells[2][1] = [name, "/", &cells[2][1]].concat().into();
                 cells[3] = wording(found.concept);
             }
-            let [date, code, third, fourth] = cells;
-            let [_, onset] = self.cell(found.onset);
-            let cells = [date, code, third, fourth, [Cow::default(), onset]];
             flat.rows.push(table, [patient, visit], &cells);
             for reason in found.reasons {
                 let code = self.cell(concept(reason));
@@ -261,10 +270,13 @@ impl<'a> Splicer<'a> {
     }
 
     /// A string or number in the input and in the release.
+    #[inline]
     fn cell(&self, node: Option<Node<'_>>) -> [Cow<'_, str>; 2] {
-        let Some((node, raw)) = node.and_then(|node| Some((node, self.raw_value(node)?))) else {
-            return Default::default();
-        };
+        node.map_or([Cow::Borrowed(""), Cow::Borrowed("")], |node| self.filled_cell(node))
+    }
+
+    fn filled_cell(&self, node: Node<'_>) -> [Cow<'_, str>; 2] {
+        let Some(raw) = self.raw_value(node) else { return Default::default() };
         let entry = self.entry_around(node.at);
         let released = match self.tape.entries[entry as usize].fate {
             _ if self.is_removed(entry) => Cow::default(),

@@ -29,9 +29,10 @@ pub fn link(input: impl Read, lines: bool, job: &Job<'_>, linker: &mut Linker) {
 }
 
 fn add_patient(patient: Node<'_>, linker: &mut Linker) {
-    let Some(own) = mention(patient) else { return };
+    let [links, about @ ..] = patient.members(["link", "id", "identifier", "name", "birthDate"]);
+    let Some(own) = mention(about) else { return };
     linker.add(&own);
-    for link in patient.children("link") {
+    for link in links.into_iter().flat_map(Node::all) {
         let reference = text(link, &["other", "reference"]);
         // An absolute URL may be that of another server, with other ids.
         let id = reference.strip_prefix("Patient/").or(reference.strip_prefix("urn:uuid:"));
@@ -46,12 +47,12 @@ fn add_patient(patient: Node<'_>, linker: &mut Linker) {
     }
 }
 
-fn mention(patient: Node<'_>) -> Option<Mention> {
-    let id = patient.member_text("id").map(String::from);
+fn mention([id, identifiers, name, birth]: [Option<Node<'_>>; 4]) -> Option<Mention> {
+    let id = id.and_then(Node::first).and_then(Node::text).map(String::from);
     let id =
-        id.or_else(|| Some(text(patient, &["identifier", "value"]))).filter(|id| !id.is_empty());
+        id.or_else(|| Some(text(identifiers?.first()?, &["value"]))).filter(|id| !id.is_empty());
     let mut all = vec![Identifier::resource(&id?)];
-    for identifier in patient.children("identifier") {
+    for identifier in identifiers.into_iter().flat_map(Node::all) {
         let [value, system, code] = [&["value"][..], &["system"], &["type", "coding", "code"]]
             .map(|path| text(identifier, path));
         // The systems under `sid` are those of licences, passports and insurers.
@@ -61,11 +62,12 @@ fn mention(patient: Node<'_>) -> Option<Mention> {
             all.push(Identifier::new(Origin::Fhir, &value, ["", &system], &code));
         }
     }
-    let name = patient.child("name");
+    let name = name.and_then(Node::first);
     let part = |part| name.map(|name| text(name, &[part])).unwrap_or_default();
     let [family, given, whole] = ["family", "given", "text"].map(part);
     let family = if family.is_empty() && given.is_empty() { whole } else { family };
-    Mention::new(all, Demographics::new(&family, &given, &text(patient, &["birthDate"])))
+    let birth = birth.and_then(Node::first).and_then(Node::text).unwrap_or_default();
+    Mention::new(all, Demographics::new(&family, &given, &birth))
 }
 
 /// The first string on a path; empty if there is none.

@@ -41,11 +41,12 @@
 //! | `texts`, `labels` | cleaning results and attachments; cleaning the names of concepts |
 //! | `scan`, `recurring`, `place` | JSON tokens; objects that recur; the path of a byte |
 //! | `reference`, `rename`, `pattern` | ids in references; replacing identifiers; their format |
+//! | `prefetch` | hashing the ids of several records together |
 //! | `people`, `demographics` | the patients of a Bundle; the patients as a table |
 //! | `recode`, `relabel`, `flat` | the labels of patients; those of visits; records as rows |
 //! | `extensions` | personal facts in kept extensions; counts of lost ones |
 //! | `owner` | the one patient of a whole record, for a custodian |
-//! | `file`, `opening` | FHIR files; Merkle leaves of records |
+//! | `file`, `outline`, `opening` | FHIR files; which passes they need; Merkle leaves of records |
 //! | `security`, `survey`, `kinds` | security labels; the scan; the kind at a path |
 //! | `conditional`, `kept`, `node` | references by identifier; kept identifiers; quick look-ups |
 
@@ -83,12 +84,14 @@ mod name;
 pub mod named;
 mod node;
 mod opening;
+mod outline;
 #[doc(hidden)]
 pub mod owner;
 pub mod path;
 mod pattern;
 mod people;
 mod place;
+mod prefetch;
 mod primitive;
 #[doc(hidden)]
 pub mod recode;
@@ -124,6 +127,8 @@ pub use flat::read_patients;
 #[doc(hidden)]
 pub use identity::link;
 use model::Model;
+#[doc(hidden)]
+pub use outline::Outline;
 use path::{Path, PathError};
 use scan::{Fault, FaultKind, Skimmer};
 use security::Labels;

@@ -80,12 +80,13 @@ pub fn relative(bytes: &[u8]) -> Option<(String, Found)> {
 
 /// The towns and the employers of a Patient.
 fn surroundings(patient: Node<'_>, found: &mut Found) {
-    for address in patient.children("address") {
+    let [addresses, contacts] = patient.members(["address", "contact"]);
+    for address in addresses.into_iter().flat_map(Node::all) {
         for part in ["city", "district"] {
             say(Kind::Geography, &address.member_text(part).unwrap_or_default(), found);
         }
     }
-    let contacts = patient.children("contact").into_iter();
+    let contacts = contacts.into_iter().flat_map(Node::all);
     for employer in contacts.flat_map(|contact| contact.children("organization")) {
         say(Kind::Employer, &employer.member_text("display").unwrap_or_default(), found);
     }
@@ -133,6 +134,12 @@ fn look_at_members(
     });
     each_part(object, b'}', |at| {
         let (key, at) = scan::key(bytes, at).ok()?;
+        if bytes.get(at) == Some(&b'"')
+            && depth < scan::MAX_DEPTH
+            && !NAMING.iter().any(|name| key.is(bytes, name))
+        {
+            return scan::pass(bytes, at);
+        }
         let (key, value) = (key.text(bytes), Node { bytes, at });
         let kind = match &*key {
             key if Some(key) == skipped => return scan::pass(bytes, at),
@@ -145,6 +152,9 @@ fn look_at_members(
         look(value, &key, depth + 1, found)
     })
 }
+
+/// The strings that may name somebody by themselves.
+const NAMING: [&str; 3] = ["display", "authorString", "birthDate"];
 
 /// Reads the items of a list or the members of an object once, and returns its end. `read` gets the
 /// start of each, and returns its end.

@@ -26,6 +26,17 @@ impl<'a> Node<'a> {
         member.map(|(_, at)| Node { bytes, at }.all()).unwrap_or_default()
     }
 
+    /// The values of several members, found in one pass.
+    pub(super) fn members<const N: usize>(self, names: [&str; N]) -> [Option<Node<'a>>; N] {
+        let (bytes, mut found) = (self.bytes, [None; N]);
+        for (key, at) in members(bytes, self.at) {
+            if let Some(index) = names.iter().position(|name| key.is(bytes, name)) {
+                found[index].get_or_insert(Node { bytes, at });
+            }
+        }
+        found
+    }
+
     /// The value, or its items if it is a list.
     pub(super) fn all(self) -> Vec<Node<'a>> {
         let Node { bytes, at } = self;

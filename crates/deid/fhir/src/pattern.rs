@@ -88,10 +88,21 @@ fn digest(value: &str) -> [u8; 32] {
 }
 
 fn is_id(text: &str) -> bool {
-    // Without branches, which a pseudonym's random characters would mislead.
-    let fits = |b: u8| b.is_ascii_alphanumeric() | (b == b'-') | (b == b'.');
-    (1..=LONGEST_ID).contains(&text.len())
-        && text.bytes().filter(|b| fits(*b)).count() == text.len()
+    (1..=LONGEST_ID).contains(&text.len()) && has_only_id_characters(text)
+}
+
+#[inline]
+pub(super) fn has_only_id_characters(text: &str) -> bool {
+    // A table has no branches, which a pseudonym's random characters would mislead.
+    static FITS: [bool; 256] = {
+        let (mut fits, mut byte) = ([false; 256], 0u8);
+        while byte.is_ascii() {
+            fits[byte as usize] = byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.');
+            byte += 1;
+        }
+        fits
+    };
+    text.bytes().all(|byte| FITS[usize::from(byte)])
 }
 
 fn is_uuid(text: &str) -> bool {

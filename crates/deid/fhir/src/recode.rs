@@ -187,7 +187,11 @@ pub(crate) fn read_attributes(patient: Node<'_>) -> [String; ATTRIBUTES.len()] {
             "birthDate" => *birth = own(),
             "maritalStatus" => *status = text(node.and_then(|it| it.child("coding")), "code"),
             "address" => {
-                *places = std::array::from_fn(|at| text(node, last_name(ATTRIBUTES[3 + at].0)));
+                let names = std::array::from_fn(|at| last_name(ATTRIBUTES[3 + at].0));
+                let parts = node.map(|address| address.members(names)).unwrap_or([None; _]);
+                *places = parts.map(|part| {
+                    part.and_then(|it| it.first()?.text()).unwrap_or_default().into_owned()
+                });
             }
             _ => {}
         }

@@ -2,20 +2,23 @@
 //! are read only once.
 //!
 //! An object or list ends where its brackets close. So bytes that begin with a known text are read
-//! in the same way to the same end, if the automaton is in the same state and no deeper. Only texts
-//! with nothing to change are remembered, so the end of such a text is all that is needed. This
-//! only saves time and never changes an outcome.
+//! in the same way to the same end, if the automaton is in the same state and no deeper. Each text
+//! is remembered with the [`Trace`] of its reading, which the walk repeats. This only saves time
+//! and never changes an outcome.
 //!
 //! The end of a new text is not known before it is read. So a text is looked up by eight bytes at
 //! two places: the first and the last place where texts of this state were seen to differ. If
 //! hardly anything recurs, the search pauses for a while.
+
+use crate::walk::Trace;
 
 /// The texts that were met in one state.
 #[derive(Debug, Default)]
 pub(super) struct KnownTexts {
     /// The two places where texts were seen to differ, counted from the start of the text.
     windows: [usize; 2],
-    slots: Vec<KnownText>,
+    /// A text is in its own slot or in the neighbouring one.
+    slots: Vec<Option<Box<KnownText>>>,
     /// Rises with each text that is found and falls with each that is not.
     credit: i32,
     /// The number of texts that are still skipped without a search.
@@ -29,10 +32,11 @@ struct KnownText {
     /// The deepest nesting at which the text was found valid.
     depth: u32,
     bytes: Vec<u8>,
+    trace: Trace,
 }
 
 /// The number of remembered texts per state; a power of two.
-const SLOTS: usize = 128;
+const SLOTS: usize = 256;
 
 /// The lengths of texts that are remembered, in bytes.
 const SHORTEST: usize = 12;
@@ -43,9 +47,9 @@ const CREDIT: i32 = 64;
 const REST: u32 = 4096;
 
 impl KnownTexts {
-    /// The end of the text that begins at `at`, if it is remembered.
+    /// The end and the trace of the text that begins at `at`, if it is remembered.
     #[inline]
-    pub(super) fn find(&mut self, bytes: &[u8], at: usize, depth: u32) -> Option<usize> {
+    pub(super) fn find(&mut self, bytes: &[u8], at: usize, depth: u32) -> Option<(usize, &Trace)> {
         if self.rest > 0 {
             self.rest -= 1;
             return None;
@@ -54,15 +58,12 @@ impl KnownTexts {
             return None;
         }
         let words = self.words(bytes, at);
-        let text = &self.slots[place(words)];
-        let length = text.bytes.len();
-        if text.words == words
+        if let Some(text) = with_words(&self.slots, words)
             && depth <= text.depth
-            && length > 0
-            && bytes.get(at..at + length) == Some(text.bytes.as_slice())
+            && bytes.get(at..).is_some_and(|rest| rest.starts_with(&text.bytes))
         {
             self.credit = CREDIT.min(self.credit + 2);
-            return Some(at + length);
+            return Some((at + text.bytes.len(), &text.trace));
         }
         self.credit -= 1;
         if self.credit < -CREDIT {
@@ -71,21 +72,29 @@ impl KnownTexts {
         None
     }
 
-    /// Remembers the text from `at` to `end`, in which nothing changes. Returns the bytes of memory
-    /// that this newly took.
-    pub(super) fn remember(&mut self, bytes: &[u8], at: usize, end: usize, depth: u32) -> usize {
+    /// Remembers the text from `at` to `end`, whose trace `record` writes. Returns the bytes of
+    /// memory that this newly took.
+    #[inline]
+    pub(super) fn remember(
+        &mut self,
+        bytes: &[u8],
+        at: usize,
+        end: usize,
+        depth: u32,
+        record: impl FnOnce(&mut Trace),
+    ) -> usize {
         if self.rest > 0 || !(SHORTEST..=LONGEST).contains(&(end - at)) {
             return 0;
         }
         let mut taken = 0;
         if self.slots.is_empty() {
-            self.slots.resize_with(SLOTS, KnownText::default);
-            taken += SLOTS * size_of::<KnownText>();
+            self.slots.resize(SLOTS, None);
+            taken += size_of_val(&self.slots[..]);
         }
         let found = &bytes[at..end];
-        let words = self.words(bytes, at);
-        let text = &mut self.slots[place(words)];
-        if text.words == words && !text.bytes.is_empty() && text.bytes != found {
+        if let Some(text) = with_words(&self.slots, self.words(bytes, at))
+            && text.bytes != found
+        {
             // The two texts are equal at these places, so a place where they differ is added.
             let same = text.bytes.iter().zip(found).take_while(|(a, b)| a == b).count();
             let windows = match self.windows {
@@ -95,17 +104,19 @@ impl KnownTexts {
             };
             if windows != self.windows {
                 self.windows = windows;
-                self.slots.fill(KnownText::default());
+                self.slots.fill(None);
             }
         }
         let words = self.words(bytes, at);
-        let text = &mut self.slots[place(words)];
-        text.words = words;
-        text.depth = depth;
-        let before = text.bytes.capacity();
-        text.bytes.clear();
-        text.bytes.extend_from_slice(found);
-        taken + text.bytes.capacity() - before
+        self.slots.swap(place(words), place(words) ^ 1);
+        let slot = &mut self.slots[place(words)];
+        let before = slot.as_deref().map_or(0, KnownText::size);
+        let text = slot.get_or_insert_default();
+        (text.words, text.depth) = (words, depth);
+        found.clone_into(&mut text.bytes);
+        text.trace.clear();
+        record(&mut text.trace);
+        taken + text.size() - before
     }
 
     #[inline]
@@ -118,6 +129,18 @@ impl KnownTexts {
     }
 }
 
+impl KnownText {
+    fn size(&self) -> usize {
+        size_of::<Self>() + self.bytes.capacity() + self.trace.size()
+    }
+}
+
+#[inline]
+fn with_words(slots: &[Option<Box<KnownText>>], words: u64) -> Option<&KnownText> {
+    let text = |place: usize| slots[place].as_deref().filter(|text| text.words == words);
+    text(place(words)).or_else(|| text(place(words) ^ 1))
+}
+
 #[inline]
 fn place(words: u64) -> usize {
     (words.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize % SLOTS
@@ -126,6 +149,12 @@ fn place(words: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl KnownTexts {
+        fn end(&mut self, bytes: &[u8], at: usize, depth: u32) -> Option<usize> {
+            self.find(bytes, at, depth).map(|(end, _)| end)
+        }
+    }
 
     fn coding(code: usize) -> String {
         format!(r#"{{"system":"http://loinc.org","code":"{code}","display":"glucose"}}"#)
@@ -136,15 +165,15 @@ mod tests {
         let (text, mut recurring) = (coding(1), KnownTexts::default());
         let within = |before: &str, after: &str| format!("{before}{text}{after}").into_bytes();
         let met = within("x", ",\"subject\":1");
-        assert_eq!(recurring.find(&met, 1, 3), None);
-        recurring.remember(&met, 1, 1 + text.len(), 3);
-        assert_eq!(recurring.find(&within("", "]"), 0, 3), Some(text.len()));
-        assert_eq!(recurring.find(&within("[1,", ""), 3, 2), Some(3 + text.len()));
+        assert_eq!(recurring.end(&met, 1, 3), None);
+        recurring.remember(&met, 1, 1 + text.len(), 3, |_| ());
+        assert_eq!(recurring.end(&within("", "]"), 0, 3), Some(text.len()));
+        assert_eq!(recurring.end(&within("[1,", ""), 3, 2), Some(3 + text.len()));
         // A deeper text could exceed the limit of nesting.
-        assert_eq!(recurring.find(&met, 1, 4), None);
+        assert_eq!(recurring.end(&met, 1, 4), None);
         let other = coding(2);
-        assert_eq!(recurring.find(other.as_bytes(), 0, 3), None);
-        assert_eq!(recurring.find(&text.as_bytes()[..text.len() - 1], 0, 3), None);
+        assert_eq!(recurring.end(other.as_bytes(), 0, 3), None);
+        assert_eq!(recurring.end(&text.as_bytes()[..text.len() - 1], 0, 3), None);
     }
 
     #[test]
@@ -153,13 +182,13 @@ mod tests {
         let mut found = 0;
         for n in 0..2000 {
             let text = coding(n % 40);
-            match recurring.find(text.as_bytes(), 0, 1) {
+            match recurring.end(text.as_bytes(), 0, 1) {
                 Some(end) => {
                     assert_eq!(end, text.len());
                     found += 1;
                 }
                 None => {
-                    recurring.remember(text.as_bytes(), 0, text.len(), 1);
+                    recurring.remember(text.as_bytes(), 0, text.len(), 1, |_| ());
                 }
             }
         }
@@ -170,10 +199,10 @@ mod tests {
     fn nothing_is_found_where_nothing_was_remembered_even_beyond_the_end() {
         let mut recurring = KnownTexts::default();
         for at in 0..3 {
-            assert_eq!(recurring.find(b"{}", at, 0), None);
+            assert_eq!(recurring.end(b"{}", at, 0), None);
         }
-        recurring.remember(b"{}", 0, 2, 5);
-        assert_eq!(recurring.find(b"{}", 0, 0), None);
+        recurring.remember(b"{}", 0, 2, 5, |_| ());
+        assert_eq!(recurring.end(b"{}", 0, 0), None);
     }
 
     #[test]
@@ -183,8 +212,8 @@ mod tests {
         while rested < 2 {
             let text = coding(n);
             let before = recurring.rest;
-            assert_eq!(recurring.find(text.as_bytes(), 0, 1), None);
-            recurring.remember(text.as_bytes(), 0, text.len(), 1);
+            assert_eq!(recurring.end(text.as_bytes(), 0, 1), None);
+            recurring.remember(text.as_bytes(), 0, text.len(), 1, |_| ());
             rested += u32::from(before == 0 && recurring.rest == REST);
             n += 1;
         }

@@ -5,6 +5,7 @@
 //! the same function as in `Resource.id`. So a reference still leads to its resource.
 
 use crate::model::Model;
+use crate::pattern::has_only_id_characters;
 
 /// The kinds of references and their parts (FHIR R4, 2.3.0.1 and 3.1.0.1.2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -178,8 +179,7 @@ impl<'a> Reference<'a> {
     fn plain(text: &'a str) -> Option<Reference<'a>> {
         let slash = text.bytes().position(|b| !b.is_ascii_alphabetic())?;
         let (before, id) = text.split_at_checked(slash + 1)?;
-        let is_plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'.');
-        if !before.ends_with('/') || id.is_empty() || !id.bytes().all(is_plain) {
+        if !before.ends_with('/') || id.is_empty() || !has_only_id_characters(id) {
             return None;
         }
         let ty = &before[..slash];

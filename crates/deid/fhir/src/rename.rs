@@ -33,7 +33,9 @@ impl Splicer<'_> {
         if let Err(refusal) = pattern.fit(&mut self.work.value, restorable) {
             return self.refuse(at, refusal);
         }
-        self.work.value.insert_str(0, scheme);
+        if !scheme.is_empty() {
+            self.work.value.insert_str(0, scheme);
+        }
         Ok(Effect::Replaced)
     }
 
@@ -96,7 +98,9 @@ impl Splicer<'_> {
         }
         let value = &mut self.work.value;
         let server = if at.form == Form::FullUrl { SERVER } else { "" };
-        value.insert_str(0, &[server, ty, "/"].concat());
+        for part in ["/", ty, server] {
+            value.insert_str(0, part);
+        }
         value.push_str(fragment.as_deref().unwrap_or(after));
         Ok(effect)
     }

@@ -105,6 +105,7 @@ pub struct Token {
 
 impl Token {
     /// The bytes between the quotes.
+    #[inline]
     pub fn raw(self, bytes: &[u8]) -> &[u8] {
         &bytes[self.start..self.end]
     }
@@ -155,10 +156,9 @@ pub fn space(bytes: &[u8], mut at: usize) -> usize {
 pub fn string(bytes: &[u8], at: usize) -> Result<Token, Fault> {
     let start = at + 1;
     let end = plain(bytes, start);
-    match bytes.get(end) {
-        Some(b'"') => Ok(Token { start, end, escaped: false }),
-        _ => string_with_escapes(bytes, start, end),
-    }
+    let escaped = bytes.get(end) != Some(&b'"');
+    let end = if escaped { closing_quote(bytes, end)? } else { end };
+    Ok(Token { start, end, escaped })
 }
 
 /// The first byte from `at` on that cannot stand unescaped in a string: a quote, a backslash, a
@@ -169,11 +169,12 @@ pub fn plain(bytes: &[u8], mut at: usize) -> usize {
     const HIGHS: u64 = 0x8080_8080_8080_8080;
     // This tests eight bytes at a time. Subtracting one from a zero byte borrows into its high bit
     // (Hacker's Delight, 6-1). Borrows run upwards only, so the lowest mark is exact.
-    while let Some(eight) = bytes.get(at..at + 8) {
-        let word = u64::from_le_bytes(eight.try_into().expect("eight bytes"));
-        let zero = |word: u64| word.wrapping_sub(ONES) & !word;
-        let below_space = word.wrapping_sub(ONES * 0x20) & !word;
-        let marks = (zero(word ^ (ONES * 0x22)) | zero(word ^ (ONES * 0x5c)) | below_space) & HIGHS;
+    while let Some(eight) = bytes.get(at..).and_then(<[u8]>::first_chunk) {
+        let word = u64::from_le_bytes(*eight);
+        // Flipping one bit moves the quote next to the control characters.
+        let quote_or_control = (word ^ (ONES * 0x02)).wrapping_sub(ONES * 0x21);
+        let backslash = (word ^ (ONES * 0x5c)).wrapping_sub(ONES);
+        let marks = (quote_or_control | backslash) & !word & HIGHS;
         if marks != 0 {
             return at + (marks.trailing_zeros() / 8) as usize;
         }
@@ -183,17 +184,16 @@ pub fn plain(bytes: &[u8], mut at: usize) -> usize {
     at + bytes.get(at..).unwrap_or_default().iter().take_while(is_plain).count()
 }
 
+/// The end of a string with escapes, from a byte on that is not plain.
 #[cold]
-fn string_with_escapes(bytes: &[u8], start: usize, mut at: usize) -> Result<Token, Fault> {
-    let mut escaped = false;
+fn closing_quote(bytes: &[u8], mut at: usize) -> Result<usize, Fault> {
     loop {
         match bytes.get(at) {
             None => return fault(at, FaultKind::Truncated),
-            Some(b'"') => return Ok(Token { start, end: at, escaped }),
+            Some(b'"') => return Ok(at),
             Some(b'\\') => at = escape(bytes, at)?,
             Some(_) => return fault(at, FaultKind::Control),
         }
-        escaped = true;
         at = plain(bytes, at);
     }
 }
@@ -337,39 +337,38 @@ pub fn next(
 
 /// The byte after the value that starts at `at`. The value is not validated here, because the
 /// reader of the whole record does that.
-pub fn pass(bytes: &[u8], mut at: usize) -> Option<usize> {
-    let mut depth = 0usize;
-    loop {
-        at = match bytes.get(at)? {
-            b'"' => string(bytes, at).ok()?.end + 1,
-            b'{' | b'[' => {
-                depth += 1;
-                at + 1
-            }
-            b'}' | b']' => {
-                depth = depth.checked_sub(1)?;
-                at + 1
-            }
-            // Inside a value only brackets and strings matter, so all other bytes are skipped at
-            // once.
-            _ if depth > 0 => {
-                let counts = |b: &u8| matches!(b, b'"' | b'{' | b'[' | b'}' | b']');
-                at + 1 + bytes[at + 1..].iter().position(counts)?
-            }
-            _ => {
-                let ends = |b: &u8| {
-                    matches!(
-                        b,
-                        b'"' | b'{' | b'[' | b'}' | b']' | b',' | b' ' | b'\n' | b'\r' | b'\t'
-                    )
-                };
-                at + 1 + bytes[at + 1..].iter().position(ends).unwrap_or(bytes.len() - at - 1)
-            }
-        };
-        if depth == 0 {
-            return Some(at);
+#[inline]
+pub fn pass(bytes: &[u8], at: usize) -> Option<usize> {
+    match bytes.get(at)? {
+        b'"' => Some(string(bytes, at).ok()?.end + 1),
+        b'{' | b'[' => pass_container(bytes, at + 1),
+        b'}' | b']' => None,
+        _ => {
+            let rest = &bytes[at + 1..];
+            let length = rest.iter().position(|byte| b"\"{[}], \n\r\t".contains(byte));
+            Some(at + 1 + length.unwrap_or(rest.len()))
         }
     }
+}
+
+/// The byte after the object or list whose content starts at `at`.
+fn pass_container(bytes: &[u8], mut at: usize) -> Option<usize> {
+    let mut depth = 1usize;
+    while depth > 0 {
+        let byte = *bytes.get(at)?;
+        if byte == b'"' {
+            at = string(bytes, at).ok()?.end;
+            // Most strings are keys or values right before another string.
+            while let Some([b':' | b',', b'"']) = bytes.get(at + 1..at + 3) {
+                at = string(bytes, at + 2).ok()?.end;
+            }
+        } else {
+            // Square and curly brackets differ in one bit.
+            depth = depth + usize::from(byte | 0x20 == b'{') - usize::from(byte | 0x20 == b'}');
+        }
+        at += 1;
+    }
+    Some(at)
 }
 
 /// Validates and skips values that no rule needs to visit.

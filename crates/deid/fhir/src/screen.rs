@@ -60,11 +60,14 @@ pub(crate) struct Screen {
     harmless: Vec<u64>,
     /// The hashes of recent codes in which the text model has found nothing.
     read: Vec<u64>,
+    /// The hashes of recent suspects that identify nobody, unless it is their own patient.
+    cleared: Vec<u64>,
 }
 
 impl Screen {
     pub(crate) fn new(extract: Option<Arc<Extract>>) -> Screen {
-        Screen { extract, harmless: vec![0; REMEMBERED], read: vec![0; REMEMBERED] }
+        let [harmless, read, cleared] = std::array::from_fn(|_| vec![0; REMEMBERED]);
+        Screen { extract, harmless, read, cleared }
     }
 
     /// Whether the value may identify someone. The walk asks before it knows the patient.
@@ -88,12 +91,28 @@ impl Screen {
     // INVARIANT: this implies `suspects`. An auditor suspects every value, and must agree.
     fn identifies(&mut self, value: KeptValue<'_>, numbers: &[&str]) -> bool {
         // "Parkinson's disease" in SNOMED CT does not name a patient called Parkinson.
-        let mut owners = numbers.iter().copied().filter(|_| value.is_local).chain([""]);
+        let mut owners = numbers.iter().filter(|_| value.is_local);
         let identifiers = self.extract.as_ref().map(|extract| extract.index().identifiers());
         value.may_hold_id() && numbers.iter().any(|id| find_id(value.text, id).is_some())
             || identifiers
                 .is_some_and(|known| owners.any(|id| known.find(value.text, id).is_some()))
-            || self.has_identifying_form(value)
+            || self.identifies_in_any_record(value)
+    }
+
+    fn identifies_in_any_record(&mut self, value: KeptValue<'_>) -> bool {
+        let hash = FixedState::default().hash_one(value);
+        if self.cleared[hash as usize % REMEMBERED] == hash {
+            return false;
+        }
+        let identifiers = self.extract.as_ref().map(|extract| extract.index().identifiers());
+        // A journal must see every search.
+        let is_journaled = identifiers.is_some_and(|known| known.journal().is_some());
+        let identifies = identifiers.is_some_and(|known| known.find(value.text, "").is_some())
+            || self.has_identifying_form(value);
+        if !identifies && !is_journaled {
+            self.cleared[hash as usize % REMEMBERED] = hash;
+        }
+        identifies
     }
 
     fn has_identifying_form(

@@ -12,14 +12,16 @@
 //! - Under rules of version 4, a required part is masked instead, and its object stays.
 //! - A value that is not valid for its FHIR type is removed.
 
+use std::hash::BuildHasher;
 use std::sync::Arc;
 
+use foldhash::quality::FixedState;
 use medveil_deid_core::action::{Cell, Document, Effect, Reads, Refusal, Secret, Transform};
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::Record;
 
-use crate::automaton::{Automaton, Form, RuleId, StateId};
+use crate::automaton::{Automaton, Form, Role, RuleId, StateId};
 use crate::conditional::ConditionalReferences;
 use crate::content::{Content, Review};
 use crate::model::Model;
@@ -102,6 +104,8 @@ pub struct Workspace {
     /// The canonical id that the next action reads in place of its value.
     pub(super) patient: Option<String>,
     occurrences: Vec<u32>,
+    /// The rule that has last replaced an id.
+    pub(super) id_rule: Option<RuleId>,
     /// The replacement of the current value.
     pub(super) value: String,
     /// Recent replacements. The same patient, encounter and day recur in line after line.
@@ -147,13 +151,7 @@ impl Workspace {
     #[inline]
     fn place(state: StateId, token: &[u8]) -> usize {
         // A collision costs a computation, but never gives a wrong result.
-        let mix =
-            |hash: u64, word: u64| (hash.rotate_left(5) ^ word).wrapping_mul(0x517c_c1b7_2722_0a95);
-        let (words, rest) = token.as_chunks();
-        let hash =
-            words.iter().fold(u64::from(state), |hash, word| mix(hash, u64::from_le_bytes(*word)));
-        let rest = rest.iter().fold(token.len() as u64, |word, byte| word << 8 | u64::from(*byte));
-        (mix(hash, rest) >> 32) as usize % REPLACED
+        (FixedState::default().hash_one(token) ^ u64::from(state)) as usize % REPLACED
     }
 
     /// Appends the earlier replacement of the token, if it is remembered at `place`.
@@ -277,6 +275,8 @@ impl Splicer<'_> {
         let Prepared { by_value, identity, .. } = self.rules[rule as usize];
         // With a patient index, a pseudonym also depends on the resource around it.
         let by_value = by_value && !(identity && self.work.patients.is_some());
+        // The id of a resource does not recur, and would only displace others.
+        let by_value = by_value && self.automaton.role(state) != Role::Id;
         let place = if by_value { Workspace::place(state, token) } else { 0 };
         let from = self.work.replacements.len();
         if !(by_value && self.work.recall(place, state, token)) {
@@ -346,9 +346,11 @@ impl Splicer<'_> {
                 Some(search) => self.rename_search(&at, search)?,
                 None => Effect::Removed,
             },
-            (true, _) => {
-                self.rename_value(&at, &text, if ty == "id" { Pattern::Id } else { Pattern::Any })?
+            (true, _) if ty == "id" => {
+                self.work.id_rule = Some(rule);
+                self.rename_value(&at, &text, Pattern::Id)?
             }
+            (true, _) => self.rename_value(&at, &text, Pattern::Any)?,
             (false, _) if self.automaton.judges_content() && self.asks_who(rule) => {
                 match self.automaton.content(state) {
                     label @ (Content::Display | Content::ConceptText) => {
@@ -430,11 +432,11 @@ impl Splicer<'_> {
         self.label(self.tape.entries[at].resource, Labels::REDACTED);
         let mut at = at;
         loop {
-            let entry = &mut self.tape.entries[at];
-            if std::mem::replace(&mut entry.fate, Fate::Cut) == Fate::Cut || entry.parent == NONE {
+            let entry = self.tape.entries[at];
+            self.tape.entries[at].fate = Fate::Cut;
+            if entry.fate == Fate::Cut || entry.parent == NONE {
                 return;
             }
-            let entry = *entry;
             let (inert, parent) = (entry.inert, entry.parent as usize);
             let required = entry.required && !self.can_mask(&entry);
             let What::Container { left, content, resource } = &mut self.tape.entries[parent].what

@@ -14,8 +14,10 @@ use crate::scan::{Fault, FaultKind, MAX_DEPTH, Skimmer, Token, fault, space};
 
 mod review;
 mod tape;
+mod trace;
 
 pub use self::tape::{ABSENT, Area, Entry, Fate, NONE, Resource, Subject, Tape, What};
+pub(crate) use self::trace::Trace;
 
 /// The place of a value in the record.
 #[derive(Clone, Copy)]
@@ -40,6 +42,8 @@ pub struct Walker<'a> {
     resource: u32,
     contained: u32,
     siblings: Vec<(Token, u32)>,
+    /// The places in the tape's counts that were raised, in order.
+    counted: Vec<usize>,
     review: Option<&'a mut Review>,
 }
 
@@ -62,6 +66,7 @@ impl<'a> Walker<'a> {
             resource: NONE,
             contained: 0,
             siblings: Vec::new(),
+            counted: Vec::with_capacity(32),
             review: None,
         }
     }
@@ -133,7 +138,7 @@ impl<'a> Walker<'a> {
             (Verdict::Apply(rule), Some(b'"')) => self.apply_to_string(place, state, rule, at),
             (Verdict::Apply(rule), Some(b'-' | b'0'..=b'9' | b't' | b'f')) => {
                 let end = scan::scalar(self.bytes, at)?;
-                self.tape.counts[rule as usize] += 1;
+                self.count(rule as usize);
                 self.push(place, at, end, What::Apply(rule, state));
                 Ok(end)
             }
@@ -142,7 +147,7 @@ impl<'a> Walker<'a> {
                     self.note_inside(preference, at);
                 }
                 let end = self.skimmer.value(self.bytes, at, depth)?;
-                self.tape.counts[rule as usize] += 1;
+                self.count(rule as usize);
                 self.push(place, at, end, What::Apply(rule, state));
                 Ok(end)
             }
@@ -182,7 +187,7 @@ impl<'a> Walker<'a> {
     ) -> Result<usize, Fault> {
         let token = scan::string(self.bytes, at)?;
         self.note(self.automaton.role(state), token);
-        self.tape.counts[rule as usize] += 1;
+        self.count(rule as usize);
         let entry = self.push(place, at, token.end + 1, What::Apply(rule, state));
         self.tape.entries[entry as usize].escaped = token.escaped;
         Ok(token.end + 1)
@@ -350,16 +355,12 @@ impl<'a> Walker<'a> {
         if verdict == Verdict::Remove {
             return self.remove(place, state, at, depth);
         }
-        if let Some(end) = self.automaton.recurs(state, self.bytes, at, depth) {
+        if let Some(end) = self.repeat(place, state, at, depth) {
             return Ok(end);
         }
         let before = self.mark();
         let end = self.value(place, state, at, depth)?;
-        // INVARIANT: apart from its end, the reading of a value without a role leaves traces only
-        // on the tape and among the items of the review.
-        if self.mark() == before {
-            self.automaton.remember(state, self.bytes, at, end, depth);
-        }
+        self.remember(state, at, end, depth, before);
         Ok(end)
     }
 
@@ -567,7 +568,7 @@ impl<'a> Walker<'a> {
         let end = self.skimmer.value(self.bytes, at, depth)?;
         let unruled = self.tape.counts.len() - 1;
         let rule = self.automaton.govern(state).map_or(unruled, |rule| rule as usize);
-        self.tape.counts[rule] += 1;
+        self.count(rule);
         self.push(place, at, end, What::Remove);
         Ok(end)
     }

@@ -22,7 +22,7 @@ use self::cache::FieldCache;
 use self::repeats::{Repeats, Replaced};
 use self::reports::Report;
 use crate::fault::{Fault, MessageError, PlanFault};
-use crate::flat::{Flattener, Segment};
+use crate::flat::Flattener;
 use crate::letters::Letters;
 use crate::message::{Line, MARK, Message, is_of_batch};
 use crate::named::named;
@@ -38,10 +38,14 @@ use crate::{identity, kept, relabel};
 mod amendments;
 mod cache;
 mod fields;
+mod prefetch;
 mod repeats;
 mod reports;
 mod results;
 mod values;
+
+pub(crate) use self::fields::special_fields;
+pub(crate) use self::prefetch::PREFETCHED;
 
 /// A plan's rules for messages, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
@@ -254,7 +258,7 @@ impl Executor {
         scratch: &mut Scratch,
         out: &mut Vec<u8>,
     ) -> Result<bool, (usize, Option<Place>, Fault)> {
-        let is_patient = |line: &&Line| message.name(line) == Some(*b"PID");
+        let is_patient = |line: &&Line| message.is(line, b"PID");
         let start = out.len();
         scratch.replaced.clear();
         scratch.cache.effects.counts.clear();
@@ -263,7 +267,7 @@ impl Executor {
         if scratch.people.iter().any(|seen| is_waiting(self.labeller.as_ref(), &seen.id)) {
             return Ok(false);
         }
-        if self.rules.actions.iter().any(|action| action.transform.asks_who()) {
+        if self.rules.actions.iter().any(|action| action.cleans_text) {
             record.tell(|| named(message, lines));
         }
         scratch.occurrences.clear();
@@ -318,18 +322,18 @@ impl Executor {
                 walk.skip(line, next);
                 continue;
             }
-            let first = walk.out.len() + (line.start - walk.copied);
+            let first = walk.output_offset(line.start);
             let done = message
                 .separators_of(&name, line)
                 .map_err(|fault| (0, Stop::Fault(line.start, fault)));
             let done = done.and_then(|separators| {
                 walk.separators = separators;
-                walk.segment(&name, line, self.sink.as_ref().and(Segment::new(&name, patients)))
+                walk.segment(&name, line, patients)
             });
             match done {
                 Ok(()) if is_patient => {
                     walk.copy(line.end);
-                    segments.push((line, first..walk.out.len()));
+                    segments.push(first..walk.out.len());
                     let seen = &mut walk.scratch.people[patients];
                     if seen.released_segment != walk.out[first..] {
                         seen.kept = kept::fields(message, line, &walk.out[first..]);
@@ -347,7 +351,7 @@ impl Executor {
         walk.copy(bytes.len());
         // Only now is it certain that no rule drops the message.
         scratch.flat.add_events(message, out, start, &scratch.people);
-        for (patient, (line, range)) in segments.into_iter().enumerate().rev() {
+        for (patient, range) in segments.into_iter().enumerate().rev() {
             let seen = &mut scratch.people[patient];
             let recode = |recoder| recode::patient(message, &out[range.clone()], &seen.id, recoder);
             let recoded = self.recoder.as_ref().map(recode);
@@ -355,9 +359,10 @@ impl Executor {
             // The messages of a patient often stand together.
             if seen.released_segment != segment {
                 segment.clone_into(&mut seen.released_segment);
-                seen.released = people::person_of(message, segment);
+                let released = message.with_bytes(segment);
+                seen.released = recode::attributes(&released);
                 if self.sink.is_some() {
-                    scratch.flat.add_patient(message, &seen.id, [line.of(bytes), segment]);
+                    scratch.flat.add_patient(seen, &released);
                 }
             }
             if let Some(segment) = recoded {
@@ -409,14 +414,15 @@ impl Executor {
         }
         scratch.cache.patient += 1;
         scratch.patient_segment = only.map(|segment| (segment.to_vec(), separators, letters));
-        let seen = |line| {
+        let seen = |line: &Line| {
             let fields = message.fields(line);
-            let mention = self.patients.as_ref().and_then(|_| identity::mention(message, &fields));
+            let mention =
+                self.patients.as_ref().and_then(|_| identity::mention_for_lookup(message, &fields));
             let id = match self.patients.as_ref().zip(mention.as_ref()) {
                 Some((index, mention)) => index.subject(mention).to_owned(),
                 None => people::identity(message, &fields),
             };
-            let raw = people::person(message, &fields);
+            let raw = recode::attributes(&message.with_bytes(line.of(message.bytes)));
             let (released, released_segment) = (Person::default(), Vec::new());
             Seen { id, mention, raw, released, kept: 0, released_segment }
         };
@@ -425,7 +431,7 @@ impl Executor {
 
     /// Whether an action changes only parts of a text, which must keep its lines.
     fn cleans_text(&self, action: u16) -> bool {
-        self.rules.actions[usize::from(action)].transform.asks_who()
+        self.rules.actions[usize::from(action)].cleans_text
     }
 
     /// The privacy loss of a message in which each action has changed this many values. Each value
@@ -456,8 +462,8 @@ pub(crate) fn larger(one: (u64, u64), other: (u64, u64)) -> (u64, u64) {
 
 /// The number of line ends: a carriage return, a line feed or both together.
 pub(crate) fn line_ends(bytes: &[u8]) -> u64 {
-    let ends = memchr::memchr2_iter(b'\r', b'\n', bytes);
-    ends.filter(|at| bytes[*at] == b'\r' || *at == 0 || bytes[*at - 1] != b'\r').count() as u64
+    let feeds = memchr::memchr_iter(b'\n', bytes).filter(|at| !bytes[..*at].ends_with(b"\r"));
+    (memchr::memchr_iter(b'\r', bytes).count() + feeds.count()) as u64
 }
 
 /// The shortest value that may contain an identifier.

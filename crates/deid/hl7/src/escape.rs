@@ -36,7 +36,7 @@ fn decode<'a>(
     line_end: u8,
 ) -> Option<Cow<'a, str>> {
     let escape = separators.escape;
-    if escape == 0 || letters.find(escape, raw).is_none() {
+    if escape == 0 || !raw.contains(&escape) {
         return letters.decode(raw);
     }
     let mut bytes = Vec::with_capacity(raw.len());
@@ -74,14 +74,16 @@ pub(crate) fn write(
     letters: Letters,
     out: &mut Vec<u8>,
 ) -> bool {
+    // Pseudonyms and dates need no escapes.
+    if text.bytes().filter(u8::is_ascii_alphanumeric).count() == text.len() {
+        out.extend_from_slice(text.as_bytes());
+        return true;
+    }
     let escapes = separators.escapes();
     let special = |byte: &u8| {
         escapes.iter().fold(*byte < b' ', |is, (separator, _)| is | (separator == byte))
     };
-    if text.is_ascii() && !text.as_bytes().iter().any(&special) {
-        out.extend_from_slice(text.as_bytes());
-        return true;
-    }
+
     let Some(bytes) = letters.encode(text) else { return false };
     let start = out.len();
     let mut at = 0;

@@ -14,7 +14,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{merkle, pipeline};
 
 use crate::batch::{self, Batch, Event};
-use crate::clean::{Executor, Scratch};
+use crate::clean::{Executor, PREFETCHED, Scratch};
 use crate::fault::{FileError, MessageError};
 use crate::people::{self, spec};
 use crate::records::{Block, Records};
@@ -110,7 +110,7 @@ pub fn deidentify(
                 .map_err(FileError::Write)
         },
     )?;
-    let output = outgoing.finish().map_err(FileError::Write)?;
+    let output = outgoing.finish_on(job.threads).map_err(FileError::Write)?;
     let mut tally = Tally::default();
     for scratch in scratches.into_inner().unwrap_or_default() {
         tally.add(&scratch.tally);
@@ -208,7 +208,11 @@ fn process(
         part: Part::new(spec),
         bytes_in: block.bytes.len() as u64,
     };
-    for (n, bytes) in block.records().enumerate() {
+    let records = Vec::from_iter(block.records());
+    for (n, bytes) in records.iter().enumerate() {
+        if n % PREFETCHED == 0 {
+            executor.prefetch(&records[n..records.len().min(n + PREFETCHED)]);
+        }
         // The number is part of the record's identity, so that equal messages get different noise.
         let number = block.first + n as u64;
         let record = keys.noise.record(number, done.leaves_in[n]);

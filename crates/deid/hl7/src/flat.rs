@@ -9,7 +9,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::relabel::Fact;
 
 use crate::fault::FileError;
-use crate::message::{Line, Message};
+use crate::message::{Line, Message, find};
 use crate::model::Name;
 use crate::people::{self, Seen};
 use crate::records::Records;
@@ -36,6 +36,7 @@ pub(crate) struct Segment {
 }
 
 impl Segment {
+    #[inline]
     pub fn new(name: &Name, patients: usize) -> Option<Segment> {
         let (table, fields) = match name {
             b"PV1" => (Table::Visits, [44, 2, 45, 10, 19]),
@@ -72,11 +73,17 @@ impl Segment {
     /// Notes a cleaned field.
     #[inline]
     pub fn add_field(&mut self, number: usize, ranges: [Range<usize>; 2]) {
-        // Without a service, the ward stands for the department.
-        let number = if (self.table, number) == (Table::Visits, 3) { 10 } else { number };
-        if let Some(at) = self.fields.iter().position(|field| usize::from(*field) == number) {
+        if let Some(at) = self.cell(number) {
             self.ranges[at] = ranges;
         }
+    }
+
+    /// The cell that a field fills.
+    #[inline]
+    pub fn cell(&self, number: usize) -> Option<usize> {
+        // Without a service, the ward stands for the department.
+        let number = if (self.table, number) == (Table::Visits, 3) { 10 } else { number };
+        self.fields.iter().position(|field| usize::from(*field) == number)
     }
 
     /// Makes a result the line of a report.
@@ -110,7 +117,8 @@ impl Flattener {
             };
             self.visits.push([patient, visit].map(str::to_owned));
             for Segment { table, ranges, .. } in own {
-                let mut cells: [_; 4] = std::array::from_fn(|at| cell(&ranges[at]));
+                let mut cells =
+                    [cell(&ranges[0]), cell(&ranges[1]), cell(&ranges[2]), cell(&ranges[3])];
                 if table.is_list() {
                     // The description stands for a missing code.
                     let description = std::mem::take(&mut cells[3]);
@@ -137,12 +145,10 @@ impl Flattener {
         }
     }
 
-    /// Adds a PID segment as it was, and as it is released.
-    pub fn add_patient(&mut self, message: &Message<'_>, id: &str, segments: [&[u8]; 2]) {
-        let [raw, released] = segments.map(|segment| message.with_bytes(segment));
-        let pairs = recode::attributes(&raw).into_iter().zip(recode::attributes(&released));
-        let cells = Vec::from_iter(pairs.map(<[String; 2]>::from));
-        self.rows.push(Table::Patients, [id, &number(&released)], &cells);
+    /// Adds a patient, whose PID segment is released like this.
+    pub fn add_patient(&mut self, seen: &Seen, released: &Message<'_>) {
+        let cells = Vec::from_iter(seen.raw.iter().zip(&seen.released).map(<[&String; 2]>::from));
+        self.rows.push(Table::Patients, [&seen.id, &number(released)], &cells);
     }
 }
 
@@ -185,17 +191,22 @@ impl<'a> Side<'a> {
     }
 
     /// The first component of a field that is not empty.
-    #[inline]
+    #[inline(always)]
     fn value(&self, field: &Range<usize>) -> Cow<'a, str> {
-        if field.is_empty() {
-            return Cow::Borrowed("");
+        if field.is_empty() { Cow::Borrowed("") } else { self.first_component(field) }
+    }
+
+    fn first_component(&self, field: &Range<usize>) -> Cow<'a, str> {
+        let Message { bytes, shape, separators, letters } = self.message;
+        let (mut start, end) = (field.start - self.start, field.end - self.start);
+        while start < end && shape[start] == separators.component {
+            start += 1;
         }
-        let Message { bytes, separators, letters, .. } = self.message;
-        let field = field.start - self.start..field.end - self.start;
-        let mut parts = people::pieces(self.message, field, separators.component);
-        let part = parts.find(|part| !part.is_empty()).unwrap_or_default();
-        let plain = self.text.and_then(|text| text.get(part.clone())).map(Cow::Borrowed);
-        plain.or_else(|| escape::read(&bytes[part], separators, *letters)).unwrap_or_default()
+        let part = start..find(shape, start..end, separators.component);
+        match self.text.and_then(|text| text.get(part.clone())) {
+            Some(text) => Cow::Borrowed(text),
+            None => escape::read(&bytes[part], separators, *letters).unwrap_or_default(),
+        }
     }
 }
 

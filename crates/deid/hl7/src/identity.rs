@@ -13,12 +13,25 @@ use crate::letters::Letters;
 use crate::message::{Line, Message};
 use crate::model::kind_of_number;
 use crate::people::{Fields, number, pieces};
+use crate::recent::RecentSegments;
 use crate::records::Records;
 
 /// Adds the patients of a file. Malformed messages are left to the release, which reports them.
 #[doc(hidden)]
 pub fn link(input: impl Read, letters: Option<Letters>, job: &Job<'_>, linker: &mut Linker) {
-    let (mut source, mut lines, mut last) = (Records::new(input, job), Vec::new(), Vec::new());
+    link_new(input, letters, job, &mut RecentSegments::default(), linker);
+}
+
+/// As [`link`], without the segments that earlier files have added.
+#[doc(hidden)]
+pub fn link_new(
+    input: impl Read,
+    letters: Option<Letters>,
+    job: &Job<'_>,
+    recent: &mut RecentSegments,
+    linker: &mut Linker,
+) {
+    let (mut source, mut lines) = (Records::new(input, job), Vec::new());
     while job.check().is_ok()
         && let Ok(Some(block)) = source.next_block()
     {
@@ -30,9 +43,7 @@ pub fn link(input: impl Read, letters: Option<Letters>, job: &Job<'_>, linker: &
                 match message.name(line).as_ref() {
                     Some(b"PID") => {
                         current = Some(line);
-                        // The messages of a patient often stand together.
-                        if line.of(record) != last {
-                            line.of(record).clone_into(&mut last);
+                        if recent.insert(&message, &[*line]) {
                             patient(line).iter().for_each(|patient| linker.add(patient));
                         }
                     }
@@ -49,17 +60,28 @@ pub fn link(input: impl Read, letters: Option<Letters>, job: &Job<'_>, linker: &
 
 /// The patient of a PID segment.
 pub(crate) fn mention(message: &Message<'_>, fields: &Fields) -> Option<Mention> {
+    Mention::new(own_identifiers(message, fields), demographics(message, fields))
+}
+
+/// The same patient, to be looked up in a finished index.
+pub(crate) fn mention_for_lookup(message: &Message<'_>, fields: &Fields) -> Option<Mention> {
+    Mention::for_lookup(own_identifiers(message, fields), || demographics(message, fields))
+}
+
+fn demographics(message: &Message<'_>, fields: &Fields) -> Demographics {
     let [family, given] = components(message, fields[5].clone());
     let [birth] = components(message, fields[7].clone());
-    let [family, given, birth] = [family, given, birth].map(|part| {
-        let [first] = subcomponents(message, part);
-        first
-    });
+    let [[family], [given], [birth]] =
+        [family, given, birth].map(|part| subcomponents(message, part));
+    Demographics::new(&family, &given, &birth)
+}
+
+fn own_identifiers(message: &Message<'_>, fields: &Fields) -> Vec<Identifier> {
     let mut all = identifiers(message, [3, 2, 4].map(|field| fields[field].clone()));
     if all.is_empty() {
         all.extend(number(message, fields[18].clone()).map(|at| identifier(message, at, "AN")));
     }
-    Mention::new(all, Demographics::new(&family, &given, &birth))
+    all
 }
 
 /// The identifier of type CX that begins at this offset.

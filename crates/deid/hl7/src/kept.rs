@@ -21,15 +21,13 @@ const FIELDS: [(usize, &[usize]); 12] = [
 
 /// The fields of a PID that still have an identifier in `segment`, as one bit per field number.
 pub(crate) fn fields(message: &Message<'_>, line: &Line, segment: &[u8]) -> u32 {
-    let (separators, released) = (message.separators, message.with_bytes(segment));
-    let before = pieces(message, line.start..line.end, separators.field);
-    let after = pieces(&released, 0..segment.len(), separators.field);
+    let released = message.with_bytes(segment);
+    let before = message.fields::<21>(line);
+    let after = released.fields::<21>(&Line { start: 0, end: segment.len() });
     let mut kept = 0;
-    for (number, (before, after)) in before.zip(after).enumerate() {
-        let Some((_, components)) = FIELDS.iter().find(|(field, _)| *field == number) else {
-            continue;
-        };
-        let mut after = values(&released, after, components);
+    for (number, components) in FIELDS.into_iter().filter(|(at, _)| !after[*at].is_empty()) {
+        let before = &before[number];
+        let mut after = values(&released, after[number].clone(), components);
         if after.any(|value| values(message, before.clone(), components).any(|raw| raw == value)) {
             kept |= 1 << number;
         }
@@ -53,9 +51,12 @@ fn values<'a>(
     components: &'a [usize],
 ) -> impl Iterator<Item = &'a [u8]> {
     let Message { bytes, separators, .. } = *message;
+    let last = components.last().copied().unwrap_or_default();
     pieces(message, field, separators.repetition)
         .take(MAX_REPETITIONS)
-        .flat_map(move |repetition| (1..).zip(pieces(message, repetition, separators.component)))
+        .flat_map(move |repetition| {
+            (1..=last).zip(pieces(message, repetition, separators.component))
+        })
         .filter(|(component, _)| components.contains(component))
         .map(move |(_, range)| &bytes[range])
         .filter(|value| value.iter().any(|byte| byte.is_ascii_alphanumeric() || !byte.is_ascii()))

@@ -15,7 +15,7 @@ use encoding_rs::{
 use crate::fault::Fault;
 
 /// An encoding that represents ASCII characters by the same bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Letters(&'static Encoding);
 
 impl Letters {

@@ -9,6 +9,7 @@ use std::ops::Range;
 use crate::fault::Fault;
 use crate::letters::Letters;
 use crate::model::Name;
+use crate::people::pieces;
 use crate::place::is_name;
 use crate::separators::Separators;
 
@@ -65,7 +66,9 @@ impl<'a> Message<'a> {
         said: Option<Letters>,
         lines: &mut Vec<Line>,
     ) -> Result<Self, (usize, Fault)> {
-        if memchr::memchr(0, bytes).is_some() {
+        // One search rules out both in most messages.
+        let has_control = memchr::memchr2(0, FRAME, bytes).is_some();
+        if has_control && memchr::memchr(0, bytes).is_some() {
             return Err((0, Fault::Zero));
         }
         find_lines(bytes, lines);
@@ -80,7 +83,7 @@ impl<'a> Message<'a> {
             header.of(bytes).split(|byte| *byte == separators.field).nth(17).unwrap_or_default();
         let named = named.split(|byte| *byte == separators.repetition).next().unwrap_or_default();
         let letters = Letters::of(bytes, named.trim_ascii(), said).map_err(fail)?;
-        if memchr::memchr(FRAME, bytes).is_some() && memchr::memchr(FRAME_END, bytes).is_none() {
+        if has_control && memchr::memchr(FRAME_END, bytes).is_none() {
             return Err(fail(Fault::Unfinished));
         }
         Ok(Message { shape: letters.shape(bytes), bytes, separators, letters })
@@ -93,11 +96,18 @@ impl<'a> Message<'a> {
     }
 
     /// The name of a line that is a segment of this message, or of its batch.
+    #[inline]
     pub fn name(&self, line: &Line) -> Option<Name> {
         let text = line.of(&self.shape);
         let name: Name = text.get(..3)?.try_into().ok()?;
         let own = text.get(3).is_none_or(|byte| *byte == self.separators.field);
         (is_name(&name) && (own || is_of_batch(&name))).then_some(name)
+    }
+
+    /// Whether a line is a segment of this name.
+    #[inline]
+    pub fn is(&self, line: &Line, name: &Name) -> bool {
+        self.bytes[line.start..].first_chunk() == Some(name) && self.name(line).is_some()
     }
 
     /// The separators of a line. A batch has its own.
@@ -115,13 +125,12 @@ impl<'a> Message<'a> {
     /// The ranges of a segment's first fields. The index is the number of the field, and 0 is the
     /// name of the segment. Missing fields are empty.
     pub fn fields<const N: usize>(&self, line: &Line) -> [Range<usize>; N] {
-        let mut next = line.start;
-        std::array::from_fn(|_| {
-            let start = next.min(line.end);
-            let end = find(&self.shape, start..line.end, self.separators.field);
-            next = end + 1;
-            start..end
-        })
+        let mut fields = std::array::repeat(line.end..line.end);
+        let found = pieces(self, line.start..line.end, self.separators.field);
+        for (field, range) in fields.iter_mut().zip(found) {
+            *field = range;
+        }
+        fields
     }
 }
 
@@ -129,21 +138,41 @@ impl<'a> Message<'a> {
 /// words of eight are faster than vectors.
 #[inline]
 pub(crate) fn find(shape: &[u8], within: Range<usize>, separator: u8) -> usize {
-    const ONES: u64 = u64::MAX / 0xff;
     let mut at = within.start;
     while at < within.end {
         let Some(word) = shape[at..].first_chunk() else {
             return at + shape[at..within.end].iter().take_while(|it| **it != separator).count();
         };
-        // Subtracting one from a zero byte borrows into its high bit (Hacker's Delight, 6-1).
-        let differences = u64::from_le_bytes(*word) ^ (ONES * u64::from(separator));
-        let marks = differences.wrapping_sub(ONES) & !differences & (ONES << 7);
+        let marks = marks(*word, separator);
         if marks != 0 {
             return within.end.min(at + marks.trailing_zeros() as usize / 8);
         }
         at += 8;
     }
     within.end
+}
+
+/// Whether a field of one to eight bytes has no parts. `false` at the very end of a message.
+#[inline]
+pub(crate) fn is_one_short_value(
+    shape: &[u8],
+    field: &Range<usize>,
+    separators: Separators,
+) -> bool {
+    let Separators { repetition, component, subcomponent, .. } = separators;
+    shape[field.start..].first_chunk().is_some_and(|word| {
+        let all = marks(*word, repetition) | marks(*word, component) | marks(*word, subcomponent);
+        all.trailing_zeros() as usize / 8 >= field.len()
+    })
+}
+
+/// A word whose lowest set bit is in the first byte that equals `wanted`.
+#[inline]
+fn marks(word: [u8; 8], wanted: u8) -> u64 {
+    const ONES: u64 = u64::MAX / 0xff;
+    // Subtracting one from a zero byte borrows into its high bit (Hacker's Delight, 6-1).
+    let differences = u64::from_le_bytes(word) ^ u64::from_le_bytes([wanted; 8]);
+    differences.wrapping_sub(ONES) & !differences & (ONES << 7)
 }
 
 /// Whether the segment states separators.

@@ -60,19 +60,28 @@ pub fn people(
     job: &Job<'_>,
     each: &mut impl FnMut(&str, &[(Kind, String)]),
 ) {
+    new_people(input, job, &mut RecentSegments::default(), each);
+}
+
+/// As [`people`], without those whom earlier files have named in the same words.
+#[doc(hidden)]
+pub fn new_people(
+    input: impl Read,
+    job: &Job<'_>,
+    recent: &mut RecentSegments,
+    each: &mut impl FnMut(&str, &[(Kind, String)]),
+) {
     let (mut source, mut lines) = (Records::new(input, job), Vec::new());
-    let mut recent = RecentSegments::default();
     while let Ok(Some(block)) = source.next_block() {
         for record in block.records() {
             let Ok(message) = Message::open(record, None, &mut lines) else { continue };
-            lines.retain(|line| matches!(message.name(line).as_ref(), Some(b"PID" | b"NK1")));
+            lines.retain(|line| message.is(line, b"PID") || message.is(line, b"NK1"));
             if let Some(first) = lines.iter().find(|line| message.name(line) == Some(*b"PID"))
                 && recent.insert(&message, &lines)
             {
-                each(
-                    &crate::people::identity(&message, &message.fields(first)),
-                    &[named(&message, &lines), surroundings(&message, &lines)].concat(),
-                );
+                let mut values = named(&message, &lines);
+                values.extend(surroundings(&message, &lines));
+                each(&crate::people::identity(&message, &message.fields(first)), &values);
             }
         }
     }
@@ -88,18 +97,18 @@ pub(crate) fn named(message: &Message<'_>, lines: &[Line]) -> Vec<(Kind, String)
             continue;
         }
         let fields: [Range<usize>; 20] = message.fields(line);
-        for (_, field, holds) in asked {
+        for (_, field, holds) in asked.filter(|(_, field, _)| !fields[*field].is_empty()) {
             for repetition in pieces(message, fields[*field].clone(), message.separators.repetition)
             {
-                let parts = pieces(message, repetition, message.separators.component);
-                let parts: Vec<String> =
-                    parts.map(|part| read(message, part).unwrap_or_default()).collect();
-                let part = |at: usize| parts.get(at).map_or("", String::as_str);
+                let mut parts = pieces(message, repetition, message.separators.component);
+                let mut next = |skipped| {
+                    parts.nth(skipped).and_then(|part| read(message, part)).unwrap_or_default()
+                };
                 let said = match holds {
-                    Holds::Number(kind) => (*kind, part(0).to_owned()),
-                    Holds::Name => (Kind::PersonName, full(part(0), part(1))),
-                    Holds::Staff => (Kind::PersonName, full(part(1), part(2))),
-                    Holds::Address => (Kind::Address, part(0).to_owned()),
+                    Holds::Number(kind) => (*kind, next(0)),
+                    Holds::Name => (Kind::PersonName, full(&next(0), &next(0))),
+                    Holds::Staff => (Kind::PersonName, full(&next(1), &next(0))),
+                    Holds::Address => (Kind::Address, next(0)),
                 };
                 if !said.1.is_empty() && said.1 != "\"\"" {
                     found.push(said);
@@ -141,7 +150,7 @@ pub(crate) fn order_numbers(message: &Message<'_>, lines: &[Line]) -> Vec<(Kind,
 /// A name in one piece: 张建国, Ann Novak.
 fn full(family: &str, given: &str) -> String {
     // Chinese, Japanese and Korean names have no blank, and the family comes first.
-    let eastern = [family, given].concat().chars().any(|c| c >= '\u{2e80}');
+    let eastern = family.chars().chain(given.chars()).any(|c| c >= '\u{2e80}');
     match eastern || family.is_empty() || given.is_empty() {
         true => [family, given].concat(),
         false => [given, " ", family].concat(),

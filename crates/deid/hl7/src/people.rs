@@ -12,8 +12,9 @@ use medveil_deid_core::identity::Mention;
 use medveil_deid_core::kind::Kind;
 
 use crate::escape;
-use crate::message::{Line, Message, find};
+use crate::message::{Message, find};
 use crate::model::kind_of_number;
+use crate::recode::ATTRIBUTES;
 
 /// The kinds of numbers that identify a patient, the best first. A number without a type counts as
 /// the first kind.
@@ -62,18 +63,33 @@ pub(crate) fn number(message: &Message<'_>, field: Range<usize>) -> Option<Range
 }
 
 /// The ranges of the parts between separators.
+#[inline]
 pub(crate) fn pieces<'a>(
     message: &'a Message<'_>,
     part: Range<usize>,
     separator: u8,
-) -> impl Iterator<Item = Range<usize>> + 'a {
-    let mut next = Some(part.start);
-    std::iter::from_fn(move || {
-        let start = next?;
-        let end = find(&message.shape, start..part.end, separator);
-        next = (end < part.end).then_some(end + 1);
-        Some(start..end)
-    })
+) -> Pieces<'a> {
+    Pieces { shape: &message.shape, rest: part, separator }
+}
+
+pub(crate) struct Pieces<'a> {
+    shape: &'a [u8],
+    /// It starts behind its end after the last piece.
+    rest: Range<usize>,
+    separator: u8,
+}
+
+impl Iterator for Pieces<'_> {
+    type Item = Range<usize>;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Range<usize>> {
+        if self.rest.start > self.rest.end {
+            return None;
+        }
+        let end = find(self.shape, self.rest.clone(), self.separator);
+        Some(std::mem::replace(&mut self.rest.start, end + 1)..end)
+    }
 }
 
 /// The text of a value, without escapes; none where its letters cannot be read.
@@ -91,7 +107,7 @@ pub fn spec() -> Spec {
         released: true,
     };
     Spec {
-        columns: COLUMNS.map(|(name, kind, ..)| column((name, kind))).into(),
+        columns: COLUMNS.map(|at| column((ATTRIBUTES[at].0, ATTRIBUTES[at].1))).into(),
         quasi_identifiers: (0..COLUMNS.len()).collect(),
         sensitive: Vec::new(),
         // The same patient may have several messages.
@@ -106,39 +122,12 @@ pub fn spec() -> Spec {
 /// The number of equivalence classes of patients that are counted exactly.
 const MAX_CLASSES: usize = 1 << 19;
 
-/// The demographics of a patient, by fields and components of PID.
-const COLUMNS: [(&str, Kind, usize, usize); 6] = [
-    ("PID-8", Kind::Sex, 8, 1),
-    ("PID-7", Kind::BirthDate, 7, 1),
-    ("PID-11.5", Kind::Postcode, 11, 5),
-    ("PID-11.3", Kind::Geography, 11, 3),
-    ("PID-11.4", Kind::Geography, 11, 4),
-    ("PID-16", Kind::MaritalStatus, 16, 1),
-];
+/// The columns of [`spec`] among the [`ATTRIBUTES`]: sex, birth date, postcode, city, state and
+/// marital status.
+const COLUMNS: [usize; 6] = [1, 0, 5, 3, 4, 9];
 
-/// The values of a patient for the columns of [`spec`].
-pub(crate) type Person = [String; COLUMNS.len()];
-
-/// The demographics of a PID segment of this message, as it was released.
-pub(crate) fn person_of(message: &Message<'_>, segment: &[u8]) -> Person {
-    let released = message.with_bytes(segment);
-    let fields = released.fields(&Line { start: 0, end: segment.len() });
-    person(&released, &fields)
-}
-
-/// The demographics of a PID segment.
-pub(crate) fn person(message: &Message<'_>, fields: &Fields) -> Person {
-    COLUMNS.map(|(_, _, field, component)| {
-        let first = pieces(message, fields[field].clone(), message.separators.repetition)
-            .next()
-            .unwrap_or_default();
-        let value = pieces(message, first, message.separators.component).nth(component - 1);
-        value
-            .filter(|value| !value.is_empty())
-            .and_then(|value| read(message, value))
-            .unwrap_or_default()
-    })
-}
+/// The values of a patient's [`ATTRIBUTES`].
+pub(crate) type Person = [String; ATTRIBUTES.len()];
 
 /// A patient of a message.
 pub(crate) struct Seen {
@@ -158,8 +147,8 @@ pub(crate) struct Seen {
 
 /// Adds a patient to `part`. The patient's message may have been dropped.
 pub(crate) fn observe(seen: &Seen, written: bool, index: u64, part: &mut Part) {
-    let before = |column: usize| seen.raw[column].as_str();
-    let after = written.then_some(|column: usize| seen.released[column].as_str());
+    let before = |column: usize| seen.raw[COLUMNS[column]].as_str();
+    let after = written.then_some(|column: usize| seen.released[COLUMNS[column]].as_str());
     match seen.id.as_str() {
         // A patient without a number counts as a new person each time.
         "" => part.row_of(&format!(" {index}"), index, before, after),

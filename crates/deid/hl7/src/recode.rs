@@ -32,7 +32,8 @@ pub(crate) fn attribute_at(place: &Place) -> Option<&'static str> {
 pub(crate) fn attributes(segment: &Message<'_>) -> [String; ATTRIBUTES.len()] {
     let fields = segment.fields::<40>(&Line { start: 0, end: segment.bytes.len() });
     let value = |field: usize, component: usize| {
-        let first = pieces(segment, fields[field].clone(), segment.separators.repetition).next()?;
+        let field = Some(fields[field].clone()).filter(|field| !field.is_empty())?;
+        let first = pieces(segment, field, segment.separators.repetition).next()?;
         let value = pieces(segment, first, segment.separators.component).nth(component - 1);
         read(segment, value.filter(|value| !value.is_empty())?)
     };
@@ -133,7 +134,7 @@ pub(crate) fn join(mut parts: Vec<Vec<u8>>, separator: u8) -> Vec<u8> {
 const ADDRESS: usize = 11;
 
 /// The name, kind, field and component of each attribute.
-const ATTRIBUTES: [(&str, Kind, usize, usize); 15] = [
+pub(crate) const ATTRIBUTES: [(&str, Kind, usize, usize); 15] = [
     ("PID-7", Kind::BirthDate, 7, 1),
     ("PID-8", Kind::Sex, 8, 1),
     ("PID-10", Kind::Ethnicity, 10, 1),

@@ -15,6 +15,7 @@ use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::study::Study;
 
+use crate::clean::special_fields;
 use crate::fault::{PlanFault, RuleFault};
 use crate::model::{Field, Meaning, Model, NUMBERS, Name, Part};
 use crate::place::Place;
@@ -73,6 +74,10 @@ pub(crate) type Parts = Vec<Vec<PartRule>>;
 pub(crate) struct FieldRule {
     /// The treatment of the whole field, if all its parts have the same one.
     pub whole: Option<Decision>,
+    /// The treatment of a field that has only its first part, if that is kept.
+    pub kept_alone: Option<Decision>,
+    /// Whether its first part gets a pseudonym.
+    pub is_number: bool,
     /// Whether any of it is [watched](PartRule::watched).
     pub watched: bool,
     pub parts: Parts,
@@ -97,12 +102,16 @@ pub(crate) struct SegmentRule {
     pub beyond: u16,
     /// Whether the segment is unknown and removed as a whole.
     pub goes: bool,
+    /// Its [`special_fields`].
+    pub special: u64,
 }
 
 /// An action bound to the study and a kind.
 pub(crate) struct Prepared {
     pub transform: Box<dyn Transform>,
     pub by_value: bool,
+    /// Whether it looks for the people whom the message names.
+    pub cleans_text: bool,
     /// Whether it writes pseudonyms.
     pub is_token: bool,
     pub kind: Option<Kind>,
@@ -136,8 +145,8 @@ impl ValueRule {
 pub(crate) struct Rules {
     pub fields: Vec<FieldRule>,
     pub actions: Vec<Prepared>,
-    /// Rules for OBX-5, sorted by the type that OBX-2 names.
-    values: Vec<(&'static str, ValueRule)>,
+    /// Rules for OBX-5, by the type that OBX-2 names.
+    values: foldhash::HashMap<&'static [u8], ValueRule>,
     /// The kinds that the plan changes or removes.
     pub hidden: Vec<Kind>,
     segments: Vec<Option<(Name, SegmentRule)>>,
@@ -159,11 +168,11 @@ impl Rules {
 
     /// The rules for OBX-5 of a type.
     pub fn value(&self, named: &[u8]) -> Option<&ValueRule> {
-        let at = self.values.binary_search_by(|(ty, _)| ty.as_bytes().iter().cmp(named)).ok()?;
-        Some(&self.values[at].1)
+        self.values.get(named)
     }
 
     /// The treatment of a segment.
+    #[inline]
     pub fn segment(&self, name: &Name) -> &SegmentRule {
         let mut at = slot(name);
         while let Some((found, rule)) = &self.segments[at] {
@@ -249,14 +258,13 @@ impl<'a> Builder<'a> {
             }
             segments[at] = Some((name, rule));
         }
-        let mut values = Vec::new();
+        let mut values = foldhash::HashMap::default();
         for ty in model.value_types() {
             let field = model.value(ty).filter(|field| field.meaning != Meaning::Unknown);
             if let Some(field) = field {
-                values.push((ty, self.value(field)?));
+                values.insert(ty.as_bytes(), self.value(field)?);
             }
         }
-        values.sort_unstable_by_key(|(ty, _)| *ty);
         let unknown = self.segment(b"???")?;
         let hidden = Kind::ALL.iter().copied().filter(|kind| hides(self.plan, *kind)).collect();
         Ok(Rules { fields: self.fields, actions: self.actions, values, hidden, segments, unknown })
@@ -312,7 +320,7 @@ impl<'a> Builder<'a> {
             self.fields[usize::from(*at)].whole.is_some_and(|whole| whole.fate == Fate::Remove)
         };
         let goes = known == 0 && fields.iter().chain([&beyond]).all(removed);
-        Ok(SegmentRule { fields, beyond, goes })
+        Ok(SegmentRule { fields, beyond, goes, special: special_fields(name) })
     }
 
     fn named(&self, wanted: impl Fn(&Place) -> bool) -> impl Iterator<Item = &Place> {
@@ -349,7 +357,19 @@ impl<'a> Builder<'a> {
         let whole = Some(first).filter(|first| is_whole && !matches!(first.fate, Fate::Apply(_)));
         let watched = parts.iter().flatten().chain([&beyond]).any(|part| part.watched);
         let at = u16::try_from(self.fields.len()).map_err(|_| self.too_many())?;
-        self.fields.push(FieldRule { whole, watched, parts, beyond: Some(beyond), numbers });
+        let alone = parts.first().and_then(|parts| parts.first()).unwrap_or(&beyond).alone;
+        let kept_alone = Some(alone).filter(|alone| alone.fate == Fate::Keep);
+        let is_number =
+            matches!(first.fate, Fate::Apply(at) if self.actions[usize::from(at)].is_token);
+        self.fields.push(FieldRule {
+            whole,
+            is_number,
+            kept_alone,
+            watched,
+            parts,
+            beyond: Some(beyond),
+            numbers,
+        });
         if !is_named {
             self.alike.insert((field.ty, field.meaning), at);
         }
@@ -473,6 +493,7 @@ impl<'a> Builder<'a> {
             transform.map_err(|fault| PlanFault { rule, fault: RuleFault::Action(fault) })?;
         self.actions.push(Prepared {
             by_value: transform.reads() == Reads::Value,
+            cleans_text: transform.asks_who(),
             transform,
             is_token: found.action.method().change.is_token(),
             kind,

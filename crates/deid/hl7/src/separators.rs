@@ -4,7 +4,7 @@ use crate::fault::Fault;
 
 /// The separators of one message. Zero stands for a separator that the message does not have.
 /// Messages with zero bytes have been refused before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Separators {
     /// Between fields: MSH-1.
     pub field: u8,

@@ -499,6 +499,10 @@ pub trait Transform: Send + Sync {
         None
     }
 
+    /// A hint that this thread is about to transform these few dozen values. It changes no result.
+    #[doc(hidden)]
+    fn prefetch(&self, _values: &[&str]) {}
+
     /// The action as a [`Tagged`] one, if it needs a single tag for each cell. The tags of many
     /// cells are then computed together.
     fn tagged(&self) -> Option<&dyn Tagged> {

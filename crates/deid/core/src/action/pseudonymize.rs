@@ -384,6 +384,10 @@ impl Transform for Pseudonymizer {
         self.merged.as_ref()
     }
 
+    fn prefetch(&self, values: &[&str]) {
+        self.prf.prefetch_identities(values);
+    }
+
     fn tagged(&self) -> Option<&dyn Tagged> {
         Some(self)
     }

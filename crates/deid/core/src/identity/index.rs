@@ -1,7 +1,10 @@
 //! Looks up the patient of an identifier while a run writes its records.
 
 use std::collections::BTreeMap;
+use std::hash::BuildHasher;
 use std::sync::Arc;
+
+use foldhash::fast::RandomState;
 
 use super::{Crosswalk, Identifier, Mention, Origin, Precedent};
 use crate::action::{Cell, Effect, Merged, Reads, Refusal, Secret, Transform};
@@ -12,6 +15,7 @@ use crate::kind::Kind;
 pub struct PatientIndex {
     /// Sorted. An identifier that is missing here is its own canonical id.
     pub(super) entries: Vec<Entry>,
+    firsts: FirstEntries,
     /// The entries that differ from their canonical id, sorted by it.
     aliases: Vec<usize>,
     /// For a canonical id that the release lacks, the number whose pseudonym the tables have.
@@ -64,7 +68,8 @@ impl PatientIndex {
         let mut aliases: Vec<usize> = (0..entries.len()).collect();
         aliases.retain(|at| *entries[*at].patient != *entries[*at].id.value);
         aliases.sort_by_key(|at| &entries[*at].patient);
-        PatientIndex { entries, aliases, released: BTreeMap::new(), crosswalk, precedent }
+        let firsts = FirstEntries::new(&entries);
+        PatientIndex { entries, firsts, aliases, released: BTreeMap::new(), crosswalk, precedent }
     }
 
     /// Gives the patient of a removed key, such as a resident id, the pseudonym of another number.
@@ -186,12 +191,46 @@ impl PatientIndex {
     }
 
     fn equal(&self, value: &str) -> &[Entry] {
-        let rest = &self.entries[self.entries.partition_point(|entry| *entry.id.value < *value)..];
+        let rest = &self.entries[self.firsts.find(&self.entries, value)..];
         // Hardly any value has more than a few entries.
         let is_equal = |entry: &Entry| *entry.id.value == *value;
         let near =
             if rest.get(3).is_some_and(|entry| !is_equal(entry)) { &rest[..3] } else { rest };
         &near[..near.partition_point(is_equal)]
+    }
+}
+
+/// A hash table with the position of each value's first entry, which holds no copy of the value.
+struct FirstEntries {
+    /// Open addressing. An empty slot has the number of entries, and at least half are empty.
+    slots: Vec<u32>,
+    hasher: RandomState,
+}
+
+impl FirstEntries {
+    fn new(entries: &[Entry]) -> FirstEntries {
+        let count = u32::try_from(entries.len()).expect("fewer than 2^32 entries fit into memory");
+        let slots = vec![count; (2 * entries.len()).next_power_of_two()];
+        let mut table = FirstEntries { slots, hasher: RandomState::default() };
+        for (at, entry) in (0..count).zip(entries).rev() {
+            let slot = table.slot(entries, &entry.id.value);
+            table.slots[slot] = at;
+        }
+        table
+    }
+
+    /// The position of the first entry with this value, or else the end.
+    fn find(&self, entries: &[Entry], value: &str) -> usize {
+        self.slots[self.slot(entries, value)] as usize
+    }
+
+    fn slot(&self, entries: &[Entry], value: &str) -> usize {
+        let mask = self.slots.len() - 1;
+        let mut slot = self.hasher.hash_one(value) as usize & mask;
+        while entries.get(self.slots[slot] as usize).is_some_and(|it| *it.id.value != *value) {
+            slot = (slot + 1) & mask;
+        }
+        slot
     }
 }
 

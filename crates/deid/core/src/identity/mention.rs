@@ -54,11 +54,13 @@ impl Identifier {
     /// `issuer` has the local name and the universal id, either of which may be empty.
     pub fn new(origin: Origin, value: &str, issuer: [&str; 2], scheme: &str) -> Identifier {
         let issuer = issuer.map(cell::text);
-        let names = issuer.each_ref().map(|name| name.trim().trim_start_matches("urn:oid:"));
-        let names: Vec<_> = names.into_iter().filter(|name| !name.is_empty()).collect();
+        let issuer = match issuer.each_ref().map(|name| issuer_name(name)) {
+            [name, ""] | ["", name] => name.to_uppercase(),
+            names => names.join("&").to_uppercase(),
+        };
         Identifier {
             value: cell::identity(value).into(),
-            issuer: names.join("&").to_uppercase().into(),
+            issuer: issuer.into(),
             scheme: scheme.trim().to_uppercase().into(),
             origin,
         }
@@ -141,6 +143,16 @@ impl Mention {
         Some(Mention { primary, others: identifiers, demographics })
     }
 
+    /// A mention for look-ups in an index, which need the demographics of placeholders only.
+    #[doc(hidden)]
+    pub fn for_lookup(
+        identifiers: Vec<Identifier>,
+        demographics: impl FnOnce() -> Demographics,
+    ) -> Option<Mention> {
+        let are_needed = identifiers.iter().any(|id| is_placeholder(&id.value));
+        Mention::new(identifiers, are_needed.then(demographics).unwrap_or_default())
+    }
+
     /// The identifier under which the record is filed.
     pub fn primary(&self) -> &Identifier {
         &self.primary
@@ -151,6 +163,14 @@ impl Mention {
         let value = cell::identity(value);
         [&self.primary].into_iter().chain(&self.others).find(|own| *own.value == *value)
     }
+}
+
+fn issuer_name(name: &str) -> &str {
+    let mut name = name.trim();
+    while let Some(rest) = name.strip_prefix("urn:oid:") {
+        name = rest;
+    }
+    name
 }
 
 /// Whether staff might enter this value in place of a number that they do not have.

@@ -14,12 +14,6 @@ impl<'a> Walker<'a> {
         Walker { review, ..self }
     }
 
-    /// How much has been noted so far.
-    #[inline]
-    pub(super) fn mark(&self) -> ((usize, usize, usize), usize) {
-        (self.tape.mark(), self.review.as_ref().map_or(0, |review| review.items.len()))
-    }
-
     /// Notes a member of the current resource, so that its row needs no second reading.
     #[inline]
     pub(super) fn add_member(&mut self, key: Token, value: usize) {

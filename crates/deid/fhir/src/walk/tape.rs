@@ -40,12 +40,6 @@ impl Tape {
         self.subjects.clear();
         self.unknown_property = false;
     }
-
-    /// The number of entries, resources and pairs so far.
-    #[inline]
-    pub(super) fn mark(&self) -> (usize, usize, usize) {
-        (self.entries.len(), self.resources.len(), self.pairs.len())
-    }
 }
 
 /// A value that changes, or an object or list with such values.

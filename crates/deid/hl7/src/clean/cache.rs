@@ -4,15 +4,20 @@
 use std::hash::BuildHasher;
 use std::ops::Range;
 
-use foldhash::fast::FixedState;
-use medveil_deid_core::job::Counts;
+use foldhash::quality::FixedState;
 
 use super::{Stop, Walk};
 use crate::letters::Letters;
-use crate::rules::Decision;
 use crate::separators::Separators;
 
-pub(super) type Counter = fn(&mut Counts) -> &mut u64;
+/// What has become of a value, in the order of the fields of `Counts`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Counter {
+    Kept,
+    Changed,
+    Removed,
+    Invalid,
+}
 
 #[derive(Default)]
 pub(super) struct FieldCache {
@@ -25,10 +30,20 @@ pub(super) struct FieldCache {
 
 #[derive(Default)]
 pub(super) struct Effects {
-    pub counts: Vec<(Decision, Counter)>,
+    /// Rules of the plan, each with an outcome and its number.
+    pub counts: Vec<(u16, Counter, u64)>,
     /// Whether it has depended on the patient's other numbers, or on still more.
     pub reads_patient: bool,
     pub reads_record: bool,
+}
+
+impl Effects {
+    pub fn count(&mut self, rule: u16, counter: Counter) {
+        match self.counts.iter_mut().find(|known| (known.0, known.1) == (rule, counter)) {
+            Some((.., times)) => *times += 1,
+            None => self.counts.push((rule, counter, 1)),
+        }
+    }
 }
 
 #[derive(Default)]
@@ -47,16 +62,28 @@ struct Slot {
 
 impl Walk<'_, '_> {
     /// Cleans a field under the rule with this number, or repeats what was done to an equal one.
-    #[inline]
+    #[inline(always)]
     pub(super) fn cached_field(&mut self, number: u16, field: Range<usize>) -> Result<(), Stop> {
         let rule = &self.executor.rules.fields[usize::from(number)];
-        if rule.as_whole(field.len()).is_some() || field.len() > LONGEST {
-            return self.field(rule, field);
+        match self.decision_on_whole(rule, &field) {
+            Some(decision) => {
+                self.whole_field(decision, field);
+                Ok(())
+            }
+            None if field.len() > LONGEST => self.repetitions(rule, field),
+            None => self.recall_or_clean(number, field),
         }
+    }
+
+    #[inline(never)]
+    fn recall_or_clean(&mut self, number: u16, field: Range<usize>) -> Result<(), Stop> {
         let (bytes, context) =
             (self.message.bytes, (number, self.separators, self.message.letters));
         let raw = &bytes[field.clone()];
-        let at = FixedState::default().hash_one((number, raw)) as usize % SLOTS;
+        // A number recurs at once or not at all, so all those of a rule share a slot.
+        let is_number = self.executor.rules.fields[usize::from(number)].is_number;
+        let hash = if is_number { 0 } else { FixedState::default().hash_one(raw) };
+        let at = (hash ^ u64::from(number)) as usize % SLOTS;
         let cache = &self.scratch.cache;
         let known = cache.slots.get(at).filter(|slot| {
             slot.context == Some(context)
@@ -64,8 +91,8 @@ impl Walk<'_, '_> {
                 && (!slot.effects.reads_patient || slot.patient == cache.patient)
         });
         let Some(slot) = known else { return self.clean_and_remember(at, context, field) };
-        for (decision, counter) in &slot.effects.counts {
-            self.scratch.tally.count(*decision, *counter);
+        for (rule, counter, times) in &slot.effects.counts {
+            self.scratch.tally.count(*rule, *counter, *times);
         }
         for (value, pseudonym) in &slot.pseudonyms {
             let value = field.start + value.start..field.start + value.end;
@@ -79,17 +106,18 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
+    #[inline(never)]
     fn clean_and_remember(
         &mut self,
         at: usize,
         context: (u16, Separators, Letters),
         field: Range<usize>,
     ) -> Result<(), Stop> {
-        let first = self.out.len() + (field.start - self.copied);
+        let first = self.output_offset(field.start);
         let (replaced, effects) = (self.scratch.replaced.count(), &mut self.scratch.cache.effects);
         effects.counts.clear();
         (effects.reads_patient, effects.reads_record) = (false, false);
-        self.field(&self.executor.rules.fields[usize::from(context.0)], field.clone())?;
+        self.repetitions(&self.executor.rules.fields[usize::from(context.0)], field.clone())?;
         let FieldCache { slots, patient, effects } = &mut self.scratch.cache;
         let is_ambiguous = effects.reads_patient && self.scratch.people.len() != 1;
         if effects.reads_record || is_ambiguous || self.misplaced > 0 {

@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
+use super::cache::Counter;
 use super::{Left, SHORTEST, Stop, Walk};
 use crate::content::content_kind;
 use crate::flat::Segment;
-use crate::message::{FRAME, FRAME_END, Line, find, is_header};
+use crate::message::{FRAME, FRAME_END, Line, find, is_header, is_one_short_value};
 use crate::model::{Name, kind_of_number};
 use crate::place::Place;
 use crate::rules::{Decision, Fate, FieldRule, PartRule, Parts};
@@ -15,13 +16,31 @@ use crate::{people, recode, required};
 /// The last field that is counted by its own number, so that the counts stay small.
 const LAST_FIELD: usize = 99;
 
-impl FieldRule {
-    /// The treatment of a field of this length, unless its parts must be looked at.
-    #[inline]
-    pub(super) fn as_whole(&self, length: usize) -> Option<Decision> {
-        // Shorter values contain no identifier.
-        self.whole.filter(|_| !self.watched || length < SHORTEST)
-    }
+/// The segment whose fields are being cleaned.
+pub(super) struct OpenSegment<'a> {
+    name: &'a Name,
+    pub line: &'a Line,
+    has_row: bool,
+    /// OBX-2 and OBX-3, once they have been passed.
+    pub value_type: Range<usize>,
+    pub code: Range<usize>,
+}
+
+/// The fields of a segment that need more than their rule, as one bit for each number.
+pub(crate) fn special_fields(name: &Name) -> u64 {
+    let row = Segment::new(name, 0);
+    let special = (1..64).filter(|number| {
+        has_published_date(name, *number)
+            || content_kind(name, *number, b"").is_some()
+            || row.as_ref().is_some_and(|row| row.cell(*number).is_some())
+    });
+    special.map(|number| 1 << number).sum()
+}
+
+/// The expiry of a lot, and the installation of the sender's software.
+#[inline]
+fn has_published_date(name: &Name, number: usize) -> bool {
+    matches!((name, number), (b"RXA", 16) | (b"RXD", 19) | (b"RXG", 20) | (b"SFT", 6))
 }
 
 impl Walk<'_, '_> {
@@ -40,77 +59,119 @@ impl Walk<'_, '_> {
         self.copied = line.end + frame.unwrap_or(end.len());
     }
 
+    /// Cleans a segment that follows so many PID segments.
     pub(super) fn segment(
         &mut self,
         name: &Name,
         line: &Line,
-        mut row: Option<Segment>,
+        patients: usize,
     ) -> Result<(), (usize, Stop)> {
-        let rules = &self.executor.rules;
-        let segment = rules.segment(name);
-        let separator = self.separators.field;
-        let shape = &self.message.shape[..line.end];
+        let rules = self.executor.rules.segment(name);
+        let row = self.executor.sink.as_ref().and_then(|_| Segment::new(name, patients));
+        let mut segment =
+            OpenSegment { name, line, has_row: row.is_some(), value_type: 0..0, code: 0..0 };
+        self.scratch.flat.segments.extend(row);
+        let special = if self.executor.recoder.is_some() { u64::MAX } else { rules.special };
+        let (shape, separator) = (&*self.message.shape, self.separators.field);
+
         // MSH-1 is the separator itself, and MSH-2 contains the others.
         let (mut at, mut number) = (line.start + 4, if is_header(name) { 2 } else { 1 });
-        let mut value_type: &[u8] = &[];
-        while at <= line.end {
-            let end = find(shape, at..line.end, separator);
-            if at < end {
-                let rule = segment.fields.get(number - 1).copied().unwrap_or(segment.beyond);
-                let first = self.out.len() + (at - self.copied);
-                let kind = match (name, number) {
-                    (b"OBX", 5) => self.result(line, rule),
-                    // The expiry of a lot, and the installation of the sender's software.
-                    (b"RXA", 16) | (b"RXD", 19) | (b"RXG", 20) | (b"SFT", 6) => self
-                        .published_date(&rules.fields[usize::from(rule)], at..end)
-                        .map(|()| None),
-                    _ => self.cached_field(rule, at..end).map(|()| None),
+        while at < line.end {
+            if shape[at] != separator {
+                let end = find(shape, at..line.end, separator);
+                let rule = rules.fields.get(number - 1).copied().unwrap_or(rules.beyond);
+                let first = self.output_offset(at);
+                let done = match special >> number.min(63) & 1 {
+                    0 => self.cached_field(rule, at..end),
+                    _ => self.special_field(&mut segment, number, rule, at..end),
                 };
-                let kind = kind.map_err(|stop| (number, stop))?;
-                let is_answer = || {
-                    (name, number) == (b"OBX", 5)
-                        && self.executor.protects_answers
-                        && recode::answers_demographic(self.message, line)
-                };
-                if self.executor.recoder.is_some()
-                    && (recode::repeats_attribute(name, number, kind) || is_answer())
-                {
-                    self.copy(end);
-                    let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));
-                    let (rule, cleaned) = (typed.unwrap_or(rule), &self.out[first..]);
-                    self.executor.amend_removed_field(self.message, rule, cleaned);
-                    self.out.truncate(first);
-                }
-                if let Some(row) = &mut row {
-                    row.add_field(number, [at..end, first..self.out.len() + (end - self.copied)]);
-                }
+                done.map_err(|stop| (number, stop))?;
                 if number == 2 {
-                    value_type = &shape[at..end];
+                    segment.value_type = at..end;
                 }
-                let is_empty = self.copied == end && self.out.len() == first;
-                if let Some(kind) = content_kind(name, number, value_type) {
-                    self.scratch.content.count(kind, is_empty);
-                }
-                if is_empty && self.executor.fills_required {
+                if self.output_offset(end) == first && self.executor.fills_required {
                     self.fill_if_required(name, number);
                 }
                 if self.misplaced > 0 {
-                    let field = if number <= LAST_FIELD { number } else { 0 };
-                    let place = Place { segment: *name, field, component: 0, subcomponent: 0 };
-                    *self.scratch.tally.misplaced.entry(place).or_default() +=
-                        std::mem::take(&mut self.misplaced);
+                    self.count_misplaced(name, number);
                 }
+                at = end;
             }
-            at = end + 1;
+            at += 1;
             number += 1;
         }
-        if let Some(mut row) = row {
-            if matches!(value_type, b"TX" | b"FT") {
-                row.set_text();
-            }
-            self.scratch.flat.segments.push(row);
+        if let Some(row) = self.row(&segment)
+            && matches!(&shape[segment.value_type], b"TX" | b"FT")
+        {
+            row.set_text();
         }
         Ok(())
+    }
+
+    /// Cleans one of the [`special_fields`], or a field that recoding may remove.
+    fn special_field(
+        &mut self,
+        segment: &mut OpenSegment<'_>,
+        number: usize,
+        rule: u16,
+        field: Range<usize>,
+    ) -> Result<(), Stop> {
+        let (name, rules) = (segment.name, &self.executor.rules);
+        let value_type = &self.message.shape[segment.value_type.clone()];
+        let first = self.output_offset(field.start);
+        let is_result = (name, number) == (b"OBX", 5);
+        let mut kind = None;
+        if is_result {
+            kind = self.result(segment, rule, field.clone())?;
+        } else if has_published_date(name, number) {
+            self.published_date(&rules.fields[usize::from(rule)], field.clone())?;
+        } else {
+            self.cached_field(rule, field.clone())?;
+        }
+
+        if self.executor.recoder.is_some()
+            && (recode::repeats_attribute(name, number, kind)
+                || is_result
+                    && self.executor.protects_answers
+                    && recode::answers_demographic(self.message, segment.line))
+        {
+            self.copy(field.end);
+            let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));
+            let (rule, cleaned) = (typed.unwrap_or(rule), &self.out[first..]);
+            self.executor.amend_removed_field(self.message, rule, cleaned);
+            self.out.truncate(first);
+        }
+
+        let cleaned = first..self.output_offset(field.end);
+        if let Some(kind) = content_kind(name, number, value_type) {
+            self.scratch.content.count(kind, cleaned.is_empty());
+        }
+        if number == 3 {
+            segment.code = field.clone();
+        }
+        if let Some(row) = self.row(segment) {
+            row.add_field(number, [field, cleaned]);
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn row(&mut self, segment: &OpenSegment<'_>) -> Option<&mut Segment> {
+        self.scratch.flat.segments.last_mut().filter(|_| segment.has_row)
+    }
+
+    /// Where an offset of the message is in the output, once everything before it has been copied.
+    #[inline]
+    pub(super) fn output_offset(&self, at: usize) -> usize {
+        self.out.len() + (at - self.copied)
+    }
+
+    #[cold]
+    fn count_misplaced(&mut self, name: &Name, number: usize) {
+        let field = if number <= LAST_FIELD { number } else { 0 };
+        let place = Place { segment: *name, field, component: 0, subcomponent: 0 };
+        *self.scratch.tally.misplaced.entry(place).or_default() +=
+            std::mem::take(&mut self.misplaced);
     }
 
     fn fill_if_required(&mut self, name: &Name, number: usize) {
@@ -124,24 +185,48 @@ impl Walk<'_, '_> {
 
     #[inline]
     pub(super) fn field(&mut self, rule: &FieldRule, field: Range<usize>) -> Result<(), Stop> {
-        match rule.as_whole(field.len()) {
-            Some(whole) if whole.fate == Fate::Keep => {
-                self.scratch.tally.count(whole, |counts| &mut counts.kept);
-            }
-            Some(whole) => {
-                self.scratch.tally.count(whole, |counts| &mut counts.removed);
-                self.copy(field.start);
-                self.copied = field.end;
-            }
+        match self.decision_on_whole(rule, &field) {
+            Some(decision) => self.whole_field(decision, field),
             None => self.repetitions(rule, field)?,
         }
         Ok(())
     }
 
-    fn repetitions(&mut self, rule: &FieldRule, field: Range<usize>) -> Result<(), Stop> {
+    /// The treatment of a field that is not empty, unless its parts must be looked at.
+    #[inline]
+    pub(super) fn decision_on_whole(
+        &self,
+        rule: &FieldRule,
+        field: &Range<usize>,
+    ) -> Option<Decision> {
+        // Shorter values contain no identifier.
+        if field.len() >= SHORTEST {
+            return rule.whole.filter(|_| !rule.watched);
+        }
+        rule.whole.or_else(|| {
+            rule.kept_alone
+                .filter(|_| is_one_short_value(&self.message.shape, field, self.separators))
+        })
+    }
+
+    #[inline]
+    pub(super) fn whole_field(&mut self, decision: Decision, field: Range<usize>) {
+        if decision.fate == Fate::Keep {
+            self.scratch.tally.count(decision.rule, Counter::Kept, 1);
+        } else {
+            self.scratch.tally.count(decision.rule, Counter::Removed, 1);
+            self.copy(field.start);
+            self.copied = field.end;
+        }
+    }
+
+    pub(super) fn repetitions(
+        &mut self,
+        rule: &FieldRule,
+        field: Range<usize>,
+    ) -> Result<(), Stop> {
         let Some(beyond) = &rule.beyond else { return Ok(()) };
-        // The start of the field in the output, once everything before it has been copied.
-        let first = self.out.len() + (field.start - self.copied);
+        let first = self.output_offset(field.start);
         let separator = self.separators.repetition;
         let (mut at, mut removed) = (field.start, false);
         loop {
@@ -167,7 +252,7 @@ impl Walk<'_, '_> {
     ) -> Result<(), Stop> {
         match rule.main().fate {
             Fate::Apply(action) if self.executor.rules.actions[usize::from(action)].shifts => {
-                self.count(rule.main(), |counts| &mut counts.removed);
+                self.count(rule.main(), Counter::Removed);
                 self.copy(field.start);
                 self.copied = field.end;
                 Ok(())
@@ -256,7 +341,7 @@ struct Group {
 
 impl Group {
     fn new(walk: &Walk<'_, '_>, start: usize) -> Group {
-        Group { first: walk.out.len() + (start - walk.copied), removed: false, content: false }
+        Group { first: walk.output_offset(start), removed: false, content: false }
     }
 
     fn add(&mut self, left: Left, describes: bool) {

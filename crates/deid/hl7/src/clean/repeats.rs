@@ -76,7 +76,12 @@ impl Repeats {
         cleaned: &[u8],
     ) -> Option<Vec<u8>> {
         let raw = |value: &Range<usize>| &message.bytes[value.clone()];
-        let occurs = |value: &Range<usize>| memmem::find(cleaned, raw(value)).is_some();
+        // Unlike `memmem`, the search for a short string needs no preparation.
+        let text = simdutf8::basic::from_utf8(cleaned).ok();
+        let occurs = |value: &Range<usize>| match text.zip(std::str::from_utf8(raw(value)).ok()) {
+            Some((text, value)) => text.contains(value),
+            None => memmem::find(cleaned, raw(value)).is_some(),
+        };
         if done.pairs.len() <= FEW && !done.pairs.iter().any(|(value, _)| occurs(value)) {
             return None;
         }

@@ -4,9 +4,11 @@ use std::ops::Range;
 
 use medveil_deid_core::kind::Kind;
 
+use super::cache::Counter;
+use super::fields::OpenSegment;
 use super::{Stop, Walk};
 use crate::escape;
-use crate::message::Line;
+use crate::message::find;
 use crate::named::{named, order_numbers};
 use crate::observation::{Observation, OwnIdentifiers, is_published_date, is_years, kind_of_code};
 use crate::people::pieces;
@@ -18,11 +20,22 @@ const MAX_TEXT_BYTES: usize = 120;
 impl Walk<'_, '_> {
     /// Cleans OBX-5, and returns its kind if that differs from what OBX-2 declares. `unknown` is
     /// the rule for an unknown type.
-    pub(super) fn result(&mut self, line: &Line, unknown: u16) -> Result<Option<Kind>, Stop> {
+    pub(super) fn result(
+        &mut self,
+        segment: &OpenSegment<'_>,
+        unknown: u16,
+        value: Range<usize>,
+    ) -> Result<Option<Kind>, Stop> {
         let (message, rules) = (self.message, &self.executor.rules);
-        let [_, _, ty, code, _, value, unit] = message.fields::<7>(line);
-        let mut codes = pieces(message, code.clone(), self.separators.component);
-        let asked = codes.find_map(|code| kind_of_code(&message.bytes[code]));
+        let (ty, code, end) = (segment.value_type.clone(), segment.code.clone(), segment.line.end);
+        let next = end.min(value.end + 1);
+        let unit = next..find(&message.shape, next..end, message.separators.field);
+        let (mut asked, mut is_published) = (None, false);
+        for part in pieces(message, code.clone(), self.separators.component) {
+            let part = &message.bytes[part];
+            asked = asked.or_else(|| kind_of_code(part));
+            is_published |= is_published_date(part);
+        }
         let field = |rule: u16| &rules.fields[usize::from(rule)];
         let Some(typed) = rules.value(&message.bytes[ty]) else {
             return self.field(field(unknown), value).map(|()| asked);
@@ -32,8 +45,7 @@ impl Walk<'_, '_> {
             return self.field(field(rule), value).map(|()| asked);
         }
         let declared = field(typed.declared);
-        let mut codes = pieces(message, code.clone(), self.separators.component);
-        if codes.any(|code| is_published_date(&message.bytes[code])) {
+        if is_published {
             let rule = typed.for_kind(Kind::EventDate).map_or(declared, field);
             return self.published_date(rule, value).map(|()| None);
         }
@@ -53,7 +65,7 @@ impl Walk<'_, '_> {
                     self.field(field(rule), value)?;
                 } else {
                     self.misplaced += 1;
-                    self.count(declared.main(), |counts| &mut counts.removed);
+                    self.count(declared.main(), Counter::Removed);
                     self.copy(value.start);
                     self.copied = value.end;
                 }

@@ -36,7 +36,7 @@ impl Walk<'_, '_> {
             };
             if left != Left::Something {
                 self.misplaced += 1;
-                self.count(decision, |counts| &mut counts.removed);
+                self.count(decision, Counter::Removed);
                 self.copy(value.start);
                 self.copied = value.end;
                 return Ok(left);
@@ -53,7 +53,7 @@ impl Walk<'_, '_> {
                     return Err(Stop::Fault(value.start, Fault::Refused(refusal)));
                 }
                 Err(_) => {
-                    self.count(decision, |counts| &mut counts.invalid);
+                    self.count(decision, Counter::Invalid);
                     self.copy(value.start);
                     self.copied = value.end;
                     return Ok(Left::Nothing);
@@ -61,7 +61,7 @@ impl Walk<'_, '_> {
             },
         };
         match effect {
-            Effect::Kept => self.count(decision, |counts| &mut counts.kept),
+            Effect::Kept => self.count(decision, Counter::Kept),
             Effect::Replaced => {
                 self.copy(value.start);
                 let first = self.out.len();
@@ -70,7 +70,7 @@ impl Walk<'_, '_> {
                     _ => escape::write,
                 };
                 if !write(&self.scratch.value, &self.separators, self.message.letters, self.out) {
-                    self.count(decision, |counts| &mut counts.removed);
+                    self.count(decision, Counter::Removed);
                     self.copied = value.end;
                     return Ok(Left::Nothing);
                 }
@@ -83,11 +83,11 @@ impl Walk<'_, '_> {
                         &self.out[first..],
                     );
                 }
-                self.count(decision, |counts| &mut counts.changed);
+                self.count(decision, Counter::Changed);
                 self.copied = value.end;
             }
             Effect::Removed => {
-                self.count(decision, |counts| &mut counts.removed);
+                self.count(decision, Counter::Removed);
                 self.copy(value.start);
                 self.copied = value.end;
             }
@@ -173,26 +173,21 @@ impl Walk<'_, '_> {
 
     #[inline]
     pub(super) fn count(&mut self, decision: Decision, counter: Counter) {
-        self.scratch.tally.count(decision, counter);
-        self.scratch.cache.effects.counts.push((decision, counter));
+        self.scratch.tally.count(decision.rule, counter, 1);
+        self.scratch.cache.effects.count(decision.rule, counter);
     }
 }
 
 impl Tally {
     #[inline]
-    pub(super) fn count(&mut self, decision: Decision, counter: Counter) {
-        match decision.rule {
-            NO_RULE => {
-                let mut counts = Counts::default();
-                *counter(&mut counts) += 1;
-                self.unmatched += counts.removed;
-            }
-            rule => {
-                let rule = usize::from(rule);
-                *counter(&mut self.rules[rule]) += 1;
-                self.met[rule] = true;
-            }
+    pub(super) fn count(&mut self, rule: u16, counter: Counter, times: u64) {
+        if rule == NO_RULE {
+            self.unmatched += if counter == Counter::Removed { times } else { 0 };
+            return;
         }
+        let Counts { kept, changed, removed, invalid, .. } = &mut self.rules[usize::from(rule)];
+        *[kept, changed, removed, invalid][counter as usize] += times;
+        self.met[usize::from(rule)] = true;
     }
 }
 

@@ -39,7 +39,7 @@ pub(super) mod messages;
 mod parquet;
 mod pixel_report;
 pub(super) mod recognise;
-mod resources;
+pub(super) mod resources;
 pub(super) mod sheets;
 pub(super) mod statistical;
 pub(super) mod text_names;

@@ -15,6 +15,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, io_error, message, phrase};
+use medveil_hl7::RecentSegments;
 use medveil_report::Warning;
 use medveil_schema::Schema;
 use medveil_scratch::Content;
@@ -107,15 +108,23 @@ fn read_patients(study: &Study, sources: &[Source], job: &Job<'_>) -> Result<Lin
     let job = &Job { progress: &|_| (), ..*job };
     let mut linker =
         Linker::new(study.roster().map(|roster| &**roster)).following(study.precedent());
+    let mut recent = RecentSegments::default();
     for source in sources.iter().take_while(|_| job.check().is_ok()) {
-        link(source, job, &mut linker)?;
+        link(source, job, &mut recent, &mut linker)?;
     }
     Ok(linker)
 }
 
-fn link(source: &Source, job: &Job<'_>, linker: &mut Linker) -> Result<(), DatasetError> {
+fn link(
+    source: &Source,
+    job: &Job<'_>,
+    recent: &mut RecentSegments,
+    linker: &mut Linker,
+) -> Result<(), DatasetError> {
     match source.format {
-        Format::Hl7 => medveil_hl7::link(content(source)?, messages::letters(job), job, linker),
+        Format::Hl7 => {
+            medveil_hl7::link_new(content(source)?, messages::letters(job), job, recent, linker)
+        }
         Format::FhirJson => medveil_fhir::link(content(source)?, false, job, linker),
         Format::FhirNdjson if source.outline.lacks_patients => {}
         Format::FhirNdjson => medveil_fhir::link(content(source)?, true, job, linker),

@@ -311,7 +311,8 @@ impl<'a> ReleaseWriter<'a> {
             .filter(|_| flattened.has_formats() && !recodes_formats(request));
         let tables_meet_limit =
             limit.is_some_and(|limit| linker.breakdown_while(limit, &|_| false).is_none());
-        let counted = flattened.measure(request.plan, labels.as_deref(), &mut linker)?;
+        let counted =
+            flattened.measure(request.plan, labels.as_deref(), &mut linker, schema.job.threads)?;
         cleaned_texts::measure(&mut linker, request, &schema.sources.files, folder)?;
         succession.inform(&mut linker);
         succession.note_coverage(&linker);

@@ -6,6 +6,7 @@
 //! report. A hit here refuses the release.
 
 mod chunks;
+mod openings;
 mod people;
 mod pieces;
 
@@ -26,8 +27,8 @@ use medveil_schema::Identifiers;
 use medveil_words::Words;
 
 use self::chunks::{Chunk, Chunks};
+use self::openings::new_pieces;
 pub(super) use self::people::{collect, visit};
-use self::pieces::long_pieces;
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::source::Source;
@@ -161,7 +162,7 @@ impl<'a> ResidualSearch<'a> {
 
     /// The kind and offset of the first piece with a hit.
     fn bytes(&mut self, bytes: &[u8]) -> Option<(Kind, usize)> {
-        for range in long_pieces(bytes) {
+        for range in new_pieces(bytes) {
             let piece = &bytes[range.clone()];
             let hash = FixedState::default().hash_one(piece);
             let slot = hash as usize % HARMLESS;

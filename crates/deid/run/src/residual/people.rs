@@ -62,11 +62,14 @@ pub(crate) fn visit<'a>(
     job: &Job<'_>,
     add: &mut impl FnMut(&str, &[(Kind, String)]),
 ) -> Result<(), DatasetError> {
+    let mut recent = medveil_hl7::RecentSegments::default();
     for source in sources.take_while(|_| job.check().is_ok()) {
         let read = match source.format {
             Format::FhirNdjson if source.outline.lacks_patients => Ok(()),
             Format::FhirJson | Format::FhirNdjson => resources(source, job, add),
-            Format::Hl7 => source.content().map(|file| medveil_hl7::people(file, job, add)),
+            Format::Hl7 => {
+                source.content().map(|file| medveil_hl7::new_people(file, job, &mut recent, add))
+            }
             Format::Dicom => images(source, job, add),
             Format::Text => {
                 if let Some(people) = cda::people(source, Reading::First, job) {
