@@ -5,6 +5,7 @@ pub struct Domain {
     pub(super) nodes: Vec<Node>,
     /// The variance of the numbers in the data.
     pub(super) variance: f64,
+    has_numbers: bool,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -24,7 +25,7 @@ const RARE: f64 = 0.01;
 
 impl Default for Domain {
     fn default() -> Self {
-        Domain { nodes: vec![Node::default(); 3], variance: 1.0 }
+        Domain { nodes: vec![Node::default(); 3], variance: 1.0, has_numbers: false }
     }
 }
 
@@ -44,6 +45,7 @@ impl Domain {
 
     /// Adds a number, and returns its node. Classes preferably begin at round numbers.
     pub fn add_number(&mut self, number: f64, is_round: bool) -> u32 {
+        self.has_numbers = true;
         self.nodes.push(Node { parent: Domain::NUMBERS, number, is_round, ..Node::default() });
         self.nodes.len() as u32 - 1
     }
@@ -73,11 +75,13 @@ impl Domain {
     }
 
     /// The share of the data at or below a node.
+    #[inline]
     pub fn share(&self, node: u32) -> f64 {
         self.nodes[node as usize].share
     }
 
     /// The number at a node, if it is one.
+    #[inline]
     pub fn number(&self, node: u32) -> Option<f64> {
         let node = &self.nodes[node as usize];
         (node.parent == Domain::NUMBERS).then_some(node.number)
@@ -97,17 +101,37 @@ impl Domain {
         cover
     }
 
+    #[inline]
     pub(super) fn parent(&self, node: u32) -> u32 {
         self.nodes[node as usize].parent
     }
 
     /// The node itself, or [`Domain::NUMBERS`] for a number.
+    #[inline]
     pub(super) fn category(&self, node: u32) -> u32 {
         if self.parent(node) == Domain::NUMBERS { Domain::NUMBERS } else { node }
     }
 
+    /// By node: the nearest ancestor that covers more of these `values`.
+    pub(super) fn wider_categories(&self, values: &[u32]) -> Vec<u32> {
+        let mut branches = vec![0_u32; self.nodes.len()];
+        values.iter().for_each(|node| branches[*node as usize] = 1);
+        for (at, node) in self.nodes.iter().enumerate().skip(1).rev() {
+            branches[node.parent as usize] += u32::from(branches[at] > 0);
+        }
+        let mut wider = vec![Domain::ROOT; branches.len()];
+        for (at, node) in self.nodes.iter().enumerate().skip(1) {
+            let parent = node.parent as usize;
+            wider[at] = if branches[parent] > 1 { node.parent } else { wider[parent] };
+        }
+        wider
+    }
+
     /// How many of the nodes are numbers, and the sum of their squared deviations.
     pub(super) fn spread(&self, nodes: impl Iterator<Item = u32>) -> (f64, f64) {
+        if !self.has_numbers {
+            return (0.0, 0.0);
+        }
         let (mut first, mut count, mut sum, mut squares) = (None, 0.0_f64, 0.0, 0.0);
         for number in nodes.filter_map(|node| self.number(node)) {
             let offset = number - *first.get_or_insert(number);

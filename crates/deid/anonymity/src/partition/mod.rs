@@ -13,9 +13,11 @@
 //! | `domain` | the values of an attribute, as a tree |
 //! | `requirement` | the privacy models that a class must meet |
 //! | `loss` | the information that a class loses |
+//! | `forecast` | the loss that further splits cannot avoid |
 //! | `split` | the ways to split a class by one attribute |
 
 mod domain;
+mod forecast;
 mod loss;
 mod requirement;
 mod split;
@@ -23,8 +25,9 @@ mod split;
 mod tests;
 
 pub use domain::Domain;
-use loss::Forecast;
+use forecast::Forecast;
 pub use requirement::Requirement;
+use split::Splitter;
 
 /// Marks a unit that counts as no person, or has no sensitive value.
 pub const NONE: u32 = u32::MAX;
@@ -42,15 +45,35 @@ struct Attribute<'a> {
     weight: f64,
     /// The node of each unit.
     values: Vec<u32>,
+    /// By node: the next wider category that has more units. Those between need no visit.
+    wider: Vec<u32>,
 }
 
 /// Units that are partitioned later, within the class of their owner. The owners' classes are split
 /// only where that is worth its cost to them.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct Dependents<'a> {
-    units: &'a Units<'a>,
+    /// By attribute.
+    forecasts: Vec<Forecast<'a>>,
     /// Owner `i` has the units from `starts[i]` up to `starts[i + 1]`.
     starts: &'a [u32],
+    /// Room for the units of a class of owners.
+    class: Vec<u32>,
+}
+
+/// A class that may be split further.
+struct Class {
+    members: Vec<u32>,
+    /// The forecast for its dependents, once it is known.
+    dependents_loss: Option<f64>,
+}
+
+/// A way to split a class.
+struct Candidate {
+    gain: f64,
+    /// Whether it cuts a range of numbers.
+    is_cut: bool,
+    parts: Vec<Vec<u32>>,
 }
 
 impl<'a> Units<'a> {
@@ -62,21 +85,29 @@ impl<'a> Units<'a> {
 
     /// Adds a quasi-identifier with the node of each unit.
     pub fn add(&mut self, domain: &'a Domain, weight: f64, values: Vec<u32>) {
-        self.attributes.push(Attribute { domain, weight, values });
+        let wider = domain.wider_categories(&values);
+        self.attributes.push(Attribute { domain, weight, values, wider });
     }
 
     /// The node of each unit in the quasi-identifier that was added as number `attribute`.
+    #[inline]
     pub fn values(&self, attribute: usize) -> &[u32] {
         &self.attributes[attribute].values
+    }
+
+    fn forecasts(&self, k: usize) -> Vec<Forecast<'_>> {
+        self.attributes.iter().map(|own| Forecast::new(own, &self.persons, k)).collect()
     }
 }
 
 /// Splits classes of units.
+#[derive(Clone)]
 pub struct Partitioner<'a> {
     units: &'a Units<'a>,
     requirement: &'a Requirement,
     dependents: Option<Dependents<'a>>,
-    forecast: Forecast,
+    /// By attribute.
+    forecasts: Vec<Forecast<'a>>,
 }
 
 /// The number of candidates whose cost is computed for one class.
@@ -92,77 +123,71 @@ const CUT_DISCOUNT: f64 = 0.01;
 impl<'a> Partitioner<'a> {
     /// A partitioner for these units.
     pub fn new(units: &'a Units<'a>, requirement: &'a Requirement) -> Self {
-        let forecast = Forecast::new(requirement.k());
-        Partitioner { units, requirement, dependents: None, forecast }
+        let forecasts = units.forecasts(requirement.k());
+        Partitioner { units, requirement, dependents: None, forecasts }
     }
 
     /// Weighs each split against the detail that it takes from `units`, which are partitioned later
     /// within these classes. Unit `i` owns those from `starts[i]` up to `starts[i + 1]`.
     #[must_use]
     pub fn with_dependents(self, units: &'a Units<'a>, starts: &'a [u32]) -> Self {
-        let dependents = (!units.attributes.is_empty()).then_some(Dependents { units, starts });
+        let forecasts = units.forecasts(self.requirement.k());
+        let dependents =
+            (!forecasts.is_empty()).then_some(Dependents { forecasts, starts, class: Vec::new() });
         Partitioner { dependents, ..self }
     }
 
     /// The final classes of `members`, which must be ascending and meet the requirement together.
     pub fn classes(&mut self, members: Vec<u32>) -> Vec<Vec<u32>> {
-        let (mut open, mut done) = (vec![members], Vec::new());
-        while let Some(class) = open.pop() {
-            match self.best_split(&class) {
+        let (mut open, mut done) = (vec![Class::new(members)], Vec::new());
+        while let Some(mut class) = open.pop() {
+            match self.best_split(&mut class) {
                 Some(parts) => open.extend(parts),
-                None => done.push(class),
+                None => done.push(class.members),
             }
         }
         done
     }
 
-    fn best_split(&mut self, class: &[u32]) -> Option<Vec<Vec<u32>>> {
-        if class.len() < 2 * self.requirement.k() {
+    fn best_split(&mut self, class: &mut Class) -> Option<Vec<Class>> {
+        if class.members.len() < 2 * self.requirement.k() {
             return None;
         }
-        let varying: Vec<&Attribute<'_>> =
-            self.units.attributes.iter().filter(|attribute| attribute.varies(class)).collect();
-        let mut candidates = Vec::new();
-        for (at, attribute) in varying.iter().enumerate() {
-            let before = attribute.loss(class);
-            for parts in split::candidates(self.units, self.requirement, attribute, class) {
-                let after: f64 = parts.iter().map(|part| attribute.loss(part)).sum();
-                candidates.push(((before - after).max(0.0), at, parts));
-            }
-        }
-        if candidates.is_empty() || candidates.len() == 1 && self.dependents.is_none() {
-            return candidates.pop().map(|(_, _, parts)| parts);
-        }
-        candidates.sort_by(|a, b| b.0.total_cmp(&a.0));
-        candidates.truncate(CANDIDATES);
+        let mut varying = Vec::from_iter(0..self.forecasts.len());
+        varying.retain(|at| self.units.attributes[*at].varies(&class.members));
+        let candidates = self.candidates(&class.members, &varying);
+        let is_only_one = candidates.len() == 1;
 
-        let persons = &self.units.persons;
-        let forecast = |attribute: &&Attribute<'_>| self.forecast.loss(attribute, persons, class);
-        let before: Vec<f64> = varying.iter().map(forecast).collect();
-        let dependents_before = self.dependents_loss(class);
-        let mut best: Option<(f64, Vec<Vec<u32>>)> = None;
-        for (gain, at, parts) in candidates {
-            let mut cost = BASE_COST * class.len() as f64;
+        let mut before = vec![None; varying.len()];
+        let mut best: Option<(f64, Vec<Class>)> = None;
+        for Candidate { gain, is_cut, parts } in candidates {
+            let mut cost = BASE_COST * class.members.len() as f64;
             // The cost only grows, so a candidate that is beaten needs no further forecasts.
             let to_beat = best.as_ref().map(|(ratio, _)| *ratio);
             let is_beaten = |cost: f64| to_beat.is_some_and(|ratio| gain / cost <= ratio);
             if is_beaten(cost) {
                 break;
             }
-            let after: f64 = parts.iter().map(|part| self.dependents_loss(part)).sum();
-            let is_cut = varying[at].domain.cover(varying[at].nodes(class)) == Domain::NUMBERS;
-            let discount = if is_cut { CUT_DISCOUNT } else { 1.0 };
-            let to_dependents = discount * (after - dependents_before).max(0.0);
-            if to_dependents > gain {
-                continue;
+            let mut parts = Vec::from_iter(parts.into_iter().map(Class::new));
+            if let Some(dependents) = &mut self.dependents {
+                let after: f64 = parts.iter_mut().map(|part| dependents.loss(part)).sum();
+                let discount = if is_cut { CUT_DISCOUNT } else { 1.0 };
+                let to_dependents = discount * (after - dependents.loss(class)).max(0.0);
+                if to_dependents > gain {
+                    continue;
+                }
+                cost += to_dependents;
             }
-            cost += to_dependents;
-            for (other, attribute) in varying.iter().enumerate() {
-                if is_beaten(cost) {
+            for (at, before) in varying.iter().zip(&mut before) {
+                if is_only_one || is_beaten(cost) {
                     break;
                 }
-                let after = parts.iter().map(|part| self.forecast.loss(attribute, persons, part));
-                cost += (after.sum::<f64>() - before[other]).max(0.0);
+                let forecast = &mut self.forecasts[*at];
+                let after: f64 = parts.iter().map(|part| forecast.loss(&part.members)).sum();
+                if after > 0.0 {
+                    let before = *before.get_or_insert_with(|| forecast.loss(&class.members));
+                    cost += (after - before).max(0.0);
+                }
             }
             if to_beat.is_none_or(|ratio| gain / cost > ratio) {
                 best = Some((gain / cost, parts));
@@ -171,12 +196,42 @@ impl<'a> Partitioner<'a> {
         best.map(|(_, parts)| parts)
     }
 
-    fn dependents_loss(&mut self, owners: &[u32]) -> f64 {
-        let Some(Dependents { units, starts }) = self.dependents else { return 0.0 };
-        let owned = |owner: &u32| starts[*owner as usize]..starts[*owner as usize + 1];
-        let class: Vec<u32> = owners.iter().flat_map(owned).collect();
-        let loss = |attribute| self.forecast.loss(attribute, &units.persons, &class);
-        units.attributes.iter().map(loss).sum()
+    /// The splits by these attributes that gain the most, the best first.
+    fn candidates(&self, class: &[u32], attributes: &[usize]) -> Vec<Candidate> {
+        let mut candidates = Vec::new();
+        for attribute in attributes.iter().map(|at| &self.units.attributes[*at]) {
+            let (top, mut before) = (attribute.domain.cover(attribute.nodes(class)), None);
+            let (units, requirement) = (self.units, self.requirement);
+            let splitter = Splitter { units, requirement, attribute, class, top };
+            for parts in splitter.splits() {
+                let before = *before.get_or_insert_with(|| attribute.loss(class));
+                let after: f64 = parts.iter().map(|part| attribute.loss(part)).sum();
+                let (gain, is_cut) = ((before - after).max(0.0), top == Domain::NUMBERS);
+                candidates.push(Candidate { gain, is_cut, parts });
+            }
+        }
+        candidates.sort_by(|a, b| b.gain.total_cmp(&a.gain));
+        candidates.truncate(CANDIDATES);
+        candidates.dedup_by(|a, b| a.is_cut == b.is_cut && a.parts == b.parts);
+        candidates
+    }
+}
+
+impl Class {
+    fn new(members: Vec<u32>) -> Class {
+        Class { members, dependents_loss: None }
+    }
+}
+
+impl Dependents<'_> {
+    fn loss(&mut self, owners: &mut Class) -> f64 {
+        *owners.dependents_loss.get_or_insert_with(|| {
+            self.class.clear();
+            for owner in owners.members.iter().map(|owner| *owner as usize) {
+                self.class.extend(self.starts[owner]..self.starts[owner + 1]);
+            }
+            self.forecasts.iter_mut().map(|forecast| forecast.loss(&self.class)).sum()
+        })
     }
 }
 

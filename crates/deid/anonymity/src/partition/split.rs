@@ -8,7 +8,9 @@
 //! - If a group of k or more persons is generalised, its sensitive values must have failed a model.
 //!   So each such group takes with it a decoy: the acceptable group that is closest in size.
 
-use std::collections::BTreeMap;
+use std::collections::BinaryHeap;
+
+use foldhash::HashMap;
 
 use super::requirement::by_person;
 use super::{Attribute, Domain, Requirement, Units};
@@ -22,73 +24,95 @@ const CUTS: usize = 6;
 const OFFERS: usize = 64;
 const COMPARED: usize = 4;
 
-/// Splits whose parts all meet the requirement.
-pub(super) fn candidates(
-    units: &Units<'_>,
-    requirement: &Requirement,
-    attribute: &Attribute<'_>,
-    class: &[u32],
-) -> Vec<Parts> {
-    let domain = attribute.domain;
-    let top = domain.cover(attribute.nodes(class));
-    let splitter = Splitter { units, requirement, attribute, class, top };
-    if top == Domain::NUMBERS {
-        return splitter.cut().into_iter().collect();
-    }
-    let branch = |mut node| {
-        while node != top && domain.parent(node) != top {
-            node = domain.parent(node);
-        }
-        node
-    };
-    let (values, branches) = (splitter.group(|node| domain.category(node)), splitter.group(branch));
-    let majority =
-        values.iter().find(|(_, group)| values.len() > 2 && 2 * group.len() > class.len());
-    let majority = majority.map(|(common, _)| {
-        splitter.group(|node| if domain.category(node) == *common { *common } else { top })
-    });
-    let branches = (branches.len() < values.len()).then_some(branches);
-    let all = [Some(values), branches, majority];
-    all.into_iter().flatten().filter_map(|groups| splitter.climb(groups)).collect()
+/// The ways to split one class.
+pub(super) struct Splitter<'a> {
+    pub(super) units: &'a Units<'a>,
+    pub(super) requirement: &'a Requirement,
+    pub(super) attribute: &'a Attribute<'a>,
+    pub(super) class: &'a [u32],
+    /// The node that covers the class.
+    pub(super) top: u32,
 }
 
-struct Splitter<'a> {
-    units: &'a Units<'a>,
-    requirement: &'a Requirement,
-    attribute: &'a Attribute<'a>,
-    class: &'a [u32],
-    /// The node that covers the class.
-    top: u32,
-}
+/// The units of a class that have one category.
+type Group = (u32, Vec<u32>);
 
 impl Splitter<'_> {
+    /// Splits whose parts all meet the requirement: by values, by the branches below the top, and
+    /// into the majority and the rest.
+    pub(super) fn splits(&self) -> Vec<Parts> {
+        if self.top == Domain::NUMBERS {
+            return Vec::from_iter(self.cut());
+        }
+        let values = self.groups();
+        let mut splits = Vec::from_iter(self.climb(&values, &|node| node));
+        let mut branches = Vec::from_iter(values.iter().map(|(node, _)| self.branch(*node)));
+        branches.sort_unstable();
+        if branches.windows(2).any(|pair| pair[0] == pair[1]) {
+            splits.extend(self.climb(&values, &|node| self.branch(node)));
+        }
+        let majority = values.iter().find(|(_, group)| 2 * group.len() > self.class.len());
+        if let Some((common, _)) = majority.filter(|_| values.len() > 2) {
+            splits
+                .extend(self.climb(&values, &|node| if node == *common { node } else { self.top }));
+        }
+        splits
+    }
+
     fn accepts(&self, part: &[u32]) -> bool {
         self.requirement.accepts(self.units, part)
     }
 
-    fn group(&self, key: impl Fn(u32) -> u32) -> BTreeMap<u32, Vec<u32>> {
-        let mut groups: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
-        for (unit, node) in self.class.iter().zip(self.attribute.nodes(self.class)) {
-            groups.entry(key(node)).or_default().push(*unit);
+    fn branch(&self, mut node: u32) -> u32 {
+        while node != self.top && self.attribute.domain.parent(node) != self.top {
+            node = self.attribute.domain.parent(node);
         }
-        groups
+        node
     }
 
-    /// Groups that are too small climb the hierarchy until they meet enough others.
-    fn climb(&self, mut groups: BTreeMap<u32, Vec<u32>>) -> Option<Parts> {
+    fn groups(&self) -> Vec<Group> {
+        let mut groups: HashMap<u32, Vec<u32>> = HashMap::default();
+        for (unit, node) in self.class.iter().zip(self.attribute.nodes(self.class)) {
+            groups.entry(self.attribute.domain.category(node)).or_default().push(*unit);
+        }
+        groups.into_iter().collect()
+    }
+
+    /// Each value begins at the node that `start` gives it. Groups that are too small climb the
+    /// hierarchy until they meet enough others.
+    fn climb(&self, values: &[Group], start: &dyn Fn(u32) -> u32) -> Option<Parts> {
+        let mut open = BinaryHeap::from_iter(
+            values.iter().enumerate().map(|(at, (node, _))| (start(*node), at)),
+        );
         let (mut parts, mut rest, mut revealing) = (Parts::new(), Vec::new(), Vec::new());
-        while let Some((node, mut group)) = groups.pop_last() {
-            group.sort_unstable();
+        let (mut met, mut group) = (Vec::new(), Vec::new());
+        while let Some((node, value)) = open.pop() {
+            met.push(value);
+            group.extend_from_slice(&values[value].1);
+            if open.peek().is_some_and(|(next, _)| *next == node) {
+                continue;
+            }
+            if met.len() > 1 && node != self.top && group.len() >= self.requirement.k() {
+                group.sort_unstable();
+            }
             if node == self.top {
-                rest.extend(group);
-            } else if self.requirement.missing_persons(self.units, &group) > 0 {
-                groups.entry(self.attribute.domain.parent(node)).or_default().extend(group);
+                rest.append(&mut group);
+            } else if group.len() < self.requirement.k()
+                || self.requirement.missing_persons(self.units, &group) > 0
+            {
+                let wider = self.attribute.wider[node as usize];
+                open.extend(met.iter().map(|value| (wider, *value)));
             } else if self.accepts(&group) {
-                parts.push(group);
+                parts.push(group.clone());
             } else {
                 revealing.push(group.len());
-                rest.extend(group);
+                rest.append(&mut group);
             }
+            met.clear();
+            group.clear();
+        }
+        if parts.is_empty() {
+            return None;
         }
         for size in revealing {
             let decoy = (0..parts.len()).min_by_key(|at| parts[*at].len().abs_diff(size))?;
@@ -115,23 +139,31 @@ impl Splitter<'_> {
         }
         let person = |unit: u32| self.units.persons[unit as usize];
         let present: Vec<u32> = by_person(self.units, rest).map(|own| person(own[0])).collect();
-        let sample = &rest[..rest.len().min(COMPARED)];
-        let distance = |unit: u32| -> f64 {
-            let joined = [sample, &[unit]].concat();
-            self.units.attributes.iter().map(|attribute| attribute.loss(&joined)).sum()
-        };
         // A person with several units stays in the donor too.
         let mut offers: Vec<(bool, f64, u32)> = by_person(self.units, donor)
             .filter(|own| !present.contains(&person(own[0])))
             .take(OFFERS * missing)
-            .map(|own| (own.len() == 1, distance(own[0]), own[0]))
+            .map(|own| (own.len() == 1, 0.0, own[0]))
             .collect();
+        if offers.len() < missing {
+            return false;
+        }
+        let (sample, mut losses) = (&rest[..rest.len().min(COMPARED)], HashMap::default());
+        let mut joined = [sample, &[0]].concat();
+        for attribute in &self.units.attributes {
+            losses.clear();
+            for (_, distance, unit) in &mut offers {
+                joined[sample.len()] = *unit;
+                let loss = losses.entry(attribute.values[*unit as usize]);
+                *distance += *loss.or_insert_with(|| attribute.loss(&joined));
+            }
+        }
         offers.sort_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)));
         let mut taken: Vec<u32> = offers.iter().take(missing).map(|offer| offer.2).collect();
         taken.sort_unstable();
         let stays = |unit: &u32| taken.binary_search(unit).is_err();
         let left: Vec<u32> = donor.iter().copied().filter(stays).collect();
-        if taken.len() < missing || !self.accepts(&left) {
+        if !self.accepts(&left) {
             return false;
         }
         *donor = left;
