@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::Kind;
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_risk::{Breakdown, Linker};
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Table};
-use medveil_table::{LocalRecoding, Observations, Tightening};
+use medveil_table::register::SharedLabels;
+use medveil_table::{LocalRecoding, Observations, Recoder, Tightening};
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;
@@ -99,7 +100,7 @@ impl<'a> Recoding<'a> {
         self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
         let schema = self.bound.schema;
         let has_tables = !tables.is_empty();
-        let mut local = self.tighten(tables, rehearse)?;
+        let mut local = self.tighten(Recoder::new(tables), rehearse)?;
         self.succession.note_columns(schema.extract.schema().tables(), &local);
         self.labels = Labels::new(&local, self.visits.take().as_ref(), self.succession.labelling())
             .map(Arc::new);
@@ -123,17 +124,19 @@ impl<'a> Recoding<'a> {
 
     fn tighten(
         &mut self,
-        tables: Vec<Observations>,
+        mut recoder: Recoder,
         rehearse: RehearsalPolicy,
     ) -> Result<LocalRecoding, DatasetError> {
         let schema = self.bound.schema;
         let request = &schema.request();
         let limit = Linker::limit(request.plan).filter(|_| request.rules().limits_measured_risk);
-        let must_rehearse =
-            rehearse == RehearsalPolicy::Always || cluster::of(&schema.sources.files).is_some();
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
-        let first = self.first_try_in_study(&tables)?;
-        let mut tightening = self.succession.keep_emptied(first, &tables, schema.extract.schema());
+        let first = self.first_try_in_study(&mut recoder)?;
+        let mut tightening =
+            self.succession.keep_emptied(first, recoder.tables(), schema.extract.schema());
+        let must_rehearse = rehearse == RehearsalPolicy::Always
+            || cluster::of(&schema.sources.files).is_some()
+            || tightening.emptied().is_empty() && self.expects_tightening(recoder.tables());
         let mut rehearsals = MOST_REHEARSALS;
         if request.rules().describes_variables {
             let mut columns =
@@ -148,11 +151,11 @@ impl<'a> Recoding<'a> {
             if request.rules().freezes_labels { tightening.target(local, limit) } else { limit }
         };
         let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
-            let local = self.recode(tables, &tightening)?;
+            let local = self.recode(&mut recoder.for_last_try(), &tightening)?;
             self.unrehearsed_target = limit.map(|limit| target(&tightening, &local, limit));
             return Ok(local);
         };
-        let mut local = self.recode(tables.clone(), &tightening)?;
+        let mut local = self.recode(&mut recoder, &tightening)?;
         self.unrehearsed_target = (!must_rehearse && !local.has_dates()).then_some(most);
         for _ in 0..rehearsals {
             if self.unrehearsed_target.is_some() || !local.refusals().is_empty() {
@@ -165,10 +168,10 @@ impl<'a> Recoding<'a> {
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
             };
-            local = self.recode(tables.clone(), &next)?;
+            local = self.recode(&mut recoder, &next)?;
             if is_within_limit && !local.conflicts().is_empty() {
                 // A reserve for later deliveries is not worth an unmet need.
-                local = self.recode(tables.clone(), &tightening)?;
+                local = self.recode(&mut recoder, &tightening)?;
                 break;
             }
             tightening = next;
@@ -177,22 +180,39 @@ impl<'a> Recoding<'a> {
         let columns = schema.extract.schema().tables();
         let restored = tightening.restoring(|place| self.succession.was_delivered(place, columns));
         if let Some(restored) = restored.filter(|_| local.refusals().is_empty()) {
-            let trial = self.recode(tables.clone(), &restored)?;
+            let trial = self.recode(&mut recoder, &restored)?;
             let found = self.rehearse(&trial)?.measure();
             let finds_any = found.assumed_risk().is_some_and(|risk| risk > 0.0);
             self.succession.risk_with_earlier_columns = finds_any.then_some(found);
-            local = self.recode(tables, &tightening)?;
+            local = self.recode(&mut recoder.for_last_try(), &tightening)?;
         }
         Ok(local)
     }
 
+    /// Whether a released column tells so much about hidden traits that the first try often fails.
+    /// Rehearsing it is then cheaper than writing the release twice.
+    fn expects_tightening(&self, tables: &[Observations]) -> bool {
+        let schema = self.bound.schema;
+        let places = tables.iter().flat_map(Observations::released_columns);
+        let mut columns =
+            places.filter_map(|(file, at)| schema.extract.schema().table(file)?.columns.get(at));
+        // The rows of other formats are kept only for a rehearsal that is certain.
+        schema.request().rules().describes_variables
+            && self.others.is_empty()
+            && columns.any(|column| {
+                column.is_derived() && !column.is_overruled()
+                    || column.groups_patients()
+                    || column.kind.map(Kind::class) == Some(Class::FreeText)
+            })
+    }
+
     /// The first try, with the labels of the deliveries that the run continues.
-    fn first_try_in_study(&mut self, tables: &[Observations]) -> Result<Tightening, DatasetError> {
-        let (schema, first) = (self.bound.schema, self.first_try(tables));
+    fn first_try_in_study(&mut self, recoder: &mut Recoder) -> Result<Tightening, DatasetError> {
+        let (schema, first) = (self.bound.schema, self.first_try(recoder.tables()));
         let (request, sources) = (&schema.request(), &schema.sources.files);
         if self.succession.is_tentative(request) {
             let kept = self.succession.constrain(first.clone(), request.plan, sources);
-            if let Some(trial) = self.partition(tables.to_vec(), &kept)?.take_labelling(&kept) {
+            if let Some(trial) = self.partition(recoder, &kept)?.take_labelling(&kept) {
                 self.succession.test(&trial, request);
             }
         }
@@ -232,10 +252,14 @@ impl<'a> Recoding<'a> {
 
     fn recode(
         &mut self,
-        tables: Vec<Observations>,
+        recoder: &mut Recoder,
         tightening: &Tightening,
     ) -> Result<LocalRecoding, DatasetError> {
-        let (schema, mut local) = (self.bound.schema, self.partition(tables, tightening)?);
+        // The labels of the last try would double the memory.
+        if self.succession.discard_labelling() {
+            self.bound.tables.shared.follow(&SharedLabels::default(), &[]);
+        }
+        let (schema, mut local) = (self.bound.schema, self.partition(recoder, tightening)?);
         if let Some(labelling) = local.take_labelling(tightening) {
             self.bound.tables.shared.follow(&labelling.labels, &labelling.waiting);
             self.succession.note_emptied(tightening, schema.extract.schema());
@@ -244,10 +268,10 @@ impl<'a> Recoding<'a> {
         Ok(local)
     }
 
-    /// On a cluster, `tables` are empty, because the observations stay there.
+    /// On a cluster, the `recoder` is empty, because the observations stay there.
     fn partition(
         &mut self,
-        tables: Vec<Observations>,
+        recoder: &mut Recoder,
         tightening: &Tightening,
     ) -> Result<LocalRecoding, DatasetError> {
         let schema = self.bound.schema;
@@ -260,7 +284,8 @@ impl<'a> Recoding<'a> {
             return Ok(local);
         }
         let plan = (request.plan, request.folder);
-        LocalRecoding::of_plan(tables, plan, request.study, tightening, schema.job)
+        recoder
+            .recode(plan, request.study, tightening, schema.job)
             .map_err(|error| fault_of_all(sources, error))
     }
 
@@ -285,7 +310,7 @@ impl<'a> Recoding<'a> {
                 self.others.iter().map(|(name, all)| all.trial_recoder(local.get(&title(name))));
             let labels = Labels::new(local, self.visits.as_ref(), self.succession.labelling());
             let rows = self.rows.recoded(&Vec::from_iter(recoders))?;
-            rows.measure(request.plan, labels.as_ref(), &mut linker)?;
+            rows.measure(request.plan, labels.as_ref(), &mut linker, job.threads)?;
         }
         self.succession.inform(&mut linker);
         Ok(linker)

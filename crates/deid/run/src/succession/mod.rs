@@ -197,6 +197,11 @@ impl Succession {
         self.kept_columns = &kept - &emptied;
     }
 
+    /// Drops the labels of a try, and tells whether there were any.
+    pub(crate) fn discard_labelling(&mut self) -> bool {
+        self.labelling.take().is_some()
+    }
+
     pub(crate) fn labelling(&self) -> Option<&Labelling> {
         self.labelling.as_ref()
     }

@@ -1,8 +1,11 @@
 //! Gathers the columns of all tables that hold the same fact into one attribute.
 
+use std::sync::Arc;
+
 use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::pipeline;
 use medveil_schema::{KnownAs, Role as SourceRole};
 
 use super::RecodingSettings;
@@ -19,10 +22,11 @@ use super::scale::{LabelForm, ValueScale};
 pub(super) type ColumnRef = (usize, usize);
 
 /// A fact that a recipient may know.
+#[derive(Clone)]
 pub(super) struct Attribute {
     pub(super) columns: Vec<ColumnRef>,
     pub(super) kind: Option<Kind>,
-    pub(super) scale: ValueScale,
+    pub(super) scale: Arc<ValueScale>,
     pub(super) weight: f64,
     /// The weight that the plan gives it, whatever the study needs.
     pub(super) stated_weight: f64,
@@ -31,7 +35,7 @@ pub(super) struct Attribute {
     pub(super) of_patient: bool,
     /// Whether some patient's rows disagree.
     pub(super) varies: bool,
-    pub(super) entries: OwnerEntries,
+    pub(super) entries: Arc<OwnerEntries>,
     /// The sorted positions of its columns in the study's register, if its labels are frozen.
     pub(super) positions: Vec<u32>,
     pub(super) need: Option<Need>,
@@ -68,8 +72,7 @@ pub(super) fn find(
             }
         }
     }
-    let mut attributes = Vec::new();
-    for mut columns in groups {
+    for columns in &mut groups {
         // The principal diagnosis leads, even if the admitting one stands before it.
         for own in columns.chunk_by_mut(|a, b| a.0 == b.0) {
             let is_final =
@@ -77,7 +80,21 @@ pub(super) fn find(
             let principal = own.iter().position(is_final).unwrap_or(0);
             own[..=principal].rotate_right(1);
         }
-        let mut attribute = input.attribute(columns, settings)?;
+    }
+    let found =
+        pipeline::map(settings.threads, &groups, |own| input.attribute(own.clone(), settings));
+    found.into_iter().collect()
+}
+
+/// Gives the attributes their weights and needs, and drops one that a trial gives up.
+pub(super) fn weigh(
+    found: Vec<Attribute>,
+    tables: &[Observations],
+    leaders: &[Vec<Option<usize>>],
+    settings: &RecodingSettings<'_>,
+) -> Vec<Attribute> {
+    let mut attributes = Vec::new();
+    for mut attribute in found {
         for (t, c) in &attribute.columns {
             let related = tables[*t].columns.iter().enumerate();
             for (_, column) in related.filter(|(at, _)| at == c || leaders[*t][*at] == Some(*c)) {
@@ -119,7 +136,7 @@ pub(super) fn find(
             attribute.weight = REDUNDANT;
         }
     }
-    Ok(attributes)
+    attributes
 }
 
 impl Attribute {
@@ -218,7 +235,10 @@ impl AttributeInput<'_> {
         let observed: Vec<&ObservedColumn> =
             columns.iter().map(|place| self.column(*place)).collect();
         let (kind, mut scale) = (observed[0].kind(), ValueScale::new(&observed, settings)?);
-        let (values, varies) = self.patient_values(&columns, &scale);
+        let (values, varies) = match is_demographic(observed[0]) {
+            true => self.patient_values(&columns, &scale),
+            false => (Vec::new(), true),
+        };
         let mut positions: Vec<u32> = observed.iter().filter_map(|own| own.position).collect();
         positions.sort_unstable();
         let is_frozen = || {
@@ -244,12 +264,12 @@ impl AttributeInput<'_> {
         Ok(Attribute {
             columns,
             kind,
-            scale,
+            scale: Arc::new(scale),
             weight,
             is_needed,
             of_patient,
             varies,
-            entries,
+            entries: Arc::new(entries),
             positions,
             stated_weight: weight,
             need: None,

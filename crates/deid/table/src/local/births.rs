@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use medveil_deid_core::code::calendar::{Date, year_of};
-use medveil_deid_core::hierarchy::days_in;
 
 use super::cohort::Cohort;
+use super::dates::earliest_days;
 use super::observe::Observations;
 use super::scale::{LabelForm, POOLED, ValueScale};
 use crate::bind::Binding;
@@ -73,19 +73,12 @@ impl Observations {
         let (patients, mut firsts) = (people(binding, rows), BTreeMap::new());
         for &at in columns {
             self.headers[at].only_limits_births = true;
-            let released = (0..rows.rows()).filter(|row| done.is_somebody(*row));
-            let mut cells = Vec::from_iter(
-                released.map(|row| (patients[row], done.released(binding, rows, row, at))),
-            );
-            cells.dedup();
-            for (patient, text) in cells {
-                if let Some(((day, _), _)) = days_in(text, binding.date_orders.get(at).copied()) {
-                    firsts
-                        .entry(patient)
-                        .and_modify(|first| *first = day.min(*first))
-                        .or_insert(day);
-                }
-            }
+        }
+        for (run, day) in earliest_days((binding, rows, done), columns) {
+            firsts
+                .entry(patients[run.start])
+                .and_modify(|first| *first = day.min(*first))
+                .or_insert(day);
         }
         self.released = vec![true; firsts.len()];
         (self.patients, self.dates.firsts) = firsts.into_iter().unzip();

@@ -27,6 +27,8 @@ impl Observations {
             patients[column.codes[row] as usize].extend(self.patient(row));
         }
         for own in &mut patients {
+            // A patient's rows mostly stand together.
+            own.dedup();
             own.sort_unstable();
             own.dedup();
         }

@@ -8,10 +8,12 @@ use medveil_anonymity::partition::NONE;
 use super::observe::Observations;
 use crate::fingerprints::{IS_PERSON, patient_key};
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Cohort {
     /// By table and record: the event, or `NONE` if the record is not released.
     pub(super) events: Vec<Vec<u32>>,
+    /// By table: the event and the number of each released record, in ascending order.
+    pub(super) records: Vec<Vec<(u32, u32)>>,
     /// By event: its patient. Events are sorted by patient.
     pub(super) patients: Vec<u32>,
     /// By patient: the first event. One more entry ends the last patient.
@@ -23,21 +25,23 @@ pub(super) struct Cohort {
     pub(super) keys: Vec<u64>,
 }
 
-/// A record, with the keys by which it is grouped.
+/// Consecutive records of one event, with the keys by which they are grouped.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct CohortEntry {
     /// Its highest bit is set unless the patient cell is empty.
     patient: u64,
     event: u64,
     table: u32,
-    row: u32,
+    start: u32,
+    end: u32,
 }
 
 impl Cohort {
     /// Takes the fingerprints out of the tables.
     pub(super) fn new(tables: &mut [Observations]) -> Cohort {
         let mut cohort = Cohort::default();
-        let mut entries = Vec::with_capacity(tables.iter().map(|t| t.released.len()).sum());
+        let mut entries =
+            Vec::<CohortEntry>::with_capacity(tables.iter().map(|t| t.released.len()).sum());
         for (at, table) in (0_u32..).zip(tables) {
             for row in table.rows() {
                 let own = spread(u64::from(at) << 32 | row as u64);
@@ -48,19 +52,27 @@ impl Cohort {
                     None if table.patients.is_empty() => event | IS_PERSON,
                     None => event & !IS_PERSON,
                 };
-                entries.push(CohortEntry { patient, event, table: at, row: row as u32 });
+                let (start, end) = (row as u32, row as u32 + 1);
+                match entries.last_mut().filter(|last| (last.table, last.end) == (at, start)) {
+                    Some(last) if (last.patient, last.event) == (patient, event) => last.end = end,
+                    _ => entries.push(CohortEntry { patient, event, table: at, start, end }),
+                }
             }
-            (table.patients, table.visits) = (Vec::new(), Vec::new());
+            table.drop_fingerprints();
             cohort.events.push(vec![NONE; table.released.len()]);
+            cohort.records.push(Vec::with_capacity(table.released.len()));
         }
-        entries.sort_unstable();
-        for (patient, own) in (0..).zip(entries.chunk_by(|a, b| a.patient == b.patient)) {
+        entries.sort_unstable_by_key(|entry| entry.patient);
+        for (patient, own) in (0..).zip(entries.chunk_by_mut(|a, b| a.patient == b.patient)) {
+            own.sort_unstable();
             cohort.starts.push(cohort.patients.len() as u32);
             cohort.keys.push(own[0].patient);
             cohort.persons.push(if own[0].patient & IS_PERSON == 0 { 0 } else { patient });
             for event in own.chunk_by(|a, b| a.event == b.event) {
-                for CohortEntry { table, row, .. } in event {
-                    cohort.events[*table as usize][*row as usize] = cohort.patients.len() as u32;
+                let number = cohort.patients.len() as u32;
+                for &CohortEntry { table, start, end, .. } in event {
+                    cohort.events[table as usize][start as usize..end as usize].fill(number);
+                    cohort.records[table as usize].extend((start..end).map(|row| (number, row)));
                 }
                 cohort.patients.push(patient);
             }
@@ -77,14 +89,6 @@ impl Cohort {
     /// Whether a patient stands for more than an empty patient cell.
     pub(super) fn is_named(&self, patient: usize) -> bool {
         self.keys[patient] & IS_PERSON != 0
-    }
-
-    /// The event and the number of each released record of a table, in ascending order.
-    pub(super) fn records(&self, table: usize) -> Vec<(u32, u32)> {
-        let records = self.events[table].iter().copied().zip(0..);
-        let mut records: Vec<_> = records.filter(|(event, _)| *event != NONE).collect();
-        records.sort_unstable();
-        records
     }
 
     /// The patient of a released record.

@@ -59,13 +59,16 @@ impl<'a> RecodedColumn<'a> {
     /// Writes the column's usual mark for a missing value into these records, so that an omitted
     /// entry looks like one that was never made.
     pub(super) fn clear(&mut self, rows: &[u32]) {
+        if rows.is_empty() {
+            return;
+        }
         let ObservedColumn { values, codes, .. } = self.observed;
         let mut counts = vec![0_u32; values.len()];
         codes.iter().for_each(|code| counts[*code as usize] += 1);
         let missing: Vec<bool> = values.iter().map(|value| is_missing(value)).collect();
         let usual = (0..values.len()).filter(|at| missing[*at]).max_by_key(|at| counts[*at]);
+        let blank = usual.map_or_else(|| self.code(""), |at| at as u32);
         for row in rows.iter().map(|row| *row as usize) {
-            let blank = usual.map_or_else(|| self.code(""), |at| at as u32);
             self.cells[row] = (blank, f32::from(!missing[codes[row] as usize]));
         }
     }
@@ -103,10 +106,15 @@ impl<'a> RecodedColumn<'a> {
     }
 
     pub(super) fn figures(&self, table: &Observations) -> SearchedColumn {
-        let filled = table.rows().filter(|row| !self.observed.text(*row).is_empty());
-        let loss: f64 = filled.clone().map(|row| f64::from(self.cells[row].1)).sum();
-        let mut used = vec![false; self.texts.len()];
-        table.rows().for_each(|row| used[self.cells[row].0 as usize] = true);
+        // Receipts state the loss of an empty column as -0, the sum of nothing.
+        let (mut filled, mut loss, mut used) = (0_usize, -0.0, vec![false; self.texts.len()]);
+        for row in table.rows() {
+            used[self.cells[row].0 as usize] = true;
+            if !self.observed.text(row).is_empty() {
+                filled += 1;
+                loss += f64::from(self.cells[row].1);
+            }
+        }
         SearchedColumn {
             column: self.observed.name.clone(),
             hierarchy: self.method().to_owned(),
@@ -115,7 +123,7 @@ impl<'a> RecodedColumn<'a> {
             values: self.observed.values.len() as u64,
             labels: used.iter().filter(|used| **used).count() as u64,
             // An exact figure would tell about the hidden values.
-            loss: (100.0 * loss / filled.count().max(1) as f64).round() / 100.0,
+            loss: (100.0 * loss / filled.max(1) as f64).round() / 100.0,
         }
     }
 

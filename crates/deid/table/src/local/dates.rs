@@ -5,15 +5,20 @@
 //! plan's `max-risk`. Where even a single class would not, the table's dates are removed. Later
 //! rules use [`tightening`](super::tightening) instead.
 
+use std::ops::Range;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::spread;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{Known, Search, Sighting, Target};
-use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::hierarchy::days_in;
 use medveil_deid_core::kind::Kind;
 
+use super::runs::runs;
 use crate::bind::Binding;
+use crate::block::ColumnBlock;
+use crate::transformed::TransformedBlock;
 
 /// The date by which a recipient looks for a record.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -63,6 +68,32 @@ pub(super) fn known(binding: &Binding) -> Option<(usize, i32)> {
     shifted.find(|(at, _)| columns(binding).any(|column| column == *at))
 }
 
+/// The first day of a date or period.
+pub(super) fn first_day(text: &str, order: Option<Order>) -> Option<i32> {
+    match Date::parse_as(text.trim(), Order::Undeclared) {
+        Some(parsed) => Some(parsed.date.day_number()),
+        None => days_in(text, order).map(|((first, _), _)| first),
+    }
+}
+
+/// The earliest released day in these columns, for each run of released records that has one.
+pub(super) fn earliest_days(
+    (binding, rows, done): (&Binding, &ColumnBlock, &TransformedBlock),
+    columns: &[usize],
+) -> Vec<(Range<usize>, i32)> {
+    let runs = runs((binding, rows, done), columns, |row| done.is_somebody(row));
+    let dated = runs.into_iter().filter_map(|run| {
+        let days = columns.iter().filter_map(|at| {
+            first_day(
+                done.released(binding, rows, run.start, *at),
+                binding.date_orders.get(*at).copied(),
+            )
+        });
+        days.min().map(|day| (run, day))
+    });
+    dated.collect()
+}
+
 /// The shares of persons who are found, relative to their limits: above 1 is too many.
 #[derive(Clone, Copy, Default)]
 pub(super) struct RiskExcess {
@@ -72,16 +103,7 @@ pub(super) struct RiskExcess {
 
 impl KnownDates {
     pub(super) fn push(&mut self, raw: &str, released: &str, order: Option<Order>) {
-        self.days
-            .push([raw, released].map(|text| days_in(text, order).map_or(NO_DAY, |day| day.0.0)));
-    }
-
-    pub(super) fn push_first<'a>(
-        &mut self,
-        released: impl Iterator<Item = (&'a str, Option<Order>)>,
-    ) {
-        let days = released.filter_map(|(text, order)| days_in(text, order));
-        self.firsts.push(days.map(|day| day.0.0).min().unwrap_or(NO_DAY));
+        self.days.push([raw, released].map(|text| first_day(text, order).unwrap_or(NO_DAY)));
     }
 
     pub(super) fn push_admission(&mut self, day: Option<i32>) {

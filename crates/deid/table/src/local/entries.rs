@@ -76,7 +76,7 @@ impl OwnerEntries {
                 columns: observed.map(|column| (column, scale.nodes(column))).collect(),
                 first: builder.entries.cells.len(),
                 list: lists[table].as_ref().filter(|list| list.column == column),
-                rows: cohort.records(table),
+                rows: cohort.records[table].clone(),
             };
             source.sort(scale);
             sources.push(source);

@@ -10,8 +10,10 @@ use medveil_anonymity::fingerprint::both;
 use medveil_anonymity::partition::{NONE, Requirement, Units};
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::is_missing;
-
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
 use medveil_deid_core::model::ModelKind;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::LOCAL;
 use medveil_deid_core::search::{Comparison, Searched, SearchedColumn, SearchedModel};
 
@@ -36,7 +38,15 @@ struct TableLabeller<'a> {
     rows: Vec<u32>,
 }
 
+/// A table whose attributes have the labels of their classes.
+struct Draft<'a> {
+    table: TableLabeller<'a>,
+    columns: Vec<RecodedColumn<'a>>,
+    omitted: Vec<u32>,
+}
+
 /// The result for one table.
+#[derive(Clone)]
 pub(super) struct LabelledTable {
     pub(super) labels: TableLabels,
     pub(super) figures: Searched,
@@ -93,16 +103,40 @@ impl LabelledTable {
     }
 }
 
-/// Finishes table number `at`. `joined` has the class of each event over all tables.
-pub(super) fn table(
+/// Finishes every table. `joined` has the class of each event over all of them.
+pub(super) fn tables(
     problem: &RecodingProblem<'_>,
     requirement: &Requirement,
     solution: &RecodingSolution,
+    mut joined: Vec<u64>,
+    job: &Job<'_>,
+) -> Result<Vec<LabelledTable>, TableError> {
+    let (mut numbers, mut all) = (0..problem.tables.len(), Vec::new());
+    // The omissions of one table split the classes for the next, so drafts are made in turn.
+    pipeline::run::<_, _, TableError>(
+        job.width(),
+        || {
+            job.check()?;
+            Ok(numbers.next().map(|at| draft(problem, requirement, solution, at, &mut joined)))
+        },
+        |draft| Ok(finish(draft, solution)),
+        |finished| {
+            all.push(finished);
+            Ok(())
+        },
+    )?;
+    Ok(all)
+}
+
+fn draft<'a>(
+    problem: &'a RecodingProblem<'a>,
+    requirement: &'a Requirement,
+    solution: &'a RecodingSolution,
     at: usize,
     joined: &mut [u64],
-) -> LabelledTable {
+) -> Draft<'a> {
     let observed = &problem.tables[at];
-    let rows = problem.cohort.records(at).into_iter().map(|(_, row)| row).collect();
+    let rows = problem.cohort.records[at].iter().map(|(_, row)| *row).collect();
     let mut table = TableLabeller { problem, requirement, at, observed, rows };
     let (mut columns, mut omitted) = (Vec::new(), Vec::new());
     for (attribute, recoded) in problem.attributes.iter().zip(&solution.recoded) {
@@ -115,7 +149,8 @@ pub(super) fn table(
                 column.clear(&column.omitted.clone());
             } else if let Some(list) = list.filter(|_| column.omitted.len() < table.rows.len()) {
                 omitted = std::mem::take(&mut column.omitted);
-                table.rows.retain(|row| omitted.binary_search(row).is_err());
+                let is_omitted = HashSet::from_iter(omitted.iter().copied());
+                table.rows.retain(|row| !is_omitted.contains(row));
                 columns.extend(table.renumbered(list, &attribute.entries.cells[number]));
             } else {
                 table.hide_omissions(&mut column, attribute, joined);
@@ -129,6 +164,13 @@ pub(super) fn table(
             column.is_key &= column.attribute.is_none_or(|attribute| !attribute.of_patient);
         }
     }
+    Draft { table, columns, omitted }
+}
+
+/// Checks the table's own classes, and labels the columns that follow others.
+fn finish(draft: Draft<'_>, solution: &RecodingSolution) -> LabelledTable {
+    let Draft { table, mut columns, omitted } = draft;
+    let TableLabeller { problem, at, observed, .. } = table;
     let frozen = problem.settings.frozen();
     let classes = match frozen {
         Some(_) => table.enforce_among_newcomers(&mut columns),
@@ -136,9 +178,8 @@ pub(super) fn table(
     };
     // Patients who have left still count.
     let least = frozen.map_or(0, |_| problem.settings.least_class());
-    let same_person = |a: &u32, b: &u32| {
-        table.person(table.rows[*a as usize]) == table.person(table.rows[*b as usize])
-    };
+    let persons = table.persons();
+    let same_person = |a: &u32, b: &u32| persons[*a as usize] == persons[*b as usize];
     let sizes: Vec<usize> =
         classes.iter().map(|class| class.chunk_by(same_person).count().max(least)).collect();
     let growth = table.growth(&classes);
@@ -169,15 +210,6 @@ pub(super) fn table(
             ..stay.figures(observed)
         }));
     }
-    let models =
-        problem.settings.texts.iter().zip(&problem.settings.models).map(|(text, model)| {
-            let achieved = sizes.iter().min().and_then(|smallest| match model.kind {
-                ModelKind::K(_) => Some(*smallest as f64),
-                ModelKind::MaxRisk(_) => Some(1.0 / *smallest as f64),
-                _ => None,
-            });
-            SearchedModel { model: text.clone(), achieved, violating: 0 }
-        });
     let searched = Searched {
         metric: LOCAL.to_owned(),
         score: figures.iter().map(|column| column.loss).sum::<f64>() / figures.len().max(1) as f64,
@@ -185,7 +217,7 @@ pub(super) fn table(
         allowed: omitted.len() as u64,
         classes: sizes.len() as u64,
         columns: figures,
-        models: models.collect(),
+        models: achieved(problem, &sizes),
         without_attribute: Vec::new(),
         comparison: Comparison::default(),
     };
@@ -211,6 +243,20 @@ pub(super) fn table(
     finished
 }
 
+/// What classes of these sizes achieve under each model.
+fn achieved(problem: &RecodingProblem<'_>, sizes: &[usize]) -> Vec<SearchedModel> {
+    let models =
+        problem.settings.texts.iter().zip(&problem.settings.models).map(|(text, model)| {
+            let achieved = sizes.iter().min().and_then(|smallest| match model.kind {
+                ModelKind::K(_) => Some(*smallest as f64),
+                ModelKind::MaxRisk(_) => Some(1.0 / *smallest as f64),
+                _ => None,
+            });
+            SearchedModel { model: text.clone(), achieved, violating: 0 }
+        });
+    models.collect()
+}
+
 impl<'a> TableLabeller<'a> {
     fn event(&self, row: usize) -> u32 {
         self.problem.cohort.events[self.at][row]
@@ -220,15 +266,20 @@ impl<'a> TableLabeller<'a> {
         self.problem.cohort.person_of_event(self.event(row as usize))
     }
 
+    fn persons(&self) -> Vec<u32> {
+        self.rows.iter().map(|row| self.person(*row)).collect()
+    }
+
     /// The stays of the table, with their lengths before and after.
     fn stays(&self, column: &RecodedColumn<'_>) -> Vec<RecodedStay> {
         let cohort = &self.problem.cohort;
+        let lengths = Vec::from_iter(column.texts.iter().map(|text| text.parse::<i32>().ok()));
         let stay = |row: usize| {
             Some(RecodedStay {
+                days: lengths[column.observed.codes[row] as usize].filter(|days| *days > 0)?,
                 patient: cohort.keys[cohort.patient(self.at, row)],
                 start: (*self.observed.dates.admissions.get(row)?)?,
-                days: column.observed.text(row).parse().ok()?,
-                new_days: column.texts[column.cells[row].0 as usize].parse().unwrap_or(0),
+                new_days: lengths[column.cells[row].0 as usize].unwrap_or(0),
             })
         };
         self.rows.iter().filter_map(|row| stay(*row as usize)).collect()
@@ -347,8 +398,7 @@ impl<'a> TableLabeller<'a> {
             let code = |row: &u32| if is_here { column.codes[*row as usize] } else { NONE };
             self.rows.iter().map(code).collect()
         });
-        let persons: Vec<u32> = self.rows.iter().map(|row| self.person(*row)).collect();
-        let units = Units::new(persons, sensitive.collect());
+        let units = Units::new(self.persons(), sensitive.collect());
         let accepts = |class: &Vec<u32>| self.requirement.accepts(&units, class);
         let mut classes = self.classes(columns);
         for with_patients in [false, true] {
@@ -405,10 +455,15 @@ impl<'a> TableLabeller<'a> {
     /// The records with equal labels, as indices of `rows`.
     fn classes(&self, columns: &[RecodedColumn<'_>]) -> Vec<Vec<u32>> {
         let keys: Vec<&RecodedColumn<'_>> = columns.iter().filter(|column| column.is_key).collect();
+        let mut fingerprints = vec![1; self.observed.released.len()];
+        for column in &keys {
+            for (own, cell) in fingerprints.iter_mut().zip(&column.cells) {
+                *own = both(*own, u64::from(cell.0) + 1);
+            }
+        }
         let (mut numbers, mut classes) = (HashMap::default(), Vec::<Vec<u32>>::new());
         for (at, row) in (0..).zip(&self.rows).filter(|_| !keys.is_empty()) {
-            let codes = keys.iter().map(|column| u64::from(column.cells[*row as usize].0) + 1);
-            let number = *numbers.entry(codes.fold(1, both)).or_insert(classes.len());
+            let number = *numbers.entry(fingerprints[*row as usize]).or_insert(classes.len());
             classes.resize_with(classes.len().max(number + 1), Vec::new);
             classes[number].push(at);
         }
@@ -449,30 +504,38 @@ impl<'a> TableLabeller<'a> {
     ) -> RecodedColumn<'a> {
         let mut column = RecodedColumn::new(observed, None);
         let pair = |row: usize| (leader.observed.codes[row], observed.codes[row]);
-        let mut names = vec![0_u32; leader.observed.values.len()];
-        let pairs: HashSet<(u32, u32)> = self.observed.rows().map(pair).collect();
-        pairs.iter().for_each(|(code, _)| names[*code as usize] += 1);
+        let mut names = vec![NONE; leader.observed.values.len()];
+        let mut has_one_name =
+            Vec::from_iter(leader.observed.values.iter().map(|code| !is_missing(code)));
+        for (code, name) in self.observed.rows().map(pair) {
+            let last = std::mem::replace(&mut names[code as usize], name);
+            has_one_name[code as usize] &= last == NONE || last == name;
+        }
         let key = |row: usize| (solution.classes[self.event(row) as usize], pair(row));
         let is_shown = |row: usize| leader.cells[row].0 == pair(row).0;
         let mut persons = HashMap::default();
-        for row in self.rows.iter().filter(|row| is_shown(**row as usize)) {
+        let ambiguous =
+            self.rows.iter().filter(|row| !has_one_name[pair(**row as usize).0 as usize]);
+        for row in ambiguous.filter(|row| is_shown(**row as usize)) {
             let (last, count) = persons.entry(key(*row as usize)).or_insert((NONE, 0));
             *count += usize::from(std::mem::replace(last, self.person(*row)) != *last);
         }
         let missing: Vec<bool> = observed.values.iter().map(|value| is_missing(value)).collect();
+        let mut codes = vec![None; leader.texts.len()];
         for row in self.observed.rows().filter(|row| !missing[pair(*row).1 as usize]) {
             let (label, loss) = leader.cells[row];
             // A value such as `E11` may also be the label of its class.
             let is_safe = is_shown(row)
                 && loss == 0.0
-                && (names[label as usize] == 1 && !is_missing(leader.texts[label as usize])
+                && (has_one_name[label as usize]
                     || persons
                         .get(&key(row))
                         .is_some_and(|(_, count)| *count >= self.requirement.k()));
             if !is_safe {
                 let text = leader.texts[label as usize];
                 let text = if observed.filler.is_some() { SUPPRESSED } else { text };
-                column.cells[row] = (column.code(text), loss);
+                let code = *codes[label as usize].get_or_insert_with(|| column.code(text));
+                column.cells[row] = (code, loss);
             }
         }
         column

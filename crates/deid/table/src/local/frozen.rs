@@ -94,25 +94,30 @@ impl Labelling {
         let intake = problem.settings.frozen().map_or(0, FrozenLabels::next_intake);
         self.waiting.extend(solution.waiting.iter().map(|own| cohort.keys[*own as usize]));
         let mut rows = Vec::new();
-        for (at, table) in
-            problem.tables.iter().enumerate().filter(|(at, _)| !columns[*at].is_empty())
+        for (at, records) in
+            cohort.records.iter().enumerate().filter(|(at, _)| !columns[*at].is_empty())
         {
-            rows.extend(table.rows().map(|row| (cohort.patient(at, row), at, row)));
+            let patient = |record: &(u32, u32)| cohort.patients[record.0 as usize] as usize;
+            for own in records.chunk_by(|a, b| patient(a) == patient(b)) {
+                let first = own.iter().map(|(_, row)| *row as usize).min();
+                rows.extend(first.map(|row| (patient(&own[0]), at, row)));
+            }
         }
         rows.retain(|(patient, ..)| cohort.is_named(*patient));
-        rows.sort_unstable();
-        rows.dedup_by_key(|(patient, table, _)| (*patient, *table));
+        rows.sort_by_key(|(patient, ..)| *patient);
+        self.labels.to_mut().members.reserve_exact(cohort.keys.len());
+        let given = Vec::from_iter(problem.tables.iter().map(|table| finished.get(&table.file)));
         let mut classes = HashMap::default();
         for own in rows.chunk_by(|a, b| a.0 == b.0) {
             let patient = own[0].0;
             let earlier = problem.returning.class(patient);
             let known = earlier.into_iter().flat_map(|class| &class.labels);
-            let mut labels = Vec::from_iter(known.map(|(at, text)| (*at, text.as_str())));
+            let mut labels = Vec::with_capacity(own.iter().map(|own| columns[own.1].len()).sum());
+            labels.extend(known.map(|(at, text)| (*at, text.as_str())));
             for &(_, table, row) in own {
-                let given = finished.get(&problem.tables[table].file);
                 labels.extend(columns[table].iter().map(|(position, column)| {
-                    let label = given.and_then(|given| given.labels.get(row, column.at));
-                    (*position, label.unwrap_or(column.text(row)))
+                    let label = given[table].and_then(|given| given.labels.get(row, column.at));
+                    (*position, label.unwrap_or_else(|| column.text(row)))
                 }));
             }
             // The sort is stable, so an earlier label stays.
@@ -137,9 +142,10 @@ impl Labelling {
 
     /// Adds the patients of another shard.
     pub(super) fn absorb(mut self, mut shard: Labelling) -> Labelling {
-        let FrozenLabels { classes, members, age_origins, .. } =
+        let FrozenLabels { classes, members, mut age_origins, .. } =
             std::mem::take(shard.labels.to_mut());
-        self.labels.to_mut().age_origins.extend(age_origins);
+        self.labels.to_mut().age_origins.append(&mut age_origins);
+        self.labels.to_mut().members.reserve_exact(members.len());
         self.labels.to_mut().append(classes, members.into_iter());
         self.waiting.append(&mut shard.waiting);
         self.newcomers += shard.newcomers;

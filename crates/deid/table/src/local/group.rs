@@ -6,20 +6,23 @@ use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::Joined;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::pipeline;
 use medveil_words::Words;
 
 use super::bands::{Attempt, Conflict, TraitOutcome, bounds, later_ages, shortfall};
 use super::finish::{self, LabelledTable};
 use super::frozen::Labelling;
-use super::observe::Observations;
+use super::observe::{ColumnHeader, Observations};
 use super::solve::{RecodingProblem, RecodingSolution};
 use super::{RecodingSettings, need};
 
 /// Under rules 3 and earlier, shifted dates enlarge the classes to at most this multiple of k.
 const MOST_GROWTH: usize = 8;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct SolvedTables {
+    /// Each file with its columns, whether or not it is recoded.
+    pub(super) headers: Vec<(String, Vec<ColumnHeader>)>,
     /// By file.
     pub(super) tables: BTreeMap<String, LabelledTable>,
     pub(super) joined: Option<Joined>,
@@ -54,11 +57,10 @@ pub(super) fn solve(
         problem.hold_back(&solution.waiting);
         let relaxed = problem.relaxed(&requirement);
         let of_tables = relaxed.as_ref().unwrap_or(&requirement);
-        let mut joined = std::mem::take(&mut solution.refined);
+        let joined = std::mem::take(&mut solution.refined);
         let mut growth = 1.0_f64;
-        for (at, table) in problem.tables.iter().enumerate() {
-            job.check()?;
-            let finished = finish::table(&problem, of_tables, &solution, at, &mut joined);
+        let all = finish::tables(&problem, of_tables, &solution, joined, job)?;
+        for (table, finished) in problem.tables.iter().zip(all) {
             growth = growth.max(finished.growth);
             if !finished.figures.columns.is_empty() {
                 solved.tables.insert(table.file.clone(), finished);
@@ -74,10 +76,15 @@ pub(super) fn solve(
     match last {
         None => solved.refusals.push(need::unsatisfiable(patients, least)),
         Some((requirement, solution)) => {
-            if let Some(labelling) = &mut solved.labelling {
-                labelling.record(&problem, &solution, &solved.tables);
-            }
-            solved.traits = bounds::of_tables(&problem, &solved.tables);
+            (solved.traits, ()) = pipeline::join(
+                job.threads,
+                || bounds::of_tables(&problem, &solved.tables),
+                || {
+                    if let Some(labelling) = &mut solved.labelling {
+                        labelling.record(&problem, &solution, &solved.tables);
+                    }
+                },
+            );
             later_ages::follow(&problem, &mut solved);
             solved.refusals = need::advice(&problem, &requirement, &solution);
             if let Some((conflict, words)) =

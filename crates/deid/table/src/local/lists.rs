@@ -3,8 +3,6 @@
 //! A row with a suppressed code still shows how many codes the visit has. Where that number is
 //! rare, the row is omitted. Other tables keep their rows, because they record facts of their own.
 
-use std::collections::BTreeSet;
-
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Plan};
@@ -32,6 +30,7 @@ pub fn may_omit_rows(plan: &Plan, table: &Table) -> bool {
 }
 
 /// A table whose rows are the entries of a list.
+#[derive(Clone)]
 pub(super) struct ListTable {
     /// The observed column with the codes.
     pub(super) column: usize,
@@ -58,14 +57,15 @@ impl ListTable {
         let (true, Some(column), None) = (table.may_omit, coded.next(), coded.next()) else {
             return None;
         };
-        let records = cohort.records(at);
+        let records = &cohort.records[at];
         // The numbers of rows and of different values, for each visit with several rows.
         let sizes = |column: &ObservedColumn| -> Vec<(usize, usize)> {
             let visits = records.chunk_by(|a, b| a.0 == b.0).filter(|rows| rows.len() > 1);
-            let code = |(_, row): &(u32, u32)| column.codes[*row as usize];
-            visits
-                .map(|rows| (rows.len(), rows.iter().map(code).collect::<BTreeSet<_>>().len()))
-                .collect()
+            let mut last_visit = vec![None; column.values.len()];
+            let mut is_new = |(visit, row): &&(u32, u32)| {
+                last_visit[column.codes[*row as usize] as usize].replace(*visit) != Some(*visit)
+            };
+            visits.map(|rows| (rows.len(), rows.iter().filter(&mut is_new).count())).collect()
         };
         let visits = sizes(&table.columns[column]);
         // A table that only repeats the visit's diagnosis lists something else.

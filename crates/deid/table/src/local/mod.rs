@@ -19,7 +19,9 @@
 //! | `scale`, `icd9` | arrange an attribute's values, and label a class |
 //! | `bands` | keep labels true, let newcomers join classes, and name conflicts |
 //! | `sensitive` | prepare the models for sensitive columns |
-//! | `solve` | partition patients and visits |
+//! | `solve`, `parallel` | partition patients and visits |
+//! | `recoder`, `preparation` | keep what does not change from one try to the next |
+//! | `runs` | finds the neighbouring records that need to be read only once |
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
 //! | `lists` | finds the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
@@ -52,8 +54,12 @@ mod lists;
 mod need;
 mod observe;
 mod omissions;
+mod parallel;
+mod preparation;
 mod public;
+mod recoder;
 mod returning;
+mod runs;
 mod scale;
 mod sensitive;
 mod settings;
@@ -72,9 +78,8 @@ use std::path::Path;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::{Joined, Knowledge};
-use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::{Plan, Privacy};
 use medveil_deid_core::rules::Rules;
@@ -87,11 +92,12 @@ pub use self::bands::{Band, Conflict, TraitOutcome, WayOut};
 pub use self::check::LabelCheck;
 use self::finish::{DATES_REMOVED, LabelledTable};
 pub use self::frozen::{Labelling, Waiting};
+use self::group::SolvedTables;
 pub(super) use self::labels::TableLabels;
 pub use self::lists::may_omit_rows;
-use self::observe::ColumnHeader;
 pub use self::observe::Observations;
 pub(super) use self::observe::observe;
+pub use self::recoder::Recoder;
 use self::settings::RecodingSettings;
 pub use self::settings::Tightening;
 pub use self::timeline::Timelines;
@@ -99,12 +105,6 @@ use crate::generalise::{Generalisation, asked};
 use crate::reader::TableReader;
 use crate::register::CategoryColumn;
 use crate::shared_facts::Terms;
-
-/// A search over all records may take this many times the run's memory, as a query may.
-const MEMORY_FACTOR: usize = 16;
-
-/// About what it takes for each record with a quasi-identifier.
-const BYTES_PER_RECORD: u64 = 200;
 
 /// The local recoding of a run.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -141,7 +141,7 @@ impl LocalRecoding {
         let tightening = &Tightening::default();
         LocalRecoding::solve(
             tables,
-            &RecodingSettings::new(privacy, folder, study, tightening),
+            &RecodingSettings::new(privacy, folder, study, tightening, job.threads),
             job,
         )
     }
@@ -150,33 +150,12 @@ impl LocalRecoding {
     #[doc(hidden)]
     pub fn of_plan(
         tables: Vec<Observations>,
-        (plan, folder): (&Plan, Option<&Path>),
+        plan: (&Plan, Option<&Path>),
         study: &Study,
         tightening: &Tightening,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
-        let Some(privacy) = &plan.privacy else { return Ok(LocalRecoding::default()) };
-        let privacy = &privacy.for_study(study);
-        let age_rule = plan.rule_for_column("", Some(Kind::Age));
-        let settings = RecodingSettings {
-            is_measured: Rules::of_plan(plan).limits_measured_risk,
-            knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
-            follows_dictionary: Rules::of_plan(plan).follows_dictionary,
-            allows_ageing: Rules::of_plan(plan).describes_variables,
-            keeps_values_true: Rules::of_plan(plan).keeps_values_true,
-            needs: plan.stated_needs().cloned().unwrap_or_default(),
-            max_waiting: plan.needs().max_waiting(),
-            top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
-            ..RecodingSettings::new(privacy, folder, study, tightening)
-        };
-        let recoding = match tightening.shards {
-            0 | 1 => {
-                check_size(&tables, &settings, job)?;
-                LocalRecoding::solve(tables, &settings, job)
-            }
-            _ => shards::solve(tables, &settings, job),
-        };
-        Ok(LocalRecoding { left_out: tightening.left_out.clone(), ..recoding? })
+        Recoder::new(tables).for_last_try().recode(plan, study, tightening, job)
     }
 
     fn solve(
@@ -184,27 +163,23 @@ impl LocalRecoding {
         settings: &RecodingSettings<'_>,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
-        let tables = tables.into_iter().map(Observations::into_memory);
-        let tables: Vec<Observations> = tables.collect::<Result<_, _>>()?;
-        let refusals = need::check_names(settings.privacy, &tables)?;
-        let headers: Vec<(String, Vec<ColumnHeader>)> =
-            tables.iter().map(|table| (table.file.clone(), table.headers.clone())).collect();
-        let mut solved = match settings.knows_everything {
-            true => public::solve(tables, settings, job)?,
-            false => group::solve(tables, settings, job)?,
-        };
+        Ok(LocalRecoding::finish(recoder::solve(tables, settings, job)?, settings))
+    }
+
+    /// Moves dates with their stays, and empties the columns that are given up.
+    fn finish(mut solved: SolvedTables, settings: &RecodingSettings<'_>) -> LocalRecoding {
         let stays = solved.tables.values_mut().flat_map(|table| std::mem::take(&mut table.stays));
         let timelines = Timelines::new(stays.collect());
         let mut recoding = LocalRecoding {
             joined: solved.joined,
-            refusals: [refusals, solved.refusals].concat(),
+            refusals: solved.refusals,
             least_class: settings.least_class(),
             patients: solved.patients,
             labelling: solved.labelling,
             conflicts: solved.conflicts,
             ..LocalRecoding::default()
         };
-        for (file, headers) in headers {
+        for (file, headers) in solved.headers {
             let mut table = solved.tables.remove(&file).unwrap_or_else(LabelledTable::unchanged);
             for (at, header) in headers.iter().enumerate().filter(|(_, h)| !h.is_removed) {
                 let is_date = header.is_date && !settings.knows_everything;
@@ -227,7 +202,7 @@ impl LocalRecoding {
                 recoding.tables.insert(file, Generalisation::local(table.labels, result));
             }
         }
-        Ok(recoding)
+        recoding
     }
 
     /// The k of a plan whose labels can be frozen. Those of visits cannot be, nor those that must
@@ -299,21 +274,6 @@ impl LocalRecoding {
     pub fn refusals(&self) -> &[Words] {
         &self.refusals
     }
-}
-
-/// Refuses a search over all records that would take many times the run's memory. Earlier rules had
-/// no such limit, and their releases must be repeatable.
-fn check_size(
-    tables: &[Observations],
-    settings: &RecodingSettings<'_>,
-    job: &Job<'_>,
-) -> Result<(), TableError> {
-    let records: u64 = tables.iter().map(Observations::len).sum();
-    let limit = job.memory.saturating_mul(MEMORY_FACTOR);
-    if settings.is_measured && records > shards::RECORDS.max(limit as u64 / BYTES_PER_RECORD) {
-        return Err(TableError::new(Trouble::TooMuchToHold { limit }));
-    }
-    Ok(())
 }
 
 /// Recodes a table that is the only one of its run.

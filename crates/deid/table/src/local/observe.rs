@@ -240,6 +240,10 @@ impl Observations {
         std::mem::replace(self, rest)
     }
 
+    pub(super) fn drop_fingerprints(&mut self) {
+        (self.patients, self.visits) = (Vec::new(), Vec::new());
+    }
+
     /// About the bytes of the records that are in memory.
     pub(super) fn size(&self) -> usize {
         self.released.len() * (24 + 4 * self.columns.len())
@@ -251,14 +255,24 @@ impl Observations {
         (self.file == file).then_some(self.len())
     }
 
+    /// The file and the position of each column whose values the rules release.
+    #[doc(hidden)]
+    pub fn released_columns(&self) -> impl Iterator<Item = (&str, usize)> {
+        let released = (0..self.headers.len()).filter(|at| !self.headers[*at].is_removed);
+        released.map(|at| (self.file.as_str(), at))
+    }
+
     /// Some of the records of a table in which only demographics are known.
     pub(super) fn select(&self, rows: &[u32]) -> Observations {
         fn pick<T: Copy>(all: &[T], rows: &[u32]) -> Vec<T> {
             rows.iter().filter_map(|row| all.get(*row as usize).copied()).collect()
         }
         let column = |all: &ObservedColumn| {
-            let mut column = all.cleared();
-            rows.iter().for_each(|row| column.push(all.text(*row as usize)));
+            let (mut column, mut codes) = (all.cleared(), vec![None; all.values.len()]);
+            for old in rows.iter().map(|row| all.codes[*row as usize] as usize) {
+                let code = *codes[old].get_or_insert_with(|| column.code(&all.values[old]));
+                column.codes.push(code);
+            }
             column
         };
         Observations {
@@ -593,9 +607,9 @@ impl BlockObserver<'_> {
                 .for_each(|row| part.dates.push(rows.text(row, at), text(row, at), order(at)));
         }
         if !after_birth.is_empty() {
-            for row in 0..rows.rows() {
-                let cell = |at: &usize| (text(row, *at), binding.date_orders.get(*at).copied());
-                part.dates.push_first(after_birth.iter().map(cell));
+            part.dates.firsts = vec![dates::NO_DAY; rows.rows()];
+            for (run, day) in dates::earliest_days((binding, rows, &done), &after_birth) {
+                part.dates.firsts[run].fill(day);
             }
         }
         if let Some(stay) = stay {

@@ -23,6 +23,8 @@ pub(super) struct ValueScale {
     pub(super) form: LabelForm,
     /// By node: its text, and whether that marks a missing value.
     texts: Vec<(String, bool)>,
+    /// By node, if the labels are bands: the ages that its text stands for.
+    ranges: Vec<Option<(u8, u8)>>,
     nodes: HashMap<String, u32>,
     /// By node, for categories.
     parents: HashMap<u32, u32>,
@@ -72,6 +74,7 @@ impl ValueScale {
             domain: Domain::default(),
             form: LabelForm::Category("flat"),
             texts: vec![(String::new(), false); Domain::NUMBERS as usize + 1],
+            ranges: Vec::new(),
             nodes: HashMap::default(),
             parents: HashMap::default(),
             majority: None,
@@ -121,6 +124,9 @@ impl ValueScale {
                 scale.add_category(&mut tree, std::iter::empty(), value);
             }
         }
+        if scale.form == LabelForm::Band {
+            scale.ranges = scale.texts().map(band).collect();
+        }
         Ok(scale)
     }
 
@@ -167,6 +173,10 @@ impl ValueScale {
     pub(super) fn ancestors(&self, node: u32) -> impl Iterator<Item = u32> {
         let all = std::iter::successors(Some(node), |node| self.parents.get(node).copied());
         all.filter(|node| *node != Domain::ROOT)
+    }
+
+    pub(super) fn range(&self, node: u32) -> Option<(u8, u8)> {
+        *self.ranges.get(node as usize)?
     }
 
     pub(super) fn node_count(&self) -> usize {
@@ -222,7 +232,7 @@ impl ValueScale {
         let numbers = nodes.clone().filter_map(|node| self.domain.number(node));
         let mean = numbers.clone().sum::<f64>() / numbers.count() as f64;
         let mean = limit.map_or(mean, |limit| mean.min(limit));
-        let mut texts = nodes.map(|node| self.text(node));
+        let mut texts = nodes.clone().map(|node| self.text(node));
         match self.form {
             LabelForm::Number(decimals) => Some(format!("{mean:.decimals$}")),
             LabelForm::Date(order) => {
@@ -232,7 +242,7 @@ impl ValueScale {
                 Some(text)
             }
             LabelForm::Band => {
-                let bands = texts.filter_map(band);
+                let bands = nodes.filter_map(|node| self.range(node));
                 bands.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).map(range_text)
             }
             LabelForm::Category(_) => None,

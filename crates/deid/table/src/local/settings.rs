@@ -1,17 +1,23 @@
 //! What the plan and the run ask of a local recoding.
 
 use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
 use std::path::Path;
+use std::sync::OnceLock;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
+use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::needs::Needs;
-use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::plan::{Knows, Plan, Privacy};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 
+use super::preparation::Preparation;
 use crate::generalise::asked;
 use crate::register::{FrozenLabels, SharedLabels};
 
@@ -46,6 +52,9 @@ pub(super) struct RecodingSettings<'a> {
     /// The age from which the plan pools patients.
     pub(super) top_age: Option<i64>,
     pub(super) tightening: &'a Tightening,
+    pub(super) threads: NonZeroUsize,
+    /// Where the tries share their preparation, if all have the same tables and earlier labels.
+    pub(super) preparation: Option<&'a OnceLock<Preparation>>,
 }
 
 impl<'a> RecodingSettings<'a> {
@@ -54,6 +63,7 @@ impl<'a> RecodingSettings<'a> {
         folder: Option<&'a Path>,
         study: &Study,
         tightening: &'a Tightening,
+        threads: NonZeroUsize,
     ) -> Self {
         let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
         RecodingSettings {
@@ -73,6 +83,24 @@ impl<'a> RecodingSettings<'a> {
             given_up: None,
             top_age: None,
             tightening,
+            threads,
+            preparation: None,
+        }
+    }
+
+    /// The same under the rules of a plan.
+    pub(super) fn under(self, plan: &Plan) -> Self {
+        let age_rule = plan.rule_for_column("", Some(Kind::Age));
+        RecodingSettings {
+            is_measured: Rules::of_plan(plan).limits_measured_risk,
+            knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
+            follows_dictionary: Rules::of_plan(plan).follows_dictionary,
+            allows_ageing: Rules::of_plan(plan).describes_variables,
+            keeps_values_true: Rules::of_plan(plan).keeps_values_true,
+            needs: plan.stated_needs().cloned().unwrap_or_default(),
+            max_waiting: plan.needs().max_waiting(),
+            top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
+            ..self
         }
     }
 
@@ -113,6 +141,8 @@ pub struct Tightening {
     pub(super) has_states: bool,
     /// How often classes may still start again from k, once a column has gone.
     pub(super) restarts: u8,
+    /// The class size from which they start, if even that fails whichever columns go.
+    pub(super) restart_size: usize,
     /// Whether dates outlast all classes if they tell nothing that the recipient knows.
     pub(super) spares_dates: bool,
     /// The labels of the study's earlier deliveries, if labels are frozen.
@@ -158,6 +188,17 @@ impl Tightening {
         let mut other = self.clone();
         other.left_out.retain(|place| !is_restored(place));
         (other.left_out != self.left_out).then_some(other)
+    }
+
+    /// Only what decides the classes. Columns are emptied afterwards.
+    pub(super) fn of_classes(&self) -> Self {
+        Tightening {
+            left_out: BTreeSet::new(),
+            removes_dates: false,
+            restarts: 0,
+            restart_size: 0,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn of_one_shard(&self) -> Self {

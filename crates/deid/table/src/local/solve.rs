@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use foldhash::HashSet;
 use medveil_anonymity::fingerprint::both;
 use medveil_anonymity::partition::{Domain, NONE, Partitioner, Requirement, Units};
 use medveil_deid_core::assess::{Joined, required_class};
@@ -13,9 +14,10 @@ use super::bands::{Banding, Grouper, Grouping, Windows, label_loss, shown_label}
 use super::cohort::Cohort;
 use super::lists::ListTable;
 use super::observe::{Observations, Role};
+use super::preparation::Preparation;
 use super::returning::ReturningPatients;
 use super::sensitive::SensitiveColumn;
-use super::{RecodingSettings, births, companions, frozen, need};
+use super::{RecodingSettings, births, frozen, need, parallel};
 
 /// The tables of a run, prepared for partitioning.
 pub(super) struct RecodingProblem<'a> {
@@ -60,7 +62,7 @@ pub(super) struct RecodedAttribute {
     /// The label of each item. A further value of an event is omitted if it has the first label.
     pub(super) items: Vec<u32>,
     /// The events that omit even their main value.
-    pub(super) emptied: BTreeSet<u32>,
+    pub(super) emptied: HashSet<u32>,
 }
 
 /// The weight of an event's second value, relative to its main value.
@@ -75,11 +77,9 @@ impl<'a> RecodingProblem<'a> {
         let has_dates = tables.iter().any(|table| table.is_dated);
         let other_days = births::OtherDays::take(&mut tables);
         tables.retain(Observations::takes_part);
-        let cohort = Cohort::new(&mut tables);
-        let leaders: Vec<_> = tables.iter().map(companions::leaders).collect();
-        let list = |at: usize| ListTable::find(&tables[at], at, &leaders[at], &cohort);
-        let lists: Vec<_> = (0..tables.len()).map(list).collect();
-        let attributes = attributes::find(&tables, &leaders, &lists, &cohort, settings)?;
+        let Preparation { cohort, leaders, lists, attributes } =
+            Preparation::new(&mut tables, settings)?;
+        let attributes = attributes::weigh(attributes, &tables, &leaders, settings);
         let mut protected = Vec::new();
         for (at, table) in tables.iter().enumerate() {
             for column in table.columns.iter().filter(|column| column.role == Role::Sensitive) {
@@ -137,6 +137,12 @@ impl<'a> RecodingProblem<'a> {
 
     /// Takes the records of waiting patients out of the tables.
     pub(super) fn hold_back(&mut self, waiting: &BTreeSet<u32>) {
+        if waiting.is_empty() {
+            return;
+        }
+        for records in &mut self.cohort.records {
+            records.retain(|(event, _)| !waiting.contains(&self.cohort.patients[*event as usize]));
+        }
         for (table, events) in self.tables.iter_mut().zip(&mut self.cohort.events) {
             for (is_released, event) in table.released.iter_mut().zip(events) {
                 if *is_released && waiting.contains(&self.cohort.patients[*event as usize]) {
@@ -184,7 +190,66 @@ impl<'a> RecodingProblem<'a> {
         let cohort = &self.cohort;
         let wanted = || self.attributes.iter().enumerate().filter(|(at, _)| Some(*at) != given_up);
         let (persons, strata) = self.strata(requirement)?;
-        let mut patients = Units::new(persons.clone(), self.sensitive_by_patient());
+        let [(patients, of_patients), (events, of_events)] = self.units(persons.clone(), wanted());
+        let mut solution = RecodingSolution::suppressed(self);
+        let mut by_patient =
+            Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
+        let least = self.settings.least_class();
+        let grouper = Grouper {
+            problem: self,
+            requirement,
+            units: &patients,
+            persons: &persons,
+            attributes: &of_patients,
+            windows,
+        };
+        let mut grouping = grouper.group(strata, &by_patient);
+        let mut joining = solution.admit(self, &grouping);
+        grouping.classes.extend(
+            self.returning.groups().into_iter().flat_map(|group| by_patient.classes(group)),
+        );
+        let mut of_classes = Vec::new();
+        for class in grouping.classes {
+            let mut own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
+            for (number, at) in of_patients.iter().enumerate() {
+                let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
+                self.label_class(
+                    &self.attributes[*at],
+                    nodes,
+                    (&class, &own),
+                    &mut solution.recoded[*at],
+                );
+            }
+            let earlier = self.returning.class(class[0] as usize);
+            own.extend(earlier.and_then(|class| joining.remove(&class.group)).unwrap_or_default());
+            of_classes.push((own, earlier.map_or(0, |_| least)));
+        }
+        let mut classes =
+            self.main_values(requirement, (&events, &of_events), of_classes, &mut solution);
+        joining.values().for_each(|events| solution.add_class(cohort, events, least));
+        for (at, attribute) in wanted().filter(|(_, attribute)| !attribute.of_patient) {
+            if self.is_listed(attribute) {
+                let emptied = &mut solution.recoded[at].emptied;
+                classes = classes
+                    .iter()
+                    .flat_map(|class| self.split_empty(requirement.k(), attribute, class, emptied))
+                    .collect();
+            }
+            classes =
+                self.further_values(requirement, attribute, classes, &mut solution.recoded[at]);
+        }
+        solution.refine(&classes);
+        Some(solution)
+    }
+
+    /// The patients and the events, each with the indices of the `wanted` attributes that they have.
+    fn units<'b>(
+        &'b self,
+        persons: Vec<u32>,
+        wanted: impl Iterator<Item = (usize, &'b Attribute)>,
+    ) -> [(Units<'b>, Vec<usize>); 2] {
+        let cohort = &self.cohort;
+        let mut patients = Units::new(persons, self.sensitive_by_patient());
         let all_events = 0..cohort.patients.len() as u32;
         let sensitive = self.protected.iter().map(|column| {
             column.by_owner(cohort.events[column.table].iter().copied(), all_events.len())
@@ -192,7 +257,7 @@ impl<'a> RecodingProblem<'a> {
         let owners = all_events.clone().map(|event| cohort.person_of_event(event));
         let mut events = Units::new(owners.collect(), sensitive.collect());
         let (mut of_patients, mut of_events) = (Vec::new(), Vec::new());
-        for (at, attribute) in wanted() {
+        for (at, attribute) in wanted {
             let Attribute { scale, weight, .. } = attribute;
             if let Some(mut values) = attribute.by_patient(cohort) {
                 attribute.level_stated_bands(&mut values);
@@ -219,71 +284,50 @@ impl<'a> RecodingProblem<'a> {
             }
         }
 
-        let mut solution = RecodingSolution::suppressed(self);
-        let mut by_patient =
-            Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
-        let mut by_event = Partitioner::new(&events, requirement);
-        let (mut classes, least) = (Vec::new(), self.settings.least_class());
+        [(patients, of_patients), (events, of_events)]
+    }
+
+    /// Recodes the main values of the `attributes` of events, and returns their classes.
+    /// `of_patients` has the events of each class of patients, and its least number of persons.
+    fn main_values(
+        &self,
+        requirement: &Requirement,
+        (events, attributes): (&Units<'_>, &[usize]),
+        of_patients: Vec<(Vec<u32>, usize)>,
+        solution: &mut RecodingSolution,
+    ) -> Vec<Vec<u32>> {
+        // Events of different sorts, such as visits and deaths, do not hide each other.
         let relaxed = self.relaxed(requirement);
         let of_rarest = relaxed.as_ref().unwrap_or(requirement);
-        let grouper = Grouper {
-            problem: self,
-            requirement,
-            units: &patients,
-            persons: &persons,
-            attributes: &of_patients,
-            windows,
-        };
-        let mut grouping = grouper.group(strata, &mut by_patient);
-        let mut joining = solution.admit(self, &grouping);
-        grouping.classes.extend(
-            self.returning.groups().into_iter().flat_map(|group| by_patient.classes(group)),
-        );
-        for class in grouping.classes {
-            let mut own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
-            for (number, at) in of_patients.iter().enumerate() {
-                let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
-                self.label_class(
-                    &self.attributes[*at],
-                    nodes,
-                    (&class, &own),
-                    &mut solution.recoded[*at],
-                );
-            }
-            let earlier = self.returning.class(class[0] as usize);
-            own.extend(earlier.and_then(|class| joining.remove(&class.group)).unwrap_or_default());
-            solution.add_class(cohort, &own, earlier.map_or(0, |_| least));
-            // Events of different sorts, such as visits and deaths, do not hide each other.
-            let mut sorts: BTreeMap<Option<usize>, Vec<u32>> = BTreeMap::new();
-            for event in own {
+        let (mut groups, mut outlines) = (Vec::new(), Vec::new());
+        for (own, _) in &of_patients {
+            let mut sorts = vec![Vec::new(); attributes.len() + 1];
+            for &event in own {
                 let has = |number: &usize| events.values(*number)[event as usize] != Domain::ABSENT;
-                sorts.entry((0..of_events.len()).find(has)).or_default().push(event);
+                sorts[(0..attributes.len()).find(has).unwrap_or(attributes.len())].push(event);
             }
-            classes.extend(sorts.remove(&None));
-            let sorts = sorts.into_values().filter(|sort| of_rarest.accepts(&events, sort));
-            for class in sorts.flat_map(|sort| by_event.classes(sort)) {
-                for (number, at) in of_events.iter().enumerate() {
+            let without_values = sorts.pop().filter(|sort| !sort.is_empty());
+            sorts.retain(|sort| of_rarest.accepts(events, sort));
+            outlines.push((without_values, sorts.len()));
+            groups.extend(sorts);
+        }
+
+        let partitioner = Partitioner::new(events, requirement);
+        let mut found = parallel::classes(&partitioner, &groups, self.settings.threads).into_iter();
+        let mut classes = Vec::new();
+        for ((own, least), (without_values, sorts)) in of_patients.into_iter().zip(outlines) {
+            solution.add_class(&self.cohort, &own, least);
+            classes.extend(without_values);
+            for class in found.by_ref().take(sorts).flatten() {
+                for (number, at) in attributes.iter().enumerate() {
                     let nodes = class.iter().map(|event| events.values(number)[*event as usize]);
                     solution.recoded[*at].label(&self.attributes[*at], nodes, &class, 0, None);
                 }
-                solution.add_class(cohort, &class, 0);
+                solution.add_class(&self.cohort, &class, 0);
                 classes.push(class);
             }
         }
-        joining.values().for_each(|events| solution.add_class(cohort, events, least));
-        for (at, attribute) in wanted().filter(|(_, attribute)| !attribute.of_patient) {
-            if self.is_listed(attribute) {
-                let emptied = &mut solution.recoded[at].emptied;
-                classes = classes
-                    .iter()
-                    .flat_map(|class| self.split_empty(requirement.k(), attribute, class, emptied))
-                    .collect();
-            }
-            classes =
-                self.further_values(requirement, attribute, classes, &mut solution.recoded[at]);
-        }
-        solution.refine(&classes);
-        Some(solution)
+        classes
     }
 
     /// Labels one attribute for a class of patients, who have these `events`.
@@ -344,12 +388,10 @@ impl<'a> RecodingProblem<'a> {
         k: usize,
         attribute: &Attribute,
         class: &[u32],
-        emptied: &mut BTreeSet<u32>,
+        emptied: &mut HashSet<u32>,
     ) -> [Vec<u32>; 2] {
         let (mut with, mut without) = self.split_by_length(k, attribute, class, 0);
-        let persons: BTreeSet<u32> =
-            with.iter().map(|event| self.cohort.person_of_event(*event)).collect();
-        if persons.len() < k && !without.is_empty() {
+        if !without.is_empty() && self.persons_up_to(k, &with).len() < k {
             (with, without) = (Vec::new(), class.to_vec());
         }
         emptied.extend(without.iter().filter(|event| !attribute.items_of(**event).is_empty()));
@@ -414,15 +456,28 @@ impl<'a> RecodingProblem<'a> {
             return (with, without);
         }
         let person = |event: &u32| self.cohort.person_of_event(*event);
-        let mut persons: BTreeSet<u32> = without.iter().map(person).collect();
-        let share = |event: &u32| attribute.scale.domain.share(attribute.nth(*event, rank));
-        with.sort_by(|a, b| share(a).total_cmp(&share(b)));
-        without.extend(
-            with.extract_if(.., |event| persons.len() < k && persons.insert(person(event))),
-        );
+        let mut persons = self.persons_up_to(k, &without);
+        if persons.len() < k {
+            let share = |event: &u32| attribute.scale.domain.share(attribute.nth(*event, rank));
+            // Shares are not negative, so their bits have the same order.
+            with.sort_by_cached_key(|event| share(event).to_bits());
+            without.extend(
+                with.extract_if(.., |event| persons.len() < k && persons.insert(person(event))),
+            );
+        }
         with.sort_unstable();
         without.sort_unstable();
         (with, without)
+    }
+
+    fn persons_up_to(&self, k: usize, events: &[u32]) -> HashSet<u32> {
+        let mut persons = HashSet::default();
+        for event in events {
+            if persons.insert(self.cohort.person_of_event(*event)) && persons.len() == k {
+                break;
+            }
+        }
+        persons
     }
 
     pub(super) fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {
@@ -499,7 +554,7 @@ impl RecodingSolution {
         let recoded = problem.attributes.iter().map(|attribute| RecodedAttribute {
             labels: vec![(attribute.scale.suppressed().to_owned(), 1.0)],
             items: vec![0; attribute.entries.nodes.len()],
-            emptied: BTreeSet::new(),
+            emptied: HashSet::default(),
         });
         let classes = vec![0; problem.cohort.patients.len()];
         RecodingSolution {
@@ -585,7 +640,7 @@ impl RecodedAttribute {
     fn label(
         &mut self,
         attribute: &Attribute,
-        nodes: impl Iterator<Item = u32> + Clone,
+        nodes: impl Iterator<Item = u32>,
         owners: &[u32],
         rank: usize,
         limit: Option<f64>,
@@ -595,6 +650,8 @@ impl RecodedAttribute {
         if attribute.is_bounded() {
             return self.labels.push(attribute.true_label(&Vec::from_iter(items)));
         }
+        let nodes = Vec::from_iter(nodes);
+        let nodes = nodes.iter().copied();
         let cells = nodes.clone().filter(|node| *node != Domain::ABSENT).count().max(1);
         let loss = attribute.scale.domain.loss(nodes.clone()) / cells as f64;
         self.labels.push((attribute.scale.label(nodes, limit), loss.min(1.0)));

@@ -14,6 +14,9 @@
 //! do. Classes that have grown for a column start again from k once it has gone. And nothing is
 //! given up for a derived column that must stay and that no class size hides: the run is refused.
 //!
+//! A try takes long in a large cohort, so there a restart goes back only to the last class size
+//! that was measured to fail whichever columns go.
+//!
 //! Classes also grow, but nothing goes, until a small cohort has a [reserve](Tightening::target).
 
 use std::collections::BTreeSet;
@@ -72,13 +75,28 @@ impl Tightening {
     #[doc(hidden)]
     pub fn needs_echo(&self, recoding: &LocalRecoding, found: &Breakdown, limit: f64) -> bool {
         let room = self.headroom(recoding, limit);
-        room.may_lose_chart(found) && !found.echoes.iter().any(|echo| room.is_enough(echo))
+        self.lost_scores(room, found).is_none()
+            && room.may_lose_chart(found)
+            && !found.echoes.iter().any(|echo| room.is_enough(echo))
     }
 
     fn headroom(&self, recoding: &LocalRecoding, limit: f64) -> ClassHeadroom {
         let least = recoding.least_class;
         let most = (MOST_GROWTH * least).min(recoding.patients);
         ClassHeadroom { least, size: self.class_size(least), most, limit }
+    }
+
+    /// The derived numbers, if they are the next to go.
+    fn lost_scores<'a>(&self, room: ClassHeadroom, found: &'a Breakdown) -> Option<&'a Omission> {
+        found.scores.as_ref().filter(|scores| {
+            (room.is_hopeless(found) || room.loses_first(found.grade.guess, scores))
+                && !scores.columns.iter().all(|column| self.left_out.contains(column))
+        })
+    }
+
+    /// The same with classes of k again, when earlier measurements no longer hold.
+    fn afresh(self) -> Self {
+        Tightening { class_size: 0, restart_size: 0, ..self }
     }
 
     /// The next step after `recoding`, whose risk is too high; `None` if nothing more would help.
@@ -90,24 +108,25 @@ impl Tightening {
             let class_size = (grown.ceil() as usize).min(patients / 3 + 1);
             return (class_size > size).then(|| Tightening { class_size, ..self.clone() });
         }
-        let is_hopeless = found.derived_floor > if size < most { limit } else { limit / 2.0 };
-        let must_go =
-            |scores: &&Omission| is_hopeless || room.loses_first(found.grade.guess, scores);
-        if let Some(scores) = found.scores.as_ref().filter(must_go)
-            && !scores.columns.iter().all(|column| self.left_out.contains(column))
-        {
-            let mut next = Tightening { class_size: 0, ..self.clone() };
-            next.left_out.extend(scores.columns.iter().cloned());
+        let skips_sizes = self.restarts > 0 && patients >= SMALL_COHORT;
+        if let Some(scores) = self.lost_scores(room, found) {
+            let mut next = self.clone().afresh().emptying(scores.columns.iter().cloned());
+            let must_grow =
+                scores.guess > limit && found.texts.columns.is_empty() && found.groups.is_none();
+            if skips_sizes && must_grow && self.class_size == 0 && !room.is_hopeless(found) {
+                next.class_size =
+                    size_for(size, scores.guess, limit).min(LARGEST_STEP * size).min(most);
+            }
             return Some(next);
         }
-        if is_hopeless {
+        if room.is_hopeless(found) {
             return None;
         }
         let (mut next, mut guess) = (self.clone(), found.grade.guess);
         if let Some(groups) = found.groups.as_ref().filter(|it| room.loses_first(guess, it)) {
             next.left_out.extend(groups.columns.iter().cloned());
             if next != *self {
-                return Some(Tightening { class_size: 0, ..next });
+                return Some(next.afresh());
             }
         }
         if room.loses_texts(found) {
@@ -123,7 +142,8 @@ impl Tightening {
         }
         let has_left_out = next != *self;
         if has_left_out && self.class_size > 0 && self.restarts > 0 {
-            return Some(Tightening { class_size: 0, restarts: self.restarts - 1, ..next });
+            let class_size = self.restart_size;
+            return Some(Tightening { class_size, restarts: self.restarts - 1, ..next });
         }
         if !has_left_out {
             guess = found.grade.guess;
@@ -140,13 +160,11 @@ impl Tightening {
         let spares_dates = self.spares_dates && are_dates_harmless && size < patients;
         if size < most && guess > limit {
             next.class_size = grown.min(most);
+            if skips_sizes && echoes.is_some_and(|best| !room.is_enough(best)) {
+                next.restart_size = self.class_size;
+            }
         } else if !has_left_out && recoding.has_dates && !self.removes_dates && !spares_dates {
-            next = Tightening {
-                removes_dates: true,
-                class_size: 0,
-                left_out: BTreeSet::new(),
-                ..next
-            };
+            next = Tightening { removes_dates: true, left_out: BTreeSet::new(), ..next.afresh() };
         } else if !has_left_out && size < patients {
             next.class_size = grown.min(patients);
         }
@@ -168,6 +186,10 @@ impl ClassHeadroom {
     /// The risk that columns may add, and still stay.
     fn tolerated_risk(self) -> f64 {
         if self.size < self.most { self.limit / 2.0 } else { 0.0 }
+    }
+
+    fn is_hopeless(self, found: &Breakdown) -> bool {
+        found.derived_floor > if self.size < self.most { self.limit } else { self.limit / 2.0 }
     }
 
     fn can_outgrow(self, guess: f64) -> bool {

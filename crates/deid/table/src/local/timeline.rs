@@ -5,13 +5,13 @@
 //! of discharge.
 
 use std::borrow::Cow;
-use std::ptr;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::code::calendar::{Date, Local, Order};
 use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, decimal_year, is_placeholder, ticks_per_day};
 
+use super::runs::runs;
 use super::stay::StayColumns;
 use super::{dates, labels};
 use crate::bind::Binding;
@@ -72,16 +72,20 @@ impl Timelines {
         echoes: &[usize],
     ) {
         let patients = if self.is_empty() { Vec::new() } else { people(binding, rows) };
-        let own = patients
-            .chunk_by(u64::eq)
-            .flat_map(|run| std::iter::repeat_n(self.of_patient(patient_key(run[0])), run.len()));
-        let own: Vec<_> = own
-            .enumerate()
-            .filter(|(row, stays)| !stays.is_empty() && !done.skipped[*row])
-            .collect();
+        if patients.is_empty() {
+            return;
+        }
+        let columns = Vec::from_iter(dates::columns(binding));
+        let all = runs((binding, rows, done), &columns, |row| !done.skipped[row]);
+        let mut own = Vec::new();
+        for runs in all.chunk_by(|a, b| patients[a.start] == patients[b.start]) {
+            let stays = self.of_patient(patient_key(patients[runs[0].start]));
+            own.extend(runs.iter().filter(|_| !stays.is_empty()).map(|run| (run, stays)));
+        }
+
         let stay = StayColumns::find(binding);
         let mut changes = Vec::new();
-        for at in dates::columns(binding).filter(|_| !own.is_empty()) {
+        for at in columns.into_iter().filter(|_| !own.is_empty()) {
             // A discharge already has its new distance from the admission.
             let is_discharge =
                 |stay: &&StayColumns| stay.columns().any(|end| end == at) || echoes.contains(&at);
@@ -95,15 +99,15 @@ impl Timelines {
                     days => moved(binding, at, text, days),
                 }
             };
-            // The records of a visit stand together, and have the same dates.
-            let runs = own.chunk_by(|a, b| ptr::eq(a.1, b.1) && texts(a.0) == texts(b.0));
-            let runs = runs.filter_map(|run| Some((run, new_text(texts(run[0].0), run[0].1)?)));
+            let runs = own.iter().filter_map(|&(run, stays)| {
+                Some((run.clone(), new_text(texts(run.start), stays)?))
+            });
             changes.push((at, runs.collect::<Vec<_>>()));
         }
         for (at, runs) in changes {
             let cells = runs
                 .iter()
-                .flat_map(|(run, text)| run.iter().map(move |(row, _)| (*row, Cow::from(text))));
+                .flat_map(|(run, text)| run.clone().map(move |row| (row, Cow::from(text))));
             done.overwrite(rows, at, cells);
         }
     }

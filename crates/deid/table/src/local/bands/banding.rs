@@ -9,10 +9,11 @@ use super::life::{self, ADULT_REACH, Years};
 use super::ruler::Ruler;
 use crate::local::attributes::Attribute;
 use crate::local::births::FirstDays;
-use crate::local::scale::{LabelForm, POOLED, band};
+use crate::local::scale::{LabelForm, POOLED};
 use crate::local::solve::RecodingProblem;
 use crate::modelled::{MEAN_EXCESS, OLDEST};
 
+#[derive(Clone)]
 pub(in crate::local) struct Banding {
     pub(super) ruler: Ruler,
     /// Whether it has ages or births, whose bands have a greatest width.
@@ -50,8 +51,8 @@ impl Banding {
         let tops = scale.texts().zip(&steps).filter(|(text, _)| is_age && is_open_above(text));
         let top = tops.filter_map(|(text, step)| Some(((*step)?, text.to_owned()))).min();
         let (is_bounded, width) = (is_age || is_birth, stated_width(attribute));
-        let mut banding =
-            Banding { ruler, is_bounded, width, top, values: Vec::new(), variance: 0.0 };
+        let values = Vec::with_capacity(attribute.entries.nodes.len());
+        let mut banding = Banding { ruler, is_bounded, width, top, values, variance: 0.0 };
 
         let today = problem.settings.day.day_number();
         for (item, node) in attribute.entries.nodes.iter().enumerate() {
@@ -150,7 +151,7 @@ impl Attribute {
     /// Items may share a label if these ranges overlap; `None` if the item has no age or birth.
     pub(super) fn window(&self, item: usize) -> Option<Years> {
         let Some(Banding { ruler, values, .. }) = &self.banding else {
-            let (low, high) = band(self.scale.text(self.entries.nodes[item]))?;
+            let (low, high) = self.scale.range(self.entries.nodes[item])?;
             return Some([life::family_of_range([low.into(), high.into()], stated_width(self)); 2]);
         };
         let Tolerance { low, high, .. } = values[item]?.tolerance;

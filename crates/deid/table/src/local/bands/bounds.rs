@@ -60,6 +60,12 @@ pub(in crate::local) fn of_tables(
                 Some(label) if Some(label) == column.filler.as_deref() => None,
                 label => Some((row, label.unwrap_or(column.text(row)))),
             });
+            // A patient's further rows with the same label add nothing.
+            let mut last = None;
+            let labels = labels.filter(|(row, label)| {
+                let own = attribute.of_patient.then(|| (problem.cohort.patient(*at, *row), *label));
+                own.is_none() || std::mem::replace(&mut last, own) != own
+            });
             let bands = match &attribute.banding {
                 Some(banding) => of_numbers(labels, banding, |row, label| {
                     value_behind(problem, attribute, (number, row), label)

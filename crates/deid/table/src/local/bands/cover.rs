@@ -1,5 +1,7 @@
 //! The labels that are true of a patient, and what each of them loses.
 
+use std::rc::Rc;
+
 /// One trait of a label: a number, the id of a category, or [`HIDDEN`].
 pub(super) type Mark = i64;
 
@@ -10,7 +12,7 @@ pub(super) const HIDDEN: Mark = Mark::MIN;
 #[derive(Clone, Default)]
 pub(super) struct TraitValue {
     /// The categories that contain the value, each with its loss. The finest comes first.
-    pub(super) categories: Vec<(Mark, f64)>,
+    pub(super) categories: Rc<[(Mark, f64)]>,
     pub(super) number: Option<Tolerance>,
     /// The loss for each squared step between a number and its label.
     pub(super) step_loss: f64,

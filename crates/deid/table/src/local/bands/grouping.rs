@@ -7,6 +7,7 @@ use super::regroup::{Prices, Regrouping};
 use super::traits::{self, OpenClass, Trait, describe};
 use super::windows::{self, Sizes};
 use crate::local::attributes::Attribute;
+use crate::local::parallel;
 use crate::local::solve::RecodingProblem;
 
 /// Where the new patients go.
@@ -42,11 +43,11 @@ impl Grouper<'_> {
     pub(in crate::local) fn group(
         &self,
         strata: Vec<Vec<u32>>,
-        partitioner: &mut Partitioner<'_>,
+        partitioner: &Partitioner<'_>,
     ) -> Grouping {
         let problem = self.problem;
         if !problem.settings.keeps_values_true {
-            let classes = strata.into_iter().flat_map(|own| partitioner.classes(own)).collect();
+            let classes = self.classes(partitioner, &strata);
             return Grouping { classes, ..Grouping::default() };
         }
         let least = problem.relaxed(self.requirement);
@@ -59,13 +60,18 @@ impl Grouper<'_> {
                 parts =
                     parts.iter().flat_map(|part| self.windows(attribute, part, least)).collect();
             }
-            let classes = parts.into_iter().flat_map(|part| partitioner.classes(part)).collect();
+            let classes = self.classes(partitioner, &parts);
             match problem.has_only_traits() {
                 true => self.improve(classes, least.k(), &mut grouping),
                 false => grouping.classes.extend(classes),
             }
         }
         grouping
+    }
+
+    fn classes(&self, partitioner: &Partitioner<'_>, groups: &[Vec<u32>]) -> Vec<Vec<u32>> {
+        let all = parallel::classes(partitioner, groups, self.problem.settings.threads);
+        all.into_iter().flatten().collect()
     }
 
     fn all(&self) -> impl Iterator<Item = &Attribute> {

@@ -41,7 +41,7 @@ pub(in crate::local) fn follow(problem: &RecodingProblem<'_>, solved: &mut Solve
         {
             let known = problem.cohort.keys.iter().zip(origins);
             let known = known.filter_map(|(key, origin)| Some(((*key, *position), origin?)));
-            labelling.labels.to_mut().age_origins.extend(known);
+            labelling.labels.to_mut().age_origins.append(&mut known.collect());
         }
     }
 }

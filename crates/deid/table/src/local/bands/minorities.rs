@@ -30,9 +30,13 @@ pub(in crate::local) fn majority(
         }
     }
     for column in columns {
-        (0..column.codes.len()).for_each(|row| *counts.entry(column.text(row)).or_default() += 1);
+        let mut by_code = vec![0; column.values.len()];
+        column.codes.iter().for_each(|code| by_code[*code as usize] += 1);
+        for (value, count) in column.values.iter().zip(by_code) {
+            *counts.entry(value).or_default() += count;
+        }
     }
-    counts.retain(|value, _| !is_missing(value));
+    counts.retain(|value, count| *count > 0 && !is_missing(value));
     let are_words = counts.keys().all(|value| !value.contains(|c: char| c.is_ascii_digit()));
     let (majority, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
     (are_words && majority.len() > 2).then(|| majority.to_owned())

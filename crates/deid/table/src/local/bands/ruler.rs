@@ -5,6 +5,7 @@ use medveil_deid_core::code::calendar::{Date, Order, civil_from_days, days_from_
 use super::cover::Mark;
 use crate::local::scale::{LabelForm, POOLED, ValueScale};
 
+#[derive(Clone)]
 pub(super) enum Ruler {
     /// `per_unit` is 1 if all numbers are whole, however they are written.
     Numbers { per_unit: Mark, decimals: usize },

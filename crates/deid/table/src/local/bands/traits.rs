@@ -1,6 +1,8 @@
 //! Describes the patients and the earlier classes of a study in the terms of [`super::cover`].
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use foldhash::HashMap;
 use medveil_anonymity::partition::Domain;
@@ -32,6 +34,8 @@ pub(super) struct Trait<'a> {
     group_sizes: HashMap<u32, usize>,
     /// The size from which a group is not merged for the sake of other traits.
     large_group: usize,
+    /// By node: the value of the first patient who was described with it.
+    values: Vec<OnceCell<TraitValue>>,
 }
 
 /// The labels that at least k patients have been delivered with, whether or not they have left.
@@ -87,7 +91,8 @@ impl<'a> Trait<'a> {
             && problem.settings.tightening.frozen.is_some()
             && patients < SMALL_COHORT;
         let large_group = if may_grow { usize::MAX } else { GROUP_OF_ITS_OWN };
-        Trait { at, attribute, marks, ranges, group_sizes, large_group }
+        let values = vec![OnceCell::new(); attribute.scale.node_count()];
+        Trait { at, attribute, marks, ranges, group_sizes, large_group, values }
     }
 
     pub(super) fn mark(&self, class: &OpenClass) -> Mark {
@@ -106,18 +111,27 @@ impl<'a> Trait<'a> {
         number.or_else(|| self.marks.get(label).copied()).unwrap_or(UNKNOWN)
     }
 
+    /// Patients with one node differ only in the labels that their first days allow.
     fn value(&self, patient: u32) -> TraitValue {
+        let node = self.attribute.main(patient);
+        let shared = self.values[node as usize].get_or_init(|| self.first_value(patient));
+        let banding = self.attribute.banding.as_ref().filter(|_| shared.number.is_some());
+        let number = banding.and_then(|all| Some(all.values[patient as usize]?.tolerance));
+        TraitValue { number, ..shared.clone() }
+    }
+
+    fn first_value(&self, patient: u32) -> TraitValue {
         let Attribute { scale, weight, banding, .. } = self.attribute;
         let node = self.attribute.main(patient);
         if node == Domain::ABSENT || scale.is_missing(node) {
             let mark = if node == Domain::ABSENT { NO_CELL } else { self.marks[scale.text(node)] };
-            return TraitValue { categories: vec![(mark, 0.0)], ..TraitValue::default() };
+            return TraitValue { categories: [(mark, 0.0)].into(), ..TraitValue::default() };
         }
         if let Some(banding) = banding
             && let Some(value) = banding.values[patient as usize]
         {
             return TraitValue {
-                categories: Vec::new(),
+                categories: Rc::default(),
                 number: Some(value.tolerance),
                 step_loss: weight * NUMBER / banding.variance,
                 hidden_loss: (weight * MISSING_NUMBER)
@@ -143,7 +157,7 @@ impl<'a> Trait<'a> {
             categories.push((self.marks[scale.text(above)], weight * loss));
         }
         categories.extend(self.wider_ranges(scale.text(node)));
-        TraitValue { categories, hidden_loss, ..TraitValue::default() }
+        TraitValue { categories: categories.into(), hidden_loss, ..TraitValue::default() }
     }
 
     fn wider_ranges(&self, text: &str) -> Vec<(Mark, f64)> {
