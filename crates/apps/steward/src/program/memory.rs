@@ -11,11 +11,16 @@ use crate::args::AUTO_MEMORY;
 const RESERVED: usize = 128 << 20;
 const MOST_SPARE: usize = 2 << 30;
 
+/// The arguments of the command itself, if it has `--memory`.
+pub(super) fn run_arguments(matches: &ArgMatches) -> Option<&ArgMatches> {
+    match matches.subcommand() {
+        Some((_, inner)) => run_arguments(inner),
+        None => matches.try_get_raw("memory").ok()?.map(|_| matches),
+    }
+}
+
 /// Under `--memory auto`, keeps temporary data in memory as far as the machine has room.
 pub(super) fn use_spare(matches: &ArgMatches) {
-    if let Some((_, inner)) = matches.subcommand() {
-        return use_spare(inner);
-    }
     let mut values = matches.try_get_raw("memory").ok().flatten().into_iter().flatten();
     if values.any(|value| value == AUTO_MEMORY) {
         let quarter = available().into_iter().chain(limit()).min().unwrap_or(0) / 4;

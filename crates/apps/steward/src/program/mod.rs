@@ -6,6 +6,8 @@ mod memory;
 mod overwrite;
 mod processor;
 #[cfg(target_os = "linux")]
+mod restart;
+#[cfg(target_os = "linux")]
 mod supervisor;
 
 use std::process::ExitCode;
@@ -50,11 +52,16 @@ pub fn main<P: Program>() -> ExitCode {
     if let Err(failure) = overwrite::check(&matches) {
         return fail(&failure, &console);
     }
-    #[cfg(target_os = "linux")]
-    if let Some(outcome) = supervisor::run(&matches) {
-        return outcome.unwrap_or_else(|failure| fail(&failure, &console));
+    if let Some(arguments) = memory::run_arguments(&matches) {
+        #[cfg(target_os = "linux")]
+        {
+            restart::tune_allocator();
+            if let Some(outcome) = supervisor::run(arguments) {
+                return outcome.unwrap_or_else(|failure| fail(&failure, &console));
+            }
+        }
+        memory::use_spare(arguments);
     }
-    memory::use_spare(&matches);
     signals::install();
     if program.hashes() {
         processor::check(&console);

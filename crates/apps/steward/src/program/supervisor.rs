@@ -6,9 +6,9 @@
 
 use std::env;
 use std::io::{IsTerminal as _, stderr};
-use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitCode, ExitStatus};
+use std::process::{Child, ExitCode, ExitStatus};
 
 use clap::ArgMatches;
 use medveil_errors::message;
@@ -18,8 +18,8 @@ use signal_hook::consts::{SIGABRT, SIGCHLD, SIGHUP, SIGINT, SIGKILL, SIGSEGV, SI
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 
-use super::memory;
 use super::overwrite::OUTPUTS;
+use super::{memory, restart};
 use crate::failure::Failure;
 
 /// It is set for the second process.
@@ -28,12 +28,8 @@ const SUPERVISED: &str = "MEDVEIL_SUPERVISED";
 /// The exit code of a panic. The standard library panics if a thread gets no stack.
 const PANIC: i32 = 101;
 
-/// Runs a command that has `--memory` in a second process. `None` if this process is to run it.
+/// Under a limit, runs the command in a second process. `None` if this process is to run it.
 pub(super) fn run(matches: &ArgMatches) -> Option<Result<ExitCode, Failure>> {
-    if let Some((_, inner)) = matches.subcommand() {
-        return run(inner);
-    }
-    matches.try_get_raw("memory").ok()??.next()?;
     if env::var_os(SUPERVISED).is_some() {
         let _ = process::set_parent_process_death_signal(Some(Signal::KILL));
         // A core dump would hold patient data.
@@ -41,9 +37,10 @@ pub(super) fn run(matches: &ArgMatches) -> Option<Result<ExitCode, Failure>> {
         return None;
     }
     let limit = memory::limit()?;
-    let mut arguments = env::args_os();
-    let mut command = Command::new(env::current_exe().ok()?);
-    command.arg0(arguments.next()?).args(arguments).env(SUPERVISED, "1");
+    let mut command = restart::own_command()?;
+    command.env(SUPERVISED, "1");
+    // An allocation that fails while a backtrace is printed blocks the process for ever.
+    command.env("RUST_BACKTRACE", "0");
     // Otherwise glibc reserves 64 MB of the address space for each thread.
     let child = command.env("MALLOC_ARENA_MAX", "1").spawn().ok()?;
     Some(wait(child).map_err(Failure::invalid).and_then(|status| conclude(status, limit, matches)))

@@ -37,13 +37,17 @@ fn a_temporary_file_that_cannot_grow_stops_the_run() {
 
 #[test]
 fn a_limit_on_memory_stops_only_a_run_that_exceeds_it() {
-    const LIMIT: &str = "ulimit -d 200000";
+    const LIMIT: &str = "ulimit -d 150000";
     let home = home_with_table();
-    // The stacks of so many threads do not fit.
-    let said = release_after(&home, LIMIT, "--threads 500");
+    home.write(
+        "in/b.csv",
+        format!("patient_id,ward\n{}P1,{}\n", "P1,east\n".repeat(9), "x".repeat(70 << 20)),
+    );
+    let said = release_after(&home, LIMIT, "--threads 1 --max-record 100M");
     assert_failed_cleanly(&home, &said);
     assert_eq!(said.json()["error"]["code"], "run.memory");
 
+    std::fs::remove_file(home.path("in/b.csv")).unwrap();
     let said = release_after(&home, LIMIT, "--threads 1");
     assert_eq!(said.code, Some(0), "{}", said.all());
 }
