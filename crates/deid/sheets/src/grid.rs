@@ -340,8 +340,8 @@ mod tests {
             grid.cell((*row, *column), &Value::Text(text.as_bytes()), Shown::default()).unwrap();
         }
         let mut text = String::new();
-        if let Some(mut filled) = grid.finish().unwrap() {
-            filled.text.read_to_string(&mut text).unwrap();
+        if let Some(filled) = grid.finish().unwrap() {
+            filled.text.open().read_to_string(&mut text).unwrap();
         }
         text
     }
