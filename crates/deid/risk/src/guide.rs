@@ -27,6 +27,9 @@ pub struct Guide {
     /// Whether any table has derived columns, and whether any groups patients.
     pub(crate) has_derived: bool,
     pub(crate) has_groups: bool,
+    /// Whether a visit number in any record makes an event a visit. Earlier rules ask only the
+    /// first record in each block, which matters if a table of patients repeats one.
+    pub(crate) asks_every_record: bool,
     /// `None` in a rehearsal.
     pub(crate) account: Option<AccountTerms>,
     pub(crate) first_column: ColumnId,

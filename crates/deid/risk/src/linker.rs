@@ -176,6 +176,7 @@ impl Linker {
                 // A narrow band hides just one year, which other columns may give back.
                 year_tolerance: u32::from(!rules.keeps_values_true),
                 reads_gendered_words: rules.describes_variables,
+                asks_every_record: rules.describes_variables,
                 has_derived: columns.any(|column| column.is_derived()),
                 has_groups: schema.is_some_and(|all| all.has_groups()),
                 ..Guide::default()

@@ -3,10 +3,11 @@
 use std::ops::Range;
 
 use medveil_anonymity::fingerprint::{SEED, push};
+use medveil_deid_core::kind::Kind;
 
 use crate::block::{CodedColumn, RecordBlock, RecordKeys};
 use crate::guide::{Guide, KnownPatient};
-use crate::layout::{Layout, Role};
+use crate::layout::{Layout, Role, Topic};
 use crate::patient_set::PatientSlots;
 use crate::sample;
 
@@ -107,6 +108,25 @@ impl<'a> BlockSource<'a> {
     pub(crate) fn patient(self, record: &RecordKeys) -> u64 {
         let linked = record.patient.or(record.visit).filter(|_| !self.is_alone);
         linked.unwrap_or_else(|| self.guide.record_key(record.number))
+    }
+
+    /// Whether a column adds anything to events. An emptied column of the chart does not.
+    pub(crate) fn is_telling(self, at: usize) -> bool {
+        let mut pairs = self.block.columns[at].pairs.iter();
+        self.layout.columns[at].role != Role::Unused
+            && (pairs.any(|[_, released]| !released.is_empty()) || self.needs_raw_text(at))
+    }
+
+    /// Whether a column has facts, dates or entries, or names the tests of those.
+    pub(crate) fn needs_raw_text(self, at: usize) -> bool {
+        use Role::{Charge, Content, FreeText, Pseudonym, Reference, Relative};
+        let column = &self.layout.columns[at];
+        let as_test = Some(Topic::Result { test: Some(at) });
+        !matches!(column.role, Charge | Content | FreeText | Pseudonym | Reference | Relative)
+            || matches!(column.kind, Some(Kind::EventDate | Kind::BirthDate))
+            || column.topic.is_some()
+            || self.layout.columns.iter().any(|other| other.topic == as_test)
+            || self.block.answers.iter().any(|(_, own, _)| *own == at)
     }
 
     /// Records without links can be sampled by all that they show.

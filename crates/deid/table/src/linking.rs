@@ -9,7 +9,7 @@ use medveil_risk::{CodedColumn, ColumnMarks, Layout, Linker, RecordBlock, Record
 use medveil_schema::meaning::GroupLinks;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, NewValue};
+use crate::block::ColumnBlock;
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{NO_ID, ids, people, people_in};
 use crate::generalise::ChosenRecoding;
@@ -89,7 +89,7 @@ impl<'a> RiskFeed<'a> {
 }
 
 /// A column before and after the plan. A row shares its code with the last one that has its raw
-/// text, if both leave alike.
+/// text, if both leave alike. Skipped rows count as empty.
 fn coded_column<'a>(
     binding: &Binding,
     rows: &'a ColumnBlock,
@@ -103,24 +103,29 @@ fn coded_column<'a>(
         let (pairs, codes) = (pairs.collect(), old.codes().into());
         return CodedColumn { pairs, codes, hidden_rows: Vec::new() };
     };
-    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(values.len());
-    let mut latest = vec![u32::MAX; values.len()];
-    let codes = old.codes().iter().enumerate().map(|(row, &old)| {
-        let (raw, code) = (values[old as usize], &mut latest[old as usize]);
-        let released = match new.get(row) {
-            NewValue::Kept => raw,
-            NewValue::Removed => "",
-            NewValue::New(text) => text,
-        };
-        let known = pairs.get(*code as usize).map(|[_, known]| known.as_bytes());
-        if !known.is_some_and(|known| is_same(known, released.as_bytes())) {
-            *code = pairs.len() as u32;
-            pairs.push([raw, released]);
+    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(values.len() + 1);
+    pairs.push([""; 2]);
+    // By raw text: its last code, and the place of that code's new text.
+    let mut latest = vec![(u32::MAX, None); values.len()];
+    let mut codes = vec![0; old.codes().len()];
+    for (row, (own, &old)) in codes.iter_mut().zip(old.codes()).enumerate() {
+        if done.skipped[row] {
+            continue;
         }
-        *code
-    });
-    let codes = codes.collect();
-    CodedColumn { pairs, codes, hidden_rows: Vec::new() }
+        let (code, place) = &mut latest[old as usize];
+        if *code == u32::MAX || *place != new.place(row) {
+            *place = new.place(row);
+            let raw = values[old as usize];
+            let released = place.clone().map_or(raw, |place| &new.text()[place]);
+            let known = pairs.get(*code as usize).map(|[_, known]| known.as_bytes());
+            if !known.is_some_and(|known| is_same(known, released.as_bytes())) {
+                *code = pairs.len() as u32;
+                pairs.push([raw, released]);
+            }
+        }
+        *own = *code;
+    }
+    CodedColumn { pairs, codes: codes.into(), hidden_rows: Vec::new() }
 }
 
 /// The records of a block that have a value, and that the study lists.

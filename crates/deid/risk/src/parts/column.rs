@@ -43,7 +43,12 @@ impl<'a> SampledColumn<'a> {
     pub(super) fn new(source: BlockSource<'a>, rows: &[(u32, bool)], at: usize, salt: u32) -> Self {
         let (layout, marks) = (&source.layout.columns[at], source.block.marks.get(at));
         let is_sparse = marks.is_some_and(|marks| marks.is_sparse);
-        let (codes, cells) = distinct_cells(&source.block.columns[at], rows, is_sparse);
+        let (codes, cells) =
+            if layout.role.needs_released_text() || is_sparse || source.needs_raw_text(at) {
+                distinct_cells(&source.block.columns[at], rows, is_sparse)
+            } else {
+                filled_cells(&source.block.columns[at], rows)
+            };
         let all = 0..cells.len();
         let mut column = SampledColumn {
             id: source.guide.column(at),
@@ -172,6 +177,18 @@ fn distinct_cells<'a>(
         *code = *new;
     }
     (codes, cells)
+}
+
+/// Two codes for pseudonyms, which differ in each row, and only tell whether a cell is filled.
+fn filled_cells(
+    column: &CodedColumn<'_>,
+    rows: &[(u32, bool)],
+) -> (Vec<u32>, Vec<SampledCell<'static>>) {
+    let codes = rows.iter().map(|&(row, is_released)| {
+        u32::from(is_released && !is_missing(column.cell(row as usize)[1]))
+    });
+    let cells = ["", "filled"].map(|released| SampledCell { raw: "", released, is_released: true });
+    (codes.collect(), cells.into())
 }
 
 /// The value of a fact, and whether the release shows it. Ages stay numbers, so that the first can

@@ -43,7 +43,7 @@ pub(crate) struct BlockParts {
 struct SampledBlock<'a> {
     source: BlockSource<'a>,
     selection: &'a Selection<'a>,
-    /// All but the unused ones.
+    /// Those that add anything to events.
     columns: Vec<SampledColumn<'a>>,
     /// The records of each event.
     spans: Vec<Range<usize>>,
@@ -54,7 +54,7 @@ impl BlockParts {
         let columns = salts(source.layout, source.guide)
             .into_iter()
             .enumerate()
-            .filter(|(at, _)| source.layout.columns[*at].role != Role::Unused)
+            .filter(|(at, _)| source.is_telling(*at))
             .map(|(at, salt)| SampledColumn::new(source, &selection.rows, at, salt))
             .collect();
         let mut block = SampledBlock { source, selection, columns, spans: Vec::new() };
@@ -100,7 +100,7 @@ impl<'a> SampledBlock<'a> {
         self.columns.iter().filter(move |column| column.layout.role == role)
     }
 
-    /// `None` if the column at this position is unused.
+    /// `None` if the column at this position adds nothing.
     fn column(&self, at: usize) -> Option<&SampledColumn<'a>> {
         self.columns.iter().find(|column| column.id == self.source.guide.column(at))
     }
@@ -136,7 +136,8 @@ impl<'a> SampledBlock<'a> {
             let (first_event, mut next) = (events.len(), run.records.start);
             for equal in keys[run.records.clone()].chunk_by(u64::eq) {
                 let span = next..next + equal.len();
-                let visit = self.selection.records[next].visit;
+                let asked = if self.source.guide.asks_every_record { span.len() } else { 1 };
+                let visit = self.selection.records[next..][..asked].iter().find_map(|it| it.visit);
                 events.push(Event {
                     standing: visit.map_or(unnumbered, |_| VisitLikeness::Visit),
                     records: self.released_count(&span),

@@ -28,7 +28,6 @@ impl SampledBlock<'_> {
                     hidden.clear();
                     hidden.extend(own.map(|fact| (fact.kind, fact.value)));
                     hidden.extend(run.hidden);
-                    hidden.retain(|fact| !told.contains(fact));
                     add_told(self.source.guide, text, &hidden, &mut told);
                 }
                 facts.extend(told.drain(..).map(|it| (run.records.start, mention(it, column.id))));
@@ -78,16 +77,19 @@ impl SampledBlock<'_> {
 /// Adds the kind and value of each `hidden` fact that a text tells, and of any age in it.
 fn add_told(guide: &Guide, text: &str, hidden: &[(u8, u32)], told: &mut Vec<(u8, u32)>) {
     let opening = mentions::opening(text);
-    if !hidden.is_empty() {
+    if !hidden.iter().all(|fact| told.contains(fact)) {
         mentions::each_phrase(&opening, |phrase| {
             for fact in hidden.iter().filter(|(_, value)| *value == phrase) {
-                told.push(*fact);
+                if !told.contains(fact) {
+                    told.push(*fact);
+                }
             }
         });
     }
     let is_thorough = guide.reads_whole_texts;
     let sex = hidden.iter().find(|(kind, _)| is_thorough && *kind == SEX);
-    told.extend(sex.filter(|_| mentions::implies_sex(text)));
+    let implied = sex.filter(|sex| !told.contains(sex) && mentions::implies_sex(text));
+    told.extend(implied);
     if told.contains(&AGE) {
         return;
     }
