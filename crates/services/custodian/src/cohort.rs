@@ -229,8 +229,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             added = to_others.chain(to_before).fold(0, note);
         }
         let Some(before) = before else {
-            // The recipient has seen who left between two versions, so the latest one counts.
-            let removed = others.iter().map(|other| other.removed_by(members)).fold(0, note);
+            // The recipient has seen who left between two versions, so they do not count.
+            let removed = others.iter().flat_map(|other| other.removed_by(members)).fold(0, note);
             return match [added, removed]
                 .into_iter()
                 .find(|difference| (1..least).contains(difference))

@@ -83,9 +83,16 @@ impl Cohorts {
         added
     }
 
-    /// How many patients of the last version `members` lack.
-    pub(crate) fn removed_by(&self, members: &BTreeSet<String>) -> usize {
-        self.patients().filter(|id| self.is_in_last(id) && !members.contains(*id)).count()
+    /// How many patients of each version `members` lack, among those who are still in the last.
+    pub(crate) fn removed_by(&self, members: &BTreeSet<String>) -> Vec<usize> {
+        let mut removed = vec![0; self.versions];
+        let missing = self.patients().filter(|id| self.is_in_last(id) && !members.contains(*id));
+        for (start, end) in missing.flat_map(|patient| self.spans_of(patient)) {
+            for count in &mut removed[*start..*end] {
+                *count += 1;
+            }
+        }
+        removed
     }
 }
 
@@ -225,7 +232,8 @@ mod tests {
         let cohorts = Cohorts::read(&store.db, RELEASE, &[1, 3, 4]).unwrap();
         let (read, next) = ([&lists[0], &lists[2], &lists[3]], &lists[0] & &lists[1]);
         assert_eq!(cohorts.added_by(&next), read.map(|list| next.difference(list).count()));
-        assert_eq!(cohorts.removed_by(&next), lists[3].difference(&next).count());
+        let missing = &lists[3] - &next;
+        assert_eq!(cohorts.removed_by(&next), read.map(|list| (list & &missing).len()));
         assert_eq!(cohorts.spans_of("59"), [(0, 3)]);
     }
 

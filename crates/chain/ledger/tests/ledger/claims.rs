@@ -226,6 +226,22 @@ impl Claims {
         (added, if own.is_empty() { removed } else { 0 })
     }
 
+    /// The smallest number above 0 of patients that a cohort lacks beside one that the recipient
+    /// holds. Those whom it has already seen leave that release do not count (REL-5).
+    fn newly_missing(&self, recipient: OrganisationId, dataset: DatasetId, cohort: &Cohort) -> u64 {
+        let mut counts = Vec::new();
+        for posted in self.releases.values() {
+            if posted.dataset == dataset
+                && self.requests[&posted.request].organisation == recipient
+                && let Some(last) = posted.versions.iter().flatten().next_back()
+            {
+                let missing = last - cohort;
+                counts.extend(posted.versions.iter().flatten().map(|held| (held & &missing).len()));
+            }
+        }
+        counts.into_iter().filter(|count| *count > 0).min().unwrap_or(0) as u64
+    }
+
     /// The cohorts that an organisation has got for other requests that asked the same.
     fn repeated_cohorts(&self, request: RequestId, dataset: DatasetId) -> Vec<&Cohort> {
         let subject = |request: RequestId| {
@@ -456,6 +472,9 @@ impl Claims {
         if let Some(cohort) = &cohort {
             if asked.ask.subject == Subject::Cohort {
                 let (mut added, mut removed) = self.differences(request, dataset, cohort);
+                if removed > 0 {
+                    removed = self.newly_missing(asked.organisation, dataset, cohort);
+                }
                 // A repeated request keeps the pseudonyms, and counts as a later version.
                 for earlier in self.repeated_cohorts(request, dataset) {
                     (added, removed) = (if cohort.is_subset(earlier) { 0 } else { added }, 0);
