@@ -257,8 +257,9 @@ fn all_hold(scenarios: &[Scenario]) -> Vec<Outcome> {
 fn no_crash_at_any_write_loses_what_was_acknowledged() {
     let scenarios: Vec<Scenario> = (1..=120)
         .map(|after| {
+            // Members start in turn and miss the first proposal, so the load may begin after 5 s.
             let mut scenario =
-                calm(4, 4_000, vec![(1_500, Step::Crash { member: 1, after, down: 300 })]);
+                calm(4, 6_500, vec![(5_700, Step::Crash { member: 1, after, down: 300 })]);
             scenario.pause = 50;
             scenario.seed = after;
             scenario
