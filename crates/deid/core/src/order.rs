@@ -16,7 +16,6 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
-use std::ops::Range;
 
 use aes::Aes128;
 use aes::cipher::{Array, BlockCipherEncrypt, KeyInit};
@@ -81,6 +80,9 @@ struct Shuffle<'a> {
     piece: usize,
     scratch: Option<&'a Scratch<'a>>,
     store: Option<SpillStore>,
+    /// The first record. Buckets leave out what others repeat of its beginning, which is almost
+    /// half of a FHIR resource.
+    opening: Vec<[u8; SHARED_UNIT]>,
 }
 
 struct Bucket {
@@ -98,9 +100,10 @@ const LARGEST_PIECE: u64 = 64 << 10;
 
 /// The highest number of buckets.
 const MOST_BUCKETS: u64 = 256;
-/// The length of the rank, the leaf and the record length, which stand before each record in a
-/// bucket.
-const HEAD: usize = 16 + 32 + 4;
+/// The length of what stands before each record in a bucket: the rank, the leaf, the stored length,
+/// and the units of the opening that are left out.
+const HEAD: usize = 16 + 32 + 4 + 1;
+const SHARED_UNIT: usize = 32;
 
 impl<'a> Outgoing<'a> {
     /// Writes records in the order in which they come.
@@ -125,7 +128,10 @@ impl<'a> Outgoing<'a> {
         let bucket =
             || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Vec::new() };
         let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
-        Outgoing { shuffle: Some(Shuffle { buckets, piece, scratch, store: None }), ..self }
+        Outgoing {
+            shuffle: Some(Shuffle { buckets, piece, scratch, store: None, opening: Vec::new() }),
+            ..self
+        }
     }
 
     /// Whether each record needs a rank.
@@ -178,7 +184,7 @@ impl<'a> Outgoing<'a> {
             pipeline::run(
                 Width { threads, in_flight: threads.saturating_add(1) },
                 || Ok(buckets.next()),
-                |bucket: Bucket| bucket.into_sorted(store.as_ref()),
+                |bucket: Bucket| bucket.into_sorted(store.as_ref(), &shuffle.opening),
                 |(records, leaves)| {
                     self.tree.extend(&leaves);
                     self.write(&records)
@@ -198,6 +204,13 @@ impl<'a> Outgoing<'a> {
 
 impl Shuffle<'_> {
     fn add(&mut self, record: &[u8], leaf: &Hash, rank: u128) -> io::Result<()> {
+        let units = record.as_chunks::<SHARED_UNIT>().0;
+        if self.opening.is_empty() {
+            self.opening.extend(units.iter().take(u8::MAX.into()));
+        }
+        let shared = units.iter().zip(&self.opening).take_while(|(a, b)| a == b).count();
+        let record = &record[shared * SHARED_UNIT..];
+
         // The first bits of the rank choose the bucket, because the number of buckets is a power of
         // two.
         let at = ((rank >> 64) * self.buckets.len() as u128) >> 64;
@@ -215,6 +228,7 @@ impl Shuffle<'_> {
         bucket.waiting.extend_from_slice(leaf);
         let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
         bucket.waiting.extend_from_slice(&length.to_be_bytes());
+        bucket.waiting.push(shared as u8);
         bucket.waiting.extend_from_slice(record);
         Ok(())
     }
@@ -222,38 +236,38 @@ impl Shuffle<'_> {
 
 impl Bucket {
     /// Its records and their leaves, in the order of their ranks.
-    fn into_sorted(self, store: Option<&SpillStore>) -> io::Result<(Vec<u8>, Vec<Hash>)> {
-        let mut buffer = self.waiting;
-        if let Some(store) = store {
-            buffer.reserve(self.stored.len() * LARGEST_PIECE as usize);
-            for piece in self.stored {
-                buffer.extend_from_slice(&store.get(&piece)?);
+    fn into_sorted(
+        self,
+        store: Option<&SpillStore>,
+        opening: &[[u8; SHARED_UNIT]],
+    ) -> io::Result<(Vec<u8>, Vec<Hash>)> {
+        let stored = store.into_iter().flat_map(|store| self.stored.iter().map(|it| store.get(it)));
+        let stored = stored.collect::<io::Result<Vec<_>>>()?;
+        let mut all = Vec::new();
+        for mut piece in stored.iter().map(|piece| &piece[..]).chain([&self.waiting[..]]) {
+            while !piece.is_empty() {
+                all.push(take_record(&mut piece).ok_or(io::ErrorKind::InvalidData)?);
             }
         }
-        let mut places = places(&buffer).ok_or(io::ErrorKind::InvalidData)?;
-        places.sort_unstable_by_key(|(rank, _)| *rank);
-        let mut records = Vec::with_capacity(buffer.len() - HEAD * places.len());
-        let mut leaves = Vec::with_capacity(places.len());
-        for (_, place) in places {
-            leaves.extend(buffer[..place.start - 4].last_chunk::<32>());
-            records.extend_from_slice(&buffer[place]);
+        all.sort_unstable_by_key(|(rank, _)| *rank);
+
+        let shared = |entry: &[u8]| opening[..entry[HEAD - 1].into()].as_flattened();
+        let size = all.iter().map(|(_, entry)| shared(entry).len() + entry.len() - HEAD).sum();
+        let (mut records, mut leaves) = (Vec::with_capacity(size), Vec::with_capacity(all.len()));
+        for (_, entry) in all {
+            leaves.extend(entry[16..].first_chunk::<32>());
+            records.extend_from_slice(shared(entry));
+            records.extend_from_slice(&entry[HEAD..]);
         }
         Ok((records, leaves))
     }
 }
 
-/// The rank and the place of each record in a bucket. `None` if the bytes are no valid bucket.
-fn places(buffer: &[u8]) -> Option<Vec<(u128, Range<usize>)>> {
-    let (mut places, mut at) = (Vec::new(), 0);
-    while at < buffer.len() {
-        let head = buffer.get(at..at + HEAD)?;
-        let rank = u128::from_be_bytes(head[..16].try_into().ok()?);
-        let length = u32::from_be_bytes(head[48..].try_into().ok()?) as usize;
-        let start = at + HEAD;
-        at = start.checked_add(length).filter(|end| *end <= buffer.len())?;
-        places.push((rank, start..at));
-    }
-    Some(places)
+/// The rank of a bucket's next record, and the record with its head. `None` if it is cut off.
+fn take_record<'a>(piece: &mut &'a [u8]) -> Option<(u128, &'a [u8])> {
+    let rank = u128::from_be_bytes(*piece.first_chunk()?);
+    let length = u32::from_be_bytes(*piece.get(48..)?.first_chunk()?) as usize;
+    Some((rank, piece.split_off(..HEAD.checked_add(length)?)?))
 }
 
 #[cfg(test)]

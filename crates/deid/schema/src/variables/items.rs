@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::cell;
 
-use super::shape::Row;
+use super::shape::{CodedCells, Row, is_blank};
 use super::{Notation, Place};
 use crate::model::{Column, Table};
+use crate::profile::Cells;
 use crate::text;
 
 /// The variables that one column of item codes selects.
@@ -103,6 +104,50 @@ impl ItemVariables {
             if !variable.follows_host {
                 row.set(self.item, prefix.clone());
             }
+        }
+    }
+
+    /// Whether every variable takes whole cells from the file's own columns.
+    pub(super) fn only_moves_cells(&self, width: usize) -> bool {
+        self.suffixes.prefixes.is_empty() && self.columns().iter().all(|at| *at < width)
+    }
+
+    /// Like [`read`](Self::read) for each row, if it [only moves cells](Self::only_moves_cells).
+    pub(super) fn read_block<'a>(
+        &self,
+        block: &'a dyn Cells,
+        columns: &mut [Option<CodedCells<'a>>],
+    ) {
+        let (items, item_codes) = block.dictionary(self.item);
+        let items = Vec::from_iter(items.into_iter().map(cell::identity));
+        for (&host, selector) in &self.values {
+            let variables = Vec::from_iter(items.iter().map(|item| selector.find(item)));
+            let (texts, codes) = block.dictionary(host);
+            let loses_cells = variables.iter().flatten().any(|it| !it.follows_host);
+            let mut rest = loses_cells.then(|| CodedCells::empty(block.rows()));
+
+            // For each text: its code in `rest`, and the variable that had it last with its code.
+            let mut known = vec![(None, (host, 0)); texts.len()];
+            for (row, (item, code)) in item_codes.iter().zip(codes.iter()).enumerate() {
+                let (item, text) = (*item as usize, texts[*code as usize]);
+                let (in_rest, last) = &mut known[*code as usize];
+                let variable = variables[item]
+                    .filter(|_| !items[item].is_empty() || !is_blank(block, row, block.columns()));
+                if let Some(variable) = variable
+                    && let Some(cells) = &mut columns[variable.at]
+                {
+                    if last.0 != variable.at {
+                        *last = (variable.at, cells.add(variable.value(text).into()));
+                    }
+                    cells.codes[row] = last.1;
+                }
+                if let Some(rest) = &mut rest
+                    && variable.is_none_or(|it| it.follows_host)
+                {
+                    rest.codes[row] = *in_rest.get_or_insert_with(|| rest.add(text.into()));
+                }
+            }
+            columns[host] = rest;
         }
     }
 

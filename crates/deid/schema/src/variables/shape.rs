@@ -1,7 +1,7 @@
 //! Reads the variables of a table from its rows, and writes their released values back.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use medveil_identifiers::cell;
 
@@ -27,7 +27,14 @@ pub struct Shape {
 pub struct VariableCells<'a> {
     block: &'a dyn Cells,
     /// `None` where the block's own column applies.
-    columns: Vec<Option<Vec<Cow<'a, str>>>>,
+    columns: Vec<Option<CodedCells<'a>>>,
+}
+
+/// The cells of one entry. Code 0 is the empty text.
+#[derive(Clone)]
+pub(super) struct CodedCells<'a> {
+    texts: Vec<Cow<'a, str>>,
+    pub(super) codes: Vec<u32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,17 +144,29 @@ impl Shape {
         if block.columns() != self.width {
             return VariableCells { block, columns: vec![None; block.columns()] };
         }
-        let mut filled = vec![Vec::new(); self.touched.len()];
+        let mut columns = vec![None; self.width];
+        columns.resize(self.entries, Some(CodedCells::empty(block.rows())));
+        match &self.steps[..] {
+            [Step::Items(items)] if items.only_moves_cells(self.width) => {
+                items.read_block(block, &mut columns)
+            }
+            _ => self.read_rows(block, &mut columns),
+        }
+        VariableCells { block, columns }
+    }
+
+    fn read_rows<'a>(&self, block: &'a dyn Cells, columns: &mut [Option<CodedCells<'a>>]) {
         let mut row = self.empty_row();
         for number in 0..block.rows() {
             self.load(block, number, &mut row);
             self.steps.iter().for_each(|step| step.read(&mut row));
-            for (cells, at) in filled.iter_mut().zip(&self.touched) {
-                cells.push(std::mem::take(&mut row.cells[*at]));
+            for at in &self.touched {
+                let cells = columns[*at].get_or_insert_with(|| CodedCells::empty(block.rows()));
+                if !row.cells[*at].is_empty() {
+                    cells.codes[number] = cells.add(std::mem::take(&mut row.cells[*at]));
+                }
             }
         }
-        let mut filled: BTreeMap<_, _> = self.touched.iter().copied().zip(filled).collect();
-        VariableCells { block, columns: (0..self.entries).map(|at| filled.remove(&at)).collect() }
     }
 
     /// Calls `put` with the row, the entry and the text to write, for each touched entry.
@@ -189,7 +208,7 @@ impl Shape {
             row.cells[*at] = Cow::Borrowed(block.text(number, *at));
         }
         row.replaced.clear();
-        row.is_blank = (0..self.width).all(|at| block.text(number, at).trim().is_empty());
+        row.is_blank = is_blank(block, number, self.width);
     }
 }
 
@@ -324,10 +343,35 @@ impl Cells for VariableCells<'_> {
 
     fn text(&self, row: usize, column: usize) -> &str {
         match &self.columns[column] {
-            Some(cells) => &cells[row],
+            Some(cells) => &cells.texts[cells.codes[row] as usize],
             None => self.block.text(row, column),
         }
     }
+
+    fn dictionary(&self, column: usize) -> (Vec<&str>, Cow<'_, [u32]>) {
+        match &self.columns[column] {
+            Some(cells) => (cells.texts.iter().map(|it| &**it).collect(), (&cells.codes).into()),
+            None => self.block.dictionary(column),
+        }
+    }
+}
+
+impl<'a> CodedCells<'a> {
+    pub(super) fn empty(rows: usize) -> Self {
+        CodedCells { texts: vec![Cow::Borrowed("")], codes: vec![0; rows] }
+    }
+
+    /// A code for a text, which is new unless the text repeats the last one.
+    pub(super) fn add(&mut self, text: Cow<'a, str>) -> u32 {
+        if self.texts.last() != Some(&text) {
+            self.texts.push(text);
+        }
+        self.texts.len() as u32 - 1
+    }
+}
+
+pub(super) fn is_blank(block: &dyn Cells, row: usize, width: usize) -> bool {
+    (0..width).all(|at| block.text(row, at).trim().is_empty())
 }
 
 /// A missing key stays missing, whatever the other columns have.

@@ -242,7 +242,7 @@ impl<'a> RecodingProblem<'a> {
         Some(solution)
     }
 
-    /// The patients and the events, each with the indices of the `wanted` attributes that they have.
+    /// The patients and the events, each with the indices of their `wanted` attributes.
     fn units<'b>(
         &'b self,
         persons: Vec<u32>,
