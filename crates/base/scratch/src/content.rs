@@ -23,7 +23,6 @@ struct PageReader {
     number: Option<u64>,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "only the operating system can fail")]
 impl Content {
     /// Reads a file, or the data that it is the [handle](Spooled::handle) of.
     pub fn new(file: File) -> io::Result<Content> {

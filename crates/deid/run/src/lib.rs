@@ -148,6 +148,8 @@ pub use released_variables::read_rows as read_variables;
 pub use request::RunOutcome;
 pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
+#[doc(hidden)]
+pub use scan::scan_without_copies;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
 #[doc(hidden)]

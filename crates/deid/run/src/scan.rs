@@ -88,6 +88,19 @@ pub fn scan_extract(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<ExtractScan, DatasetError> {
+    let scan = scan_without_copies(inputs, declared, options, job)?;
+    crate::source::write_unencrypted_images(&scan.inputs.sources)?;
+    Ok(scan)
+}
+
+/// Like [`scan_extract`], but images from an archive get no readable copies on the disk.
+#[doc(hidden)]
+pub fn scan_without_copies(
+    inputs: &[PathBuf],
+    declared: &Schema,
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<ExtractScan, DatasetError> {
     let (mut files, mut inputs) = scan_readable(inputs, options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));

@@ -538,11 +538,17 @@ impl Sources {
 /// each of their tables. `visits.xlsx/Inpatients` names one sheet.
 pub fn discover(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
     let sources = intake::list(inputs, Scope::ByName)?.strict()?;
-    for source in &sources.files {
+    write_unencrypted_images(&sources.files)?;
+    Ok(sources)
+}
+
+/// Lets other programs open the path of each image that came from an archive.
+pub(crate) fn write_unencrypted_images(sources: &[Source]) -> Result<(), SourceError> {
+    for source in sources {
         let written = source.unpacked_images.write_unencrypted();
         written.map_err(|error| read_error(&source.path, error))?;
     }
-    Ok(sources)
+    Ok(())
 }
 
 /// Lists the files of `inputs` that contain data without a container. Workbooks in folders are

@@ -64,7 +64,7 @@ pub(super) fn scan(
 ) -> Result<Scan, Failed> {
     let progress = |bytes| _ = input.progress.fetch_add(bytes, Ordering::Relaxed);
     let job = Job { progress: &progress, ..job(input.reading.hints()?, cancelled) };
-    let scan = dataset::scan_extract(&input.resolved(), declared, Options::default(), &job)
+    let scan = dataset::scan_without_copies(&input.resolved(), declared, Options::default(), &job)
         .map_err(|error| input.failure(&error))?;
     let (tables, kinds) = (scan.schema.tables(), &scan.detected_kinds);
     let described = json!({ "files": scan.files, "schema": tables, "detected_kinds": kinds });

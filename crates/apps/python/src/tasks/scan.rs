@@ -27,7 +27,7 @@ impl Run for Scan {
         let thoroughness = if self.full { Thoroughness::Full } else { Thoroughness::Sample };
         let options = Options { thoroughness, ..Options::default() };
         let (declared, job) = (declared(self.schema.as_deref())?, self.reading.job(cancelled)?);
-        let extract = dataset::scan_extract(inputs.paths(), &declared, options, &job)?;
+        let extract = dataset::scan_without_copies(inputs.paths(), &declared, options, &job)?;
         let plan =
             draft_extract_plan(&extract.tables(), ReleaseModel::Controlled, &BTreeMap::new());
         let joins = extract.joins.iter().map(|join| {

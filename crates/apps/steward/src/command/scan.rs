@@ -38,7 +38,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
     let options = Options { thoroughness, ..Options::default() };
     let job = job(&args.run, &cancelled, &progress);
     let declared = super::plan_file::load_schema(args.schema.as_deref())?;
-    let extract = dataset::scan_extract(&args.inputs, &declared, options, &job)?;
+    let extract = dataset::scan_without_copies(&args.inputs, &declared, options, &job)?;
     bar.suspend(|| super::left_out::print_unscanned(&extract.inputs, console));
     let scanned = &extract.files;
     let kinds = kinds(scanned);

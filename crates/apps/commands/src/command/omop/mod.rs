@@ -139,7 +139,8 @@ fn mappings(name: Option<&str>, console: &Console) -> Result<(), Failure> {
 
 fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
     let declared = load_schema(args.schema.as_deref())?;
-    let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
+    let scan =
+        medveil_run::scan_without_copies(&args.inputs, &declared, detect::Options::default(), job)?;
     let dictionary = args.schema.as_deref().map(std::path::absolute).transpose();
     let text = medveil_omop::draft(&scan.schema, dictionary.map_err(Failure::invalid)?.as_deref());
     let stage = args.codes.as_ref().map(|folder| Stage::new(folder, &args.inputs, false));
