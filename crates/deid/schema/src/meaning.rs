@@ -5,7 +5,7 @@
 //! | `proposal` | drafts states and groups from headers and keys |
 //! | `survey` | completes a dictionary with what all rows show |
 //! | `rows` | finds what one row is |
-//! | `first_values`, `derivation`, `regression`, `hinges` | find the columns that give back an age |
+//! | `first_values`, `derivation`, `regression`, `hinges` | find columns that give back an age |
 //! | `groups` | finds related patients, and whose date shift they share |
 
 mod derivation;

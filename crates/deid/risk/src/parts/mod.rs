@@ -1,6 +1,6 @@
 //! Turns the sampled records of a block into parts of events.
 //!
-//! Texts are read once for each distinct cell of a [column](column). The other steps work on codes,
+//! Texts are read once for each distinct cell of a column. The other steps work on codes,
 //! and all parts of a block share the memory of their lists.
 
 mod chart;
