@@ -3,8 +3,10 @@
 use std::ffi::OsString;
 use std::fs::File;
 use std::io;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::pipeline;
 use medveil_errors::{Coded, message, phrase};
 use medveil_platform::{paths, private, sharing};
 use serde::{Deserialize, Serialize};
@@ -244,8 +246,16 @@ pub(crate) fn sync_folder(folder: &Path) {
     let _ = File::open(folder).and_then(|folder| folder.sync_all());
 }
 
-/// Does the longest part of [`Stage::sync`] ahead of it.
-pub(crate) fn sync_large_files(folder: &Path) -> io::Result<()> {
+/// Does the longest part of [`Stage::sync`] for a folder, if there is one, beside other work.
+pub(crate) fn sync_during<T>(
+    folder: Option<&Path>,
+    threads: NonZeroUsize,
+    work: impl FnOnce() -> T,
+) -> (io::Result<()>, T) {
+    pipeline::join(threads, || folder.map_or(Ok(()), sync_large_files), work)
+}
+
+fn sync_large_files(folder: &Path) -> io::Result<()> {
     const LARGE: u64 = 4 << 20;
     for entry in folder.read_dir()? {
         let path = paths::join(folder, entry?.file_name());

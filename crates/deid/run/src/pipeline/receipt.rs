@@ -1,7 +1,6 @@
 //! Stage 8: seals the receipt, and searches all that is about to leave for identifiers.
 
 use medveil_deid_core::assess::Assessment;
-use medveil_deid_core::pipeline;
 use medveil_deid_core::receipt::{Draft, FileReceipt};
 use serde_json::Value;
 
@@ -46,13 +45,11 @@ pub(super) fn seal(
     .seal();
     let report = report.bound_to(receipt.input_root, receipt.output_root);
     let sources = &schema.sources.files;
-    let (job, documents, is_recorded) = (schema.job, (&receipt, &report), record.is_some());
-    let (synced, searched) = pipeline::join(
-        job.threads,
-        // A recorded delivery must reach the disk, which can work meanwhile.
-        || if is_recorded { stage::sync_large_files(folder) } else { Ok(()) },
-        || residual::check(&schema.extract, sources, folder, documents, request.language, job),
-    );
+    let (job, documents) = (schema.job, (&receipt, &report));
+    // A recorded delivery must reach the disk, which can work meanwhile.
+    let (synced, searched) = stage::sync_during(record.map(|_| folder), job.threads, || {
+        residual::check(&schema.extract, sources, folder, documents, request.language, job)
+    });
     searched?;
     synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
     let (risk, utility) = (by_file(&Assessment::risk_json), by_file(&Assessment::utility_json));
