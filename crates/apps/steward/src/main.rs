@@ -9,6 +9,10 @@ use medveil_steward::{command_line, program};
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+/// The commit of this build. It is empty if the sources are not a Git checkout.
+const COMMIT: &str =
+    git_version::git_version!(args = ["--always", "--abbrev=8", "--exclude=*"], fallback = "");
+
 fn main() -> ExitCode {
-    program::main::<command_line::Cli>()
+    program::main::<command_line::Cli>(COMMIT)
 }

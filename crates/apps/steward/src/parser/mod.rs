@@ -20,9 +20,9 @@ use crate::program::Program;
 
 /// Parses the command line. Help and errors are in the user's language. Ends the process on
 /// `--help` and on wrong usage.
-pub fn parse<P: Program>() -> (P, clap::ArgMatches) {
+pub fn parse<P: Program>(commit: &str) -> (P, clap::ArgMatches) {
     let lang = language();
-    let mut command = command::<P>(lang);
+    let mut command = command::<P>(lang).long_version(long_version(commit));
     if short_help::is_requested(std::env::args_os().skip(1)) {
         command = short_help::shorten(command, Console::new(Some(lang)).language());
     }
@@ -51,6 +51,12 @@ pub fn parse<P: Program>() -> (P, clap::ArgMatches) {
         }
         _ => error.exit(),
     })
+}
+
+/// What `--version` prints after the program's name. `-V` prints the number alone.
+fn long_version(commit: &str) -> &'static str {
+    let number = env!("CARGO_PKG_VERSION");
+    if commit.is_empty() { number } else { format!("{number} (commit {commit})").leak() }
 }
 
 /// The user's language, even if the command line is invalid.

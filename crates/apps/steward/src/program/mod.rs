@@ -42,12 +42,13 @@ pub trait Program: clap::Parser {
 }
 
 /// Parses and checks the arguments of the process, runs the command, and reports its failure.
-pub fn main<P: Program>() -> ExitCode {
+/// `--version` names `commit`, unless that is empty.
+pub fn main<P: Program>(commit: &str) -> ExitCode {
     processor::answer();
     if let Err(failure) = database::refuse_secrets::<P::Extension>(std::env::args_os()) {
         return fail(&failure, &Console::new(Some(parser::language())));
     }
-    let (program, matches) = parser::parse::<P>();
+    let (program, matches) = parser::parse::<P>(commit);
     let console = Console::new(program.lang());
     if let Err(failure) = overwrite::check(&matches) {
         return fail(&failure, &console);
