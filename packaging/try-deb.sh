@@ -58,7 +58,7 @@ files() {
 package --install "$deb"
 package --listfiles medveil
 for file in lib/systemd/system/medveil-{node,enclave,runner}@.service \
-  share/doc/medveil/{LICENSE,NOTICE,SCOWL-COPYRIGHT,copyright,licences.gz,docs/guide.md} \
+  share/doc/medveil/{LICENSE,NOTICE,SCOWL-COPYRIGHT,copyright,licences.gz,docs/first-release.md} \
   share/man/{,zh_CN/}man1/medveil-deid.1.gz share/bash-completion/completions/medveil \
   share/medveil/plans/hipaa-safe-harbor.toml; do
   grep -qFx "/usr/$file" "$scratch/dpkg.log"

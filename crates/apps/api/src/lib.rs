@@ -5,7 +5,7 @@
 //! Lists and searches come from the read model ([`medveil_node::Index`]), and current values from
 //! the state. With `?proof=1`, every answer from the ledger contains
 //! [evidence](medveil_chain::Evidence), which needs only the genesis to be checked. The answer's
-//! value is then read from the evidence itself. `docs/api.md` lists the endpoints, and
+//! value is then read from the evidence itself. `docs/dev/api.md` lists the endpoints, and
 //! [`medveil_protocol`] has the types of their requests and responses.
 //!
 //! ```text

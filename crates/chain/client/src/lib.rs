@@ -4,8 +4,8 @@
 //!
 //! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
 //! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns
-//! proofs that need no such trust. `docs/api.md` lists the paths, and [`protocol`] has the types of
-//! their responses.
+//! proofs that need no such trust. `docs/dev/api.md` lists the paths, and [`protocol`] has the
+//! types of their responses.
 //!
 //! # Example
 //! ```no_run

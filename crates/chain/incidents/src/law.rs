@@ -1,4 +1,5 @@
-//! Duties to notify, with their deadlines. `docs/reference/breach-notices.md` lists the sources.
+//! Duties to notify, with their deadlines. `docs/spec/oversight/breach-notices.md` lists the
+//! sources.
 //!
 //! Where a law leaves a choice, the earlier time is taken. Conditions that need judgement are
 //! stated, not decided.

@@ -39,7 +39,7 @@
 //!
 //! Time, randomness and the ledger's decisions are arguments. The modules that a ledger needs
 //! (`committee`, `manifest`) do no I/O, and the crate without default features contains only what
-//! they need. `docs/custody.md` describes custody as a whole, and what cannot be undone.
+//! they need. This crate's `README.md` describes custody as a whole, and what cannot be undone.
 //!
 //! # Example
 //! ```

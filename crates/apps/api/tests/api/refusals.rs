@@ -180,7 +180,7 @@ fn queries_and_paths_are_read_strictly() {
 #[test]
 fn every_endpoint_that_is_documented_is_there() {
     let server = Server::shared();
-    let document = include_str!("../../../../../docs/api.md");
+    let document = include_str!("../../../../../docs/dev/api.md");
     for endpoint in medveil_api::ENDPOINTS {
         assert!(
             document.contains(&format!("`{} {}`", endpoint.method, endpoint.path)),

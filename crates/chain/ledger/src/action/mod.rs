@@ -2,7 +2,7 @@
 //!
 //! An action is decoded from its bytes. `verify` checks it alone, and `execute` changes the state.
 //! Each action is registered once by its [`ActionSpec`]. The documentation, the help and the check
-//! of authority use this registration. `docs/extending.md` explains how to add an
+//! of authority use this registration. `docs/dev/extending.md` explains how to add an
 //! action.
 
 pub mod access_request;

@@ -18,6 +18,7 @@ fn pages() -> BTreeMap<String, String> {
     let files = std::fs::read_dir(root().join("docs/spec")).unwrap();
     files
         .map(|file| file.unwrap().path())
+        .filter(|path| path.is_file())
         .map(|path| {
             (
                 path.file_name().unwrap().to_string_lossy().into(),

@@ -186,7 +186,7 @@ impl TryFrom<String> for Place {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Place, &'static str> {
-        Place::parse(&text).ok_or("invalid `place`; see docs/reference/variables.md")
+        Place::parse(&text).ok_or("invalid `place`; see docs/spec/deid/variables.md")
     }
 }
 
@@ -194,7 +194,7 @@ impl TryFrom<String> for Notation {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Notation, &'static str> {
-        Notation::parse(&text).ok_or("invalid `notation`; see docs/reference/variables.md")
+        Notation::parse(&text).ok_or("invalid `notation`; see docs/spec/deid/variables.md")
     }
 }
 

@@ -11,8 +11,8 @@
 //!
 //! A node acts only on final events, in the order of the chain. It saves the place of an event
 //! after the work is on the ledger or on the disk, and repeating the work changes nothing. So a
-//! crash at any moment neither loses nor repeats anything. `docs/custody.md` describes custody as a
-//! whole.
+//! crash at any moment neither loses nor repeats anything. `crates/chain/vault/README.md` describes
+//! custody as a whole.
 //!
 //! | module | subject |
 //! |---|---|

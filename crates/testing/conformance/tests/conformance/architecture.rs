@@ -1,4 +1,4 @@
-//! Checks that the crates depend on each other only downwards. `docs/architecture.md` has the
+//! Checks that the crates depend on each other only downwards. `docs/dev/architecture.md` has the
 //! rules, and `cargo metadata` lists the real dependencies.
 
 use std::collections::BTreeSet;

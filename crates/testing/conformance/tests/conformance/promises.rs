@@ -1,5 +1,5 @@
-//! Checks that the tests named in `docs/promises.md` exist, and that each guarantee of the READMEs
-//! has some.
+//! Checks that the tests named in `docs/dev/promises.md` exist, and that each guarantee of the
+//! READMEs has some.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,7 +10,7 @@ fn every_promise_names_a_test_that_is_not_ignored() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let mut tests = BTreeSet::new();
     collect_tests(&root.join("crates"), &mut tests);
-    let page = fs::read_to_string(root.join("docs/promises.md")).unwrap();
+    let page = fs::read_to_string(root.join("docs/dev/promises.md")).unwrap();
     let rows = page.lines().filter(|line| line.starts_with("| ") && !line.ends_with("| tests |"));
     let mut named = Vec::new();
     for row in rows {
@@ -27,7 +27,7 @@ fn every_guarantee_of_both_readmes_has_a_row() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let read = |name: &str| fs::read_to_string(root.join(name)).unwrap();
     let number = |line: &str| line.split_once(". ")?.0.parse::<u8>().ok();
-    let page = read("docs/promises.md");
+    let page = read("docs/dev/promises.md");
     let rows = page.lines().filter_map(|line| number(line.strip_prefix("| ")?));
     let tested: BTreeSet<u8> = rows.collect();
     for (name, heading) in [("README.md", "## Guarantees\n"), ("README.zh-CN.md", "## 保证\n")] {
