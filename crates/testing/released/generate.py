@@ -1,7 +1,7 @@
 """Writes Rust code that uses every public item of some commits. Name the newest first:
 
     pip install tree-sitter tree-sitter-rust
-    python generate.py ae24e147 52e9655f 1e283d49 > src/uses.in
+    python generate.py 65757388 ae24e147 52e9655f 1e283d49 > src/uses.in
 
 `src/lib.rs` has the macros. A type of another project is left to inference, as `_`.
 """

@@ -7,11 +7,12 @@ import subprocess
 from collections import defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
 import tree_sitter_rust
 from tree_sitter import Language, Node, Parser
 
+ROOT = Path(__file__).resolve().parents[3]
 PARSER = Parser(Language(tree_sitter_rust.language()))
 # Crates that no program can depend on.
 PRIVATE = re.compile(r"python|conformance|simulation|macros|released")
@@ -63,12 +64,14 @@ class Item:
 
 
 class Tree:
-    """The library crates of a commit."""
+    """The library crates of a commit, or of the checkout."""
 
-    def __init__(self, commit: str) -> None:
+    def __init__(self, commit: str | None) -> None:
         self._commit = commit
-        self._files = set(self._git("ls-tree", "-r", "--full-tree", "--name-only", commit).split())
+        self._files = self._list_files()
         self.crates: dict[str, Item] = {}
+        # The crates whose front page says that they are not for other programs.
+        self.internal: set[str] = set()
         self.modules: list[Item] = []
         for file in sorted(self._files):
             if file.startswith("crates/") and file.endswith("/src/lib.rs"):
@@ -76,15 +79,18 @@ class Tree:
                 package = re.findall(
                     r'^name = "(.+)"', self._read(root.parent / "Cargo.toml"), re.M
                 )
-                is_unstable = "has no stable interface" in self._read(root / "lib.rs")
-                if not PRIVATE.search(package[0]) and not is_unstable:
+                front_page = self._read(root / "lib.rs")
+                if not PRIVATE.search(package[0]) and "has no stable interface" not in front_page:
                     name = package[0].replace("-", "_")
-                    self.crates[name] = Item("mod", name, None)
+                    if "//! **Internal" in front_page:
+                        self.internal.add(name)
+                    is_exported = "#![doc(hidden)]" not in front_page
+                    self.crates[name] = Item("mod", name, None, is_exported=is_exported)
                     self._load(self.crates[name], self._parse(root / "lib.rs"), root)
         # The public paths of each item, the shortest first.
         self.paths: dict[Item, list[str]] = defaultdict(list)
         pending: deque[tuple[str, Item, tuple[Item, ...]]] = deque(
-            (name, crate, (crate,)) for name, crate in self.crates.items()
+            (name, crate, (crate,)) for name, crate in self.crates.items() if crate.is_exported
         )
         while pending:
             path, module, above = pending.popleft()
@@ -177,7 +183,14 @@ class Tree:
     def _parse(self, file: PurePosixPath) -> Node:
         return PARSER.parse(self._read(file).encode()).root_node
 
+    def _list_files(self) -> set[str]:
+        if self._commit is None:
+            return {file.relative_to(ROOT).as_posix() for file in ROOT.glob("crates/*/*/src/**/*")}
+        return set(self._git("ls-tree", "-r", "--full-tree", "--name-only", self._commit).split())
+
     def _read(self, file: PurePosixPath) -> str:
+        if self._commit is None:
+            return (ROOT / file).read_text("utf-8")
         return self._git("show", f"{self._commit}:{file}")
 
     def _git(self, *arguments: str) -> str:

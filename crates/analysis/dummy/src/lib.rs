@@ -22,6 +22,8 @@
 //!
 //! This assumes a secret seed, and that a key through which rows are linked has one patient.
 
+#![doc(hidden)]
+
 mod cell;
 pub mod csv;
 mod dates;

@@ -154,6 +154,7 @@ impl Query {
 impl Answer {
     /// Explains one of the [doubts](Answer::doubts) to a reviewer, with the analyses of a study
     /// that raise it.
+    #[doc(hidden)]
     pub fn explain(&self, doubt: Doubt) -> Words {
         let first = doubt != Doubt::Partial && self.first_doubts.contains(&doubt);
         let further = self.analyses.iter().map(|analysis| match analysis {

@@ -14,6 +14,8 @@
 //!
 //! This crate has no isolation of its own, and no fallback: without bubblewrap, nothing runs.
 
+#![doc(hidden)]
+
 #[cfg(target_os = "linux")]
 mod linux;
 pub mod memory_folder;
