@@ -18,9 +18,9 @@ _readme BLOCK:
 test:
     cargo test --workspace
 
-# The tests of the de-identification crates alone.
+# The tests of the steward's crates alone.
 test-deid *ARGUMENTS:
-    cargo test -p=medveil-{words,errors,lanes,privacy,identifiers,detect,schema,anonymity,encoder,textspot,notes,deid-core,risk,report,run,deid,clinical,synth,columns,table,fhir,hl7,dicom,sheets,documents,databases,dicomweb,dimse,steward} {{ ARGUMENTS }}
+    cargo test-quick {{ ARGUMENTS }}
 
 # Checks what the uncommitted change can affect; `--dry-run` only lists the commands.
 check *OPTIONS:

@@ -61,6 +61,24 @@ fn the_steward_and_the_wheel_share_the_build_of_medveil() {
 }
 
 #[test]
+fn the_quick_tests_cover_the_steward_and_reuse_its_build() {
+    let config: toml::Table = include_str!("../../../../../.cargo/config.toml").parse().unwrap();
+    let alias = config["alias"]["test-quick"].as_array().unwrap();
+    let mut selection: Vec<&str> = alias[1..].iter().map(|word| word.as_str().unwrap()).collect();
+    let steward = tree(&["-p", "medveil-steward", "-e", "normal,build"]);
+
+    let tested: BTreeSet<&str> = selection.iter().map(|word| &word["-p=".len()..]).collect();
+    let names = steward.iter().filter_map(|line| line.split(' ').nth(1));
+    let built: BTreeSet<&str> = names.filter(|name| name.starts_with("medveil")).collect();
+    assert_eq!(tested, built);
+
+    selection.extend(["-e", "normal,build,dev"]);
+    let tests = tree(&selection);
+    let twice: Vec<_> = steward.difference(&tests).collect();
+    assert!(twice.is_empty(), "compiled a second time: {twice:#?}");
+}
+
+#[test]
 fn the_steward_builds_without_the_ledger() {
     for line in tree(&["-p", "medveil-steward"]) {
         for name in [" medveil-ledger ", " cedar-policy", " commonware", " aws-lc"] {
