@@ -47,7 +47,7 @@ fn alerts_reach_the_webhook_and_are_dismissed_or_settled_by_one_signed_freeze() 
         said.json()
     };
     network.home.write("visits.csv", "patient_id,age\np1,30\n");
-    network.home.ok(&["key", "new", "--out", "k.key"]);
+    network.home.write_key("k.key");
     ok("dataset register visits.csv --label visits --key k.key");
     ok("contract publish --label study --template clinical-research --dataset hospital-1/visits \
         --plan diabetes-research");

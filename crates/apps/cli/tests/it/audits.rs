@@ -61,7 +61,7 @@ impl Trial {
         std::fs::write(home.join("plans/tumours.toml"), plan).unwrap();
         network.home.write("tumours.toml", plan);
         network.home.write("approval.txt", "approved by the ethics committee, 2026-11-26, 9a02d7");
-        network.home.ok(&["key", "new", "--out", &format!("{}/keys/data.key", network.dir(0))]);
+        network.home.write_key(&format!("{}/keys/data.key", network.dir(0)));
         let mut settings =
             std::fs::File::options().append(true).open(home.join("node.toml")).unwrap();
         settings.write_all(RELEASES.as_bytes()).unwrap();

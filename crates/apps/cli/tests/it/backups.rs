@@ -115,7 +115,7 @@ fn a_backup_has_outside_keys_and_is_restored_only_whole_and_into_a_free_folder()
     let settings = format!("{dir}/node.toml");
     let releases = super::audits::RELEASES.replace("keys/data.key", "../data.key");
     home.write(&settings, home.text(&settings) + &releases);
-    home.ok(&["key", "new", "--out", "network/data.key"]);
+    home.write_key("network/data.key");
     let backup = |out: &str| home.run(&["node", "backup", "--dir", &dir, "--out", out]).code;
     assert_eq!([backup("b"), backup("b"), backup(&format!("{dir}/b"))], [0, 1, 2].map(Some));
 

@@ -80,7 +80,7 @@ impl Consortium {
     }
 
     fn study(&self) -> Study {
-        self.network.home.ok(&["key", "new", "--out", "k.key"]);
+        self.network.home.write_key("k.key");
         self.network.home.write("visits.csv", "patient_id,age\np1,30\np2,40\np3,50\n");
         self.network
             .home

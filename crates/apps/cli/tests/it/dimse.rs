@@ -41,7 +41,7 @@ fn hospital() -> Home {
             home.write(&format!("cd/S{study}/IM{number}"), image(study, number));
         }
     }
-    run(&home, "key new --out my.key", 0);
+    home.write_key("my.key");
     home
 }
 

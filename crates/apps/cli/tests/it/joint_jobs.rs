@@ -34,7 +34,7 @@ fn three_hospitals() -> Trial {
         std::fs::create_dir_all(home.join("extract")).unwrap();
         let table = tumours::table((1..=30).map(|number| (number, format!("P{number:04}"))));
         std::fs::write(home.join("extract/visits.csv"), table).unwrap();
-        network.home.ok(&["key", "new", "--out", &format!("{}/keys/data.key", network.dir(index))]);
+        network.home.write_key(&format!("{}/keys/data.key", network.dir(index)));
         let settings = std::fs::File::options().append(true).open(home.join("node.toml"));
         settings.unwrap().write_all(RELEASES.as_bytes()).unwrap();
     }

@@ -52,7 +52,7 @@ fn start() -> Trial {
             std::fs::create_dir_all(folder.join(to).parent().unwrap()).unwrap();
             std::fs::copy(home.path(from), folder.join(to)).unwrap();
         }
-        home.ok(&["key", "new", "--out", &format!("{}/keys/data.key", network.dir(member))]);
+        home.write_key(&format!("{}/keys/data.key", network.dir(member)));
         let settings = std::fs::File::options().append(true).open(folder.join("node.toml"));
         settings.unwrap().write_all(RELEASES.as_bytes()).unwrap();
     }
@@ -117,7 +117,7 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
     assert_eq!(released[0].intersection(&released[1]).count(), 20);
 
     // The steward's own run has another key. It asks the members once, and then needs no node.
-    home.ok(&["key", "new", "--out", "own.key"]);
+    home.write_key("own.key");
     let deid =
         format!("deid 1.csv --plan plan.toml --key own.key --study {STUDY} --out own --overwrite");
     let alone = home.run(&words(&deid));

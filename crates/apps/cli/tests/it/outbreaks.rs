@@ -228,7 +228,7 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
     network.reach(OFFICE, 1);
     let (home, words) = (&network.home, |line: &'static str| line.split(' ').collect::<Vec<_>>());
     home.write("visits.csv", "patient_id,age\np1,30\n");
-    home.ok(&words("key new --out k.key"));
+    home.write_key("k.key");
     run(&network, HOSPITAL, "dataset register visits.csv --label visits --key k.key");
     run(
         &network,

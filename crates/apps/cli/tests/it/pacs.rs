@@ -42,7 +42,7 @@ fn images_of_a_pacs_are_saved_released_and_verified() {
     let pacs = MockPacs::start(vec![study]);
     pacs.archive().authorization = Some("Bearer s3cret".into());
     home.write("scans.toml", PLAN);
-    home.ok(&["key", "new", "--out", "pacs.key"]);
+    home.write_key("pacs.key");
     let deid = |credentials: &str, more: &[&str]| {
         let address = format!("{};{credentials}", pacs.address());
         let run = ["deid", &address, "--plan", "scans.toml", "--key", "pacs.key", "--out", "out"];
@@ -77,7 +77,7 @@ fn image_of_a_pacs_without_a_header_is_withheld_and_named() {
     images[0].drain(..header);
     let pacs = MockPacs::start(vec![Stored { uid: "1.2".into(), patient: "P1".into(), images }]);
     home.write("scans.toml", PLAN);
-    home.ok(&["key", "new", "--out", "pacs.key"]);
+    home.write_key("pacs.key");
     let deid = |input: &[&str], out| {
         let run = ["deid", "--plan", "scans.toml", "--key", "pacs.key", "--out", out];
         home.ok(&[&run[..], input].concat())

@@ -41,7 +41,7 @@ const SUBMIT: [&str; 5] =
 fn a_policy_forbids_on_real_nodes_and_what_is_wrong_with_one_is_told() {
     let consortium = Consortium::start();
     let home = &consortium.network.home;
-    home.ok(&["key", "new", "--out", "k.key"]);
+    home.write_key("k.key");
     home.write("visits.csv", "patient_id,age\np1,30\np2,40\np3,50\n");
     home.write("approval.txt", "approved by the ethics committee, 2026-11-26, 5d8f1c");
     consortium.ok(0, &["dataset", "register", "visits.csv", "--label", "visits", "--key", "k.key"]);

@@ -175,7 +175,7 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
     home.write("1.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
     home.write("plan.toml", PLAN);
     for key in ["0.key", "1.key"] {
-        home.ok(&["key", "new", "--out", key]);
+        home.write_key(key);
     }
 
     let propose = "study propose diabetes --quota hospital-1=100 --quota hospital-2=100";

@@ -1,8 +1,10 @@
 //! Runs `crate::PROGRAM` in a temporary folder. The tests of both programs share this file.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use medveil_deid_core::study::MasterKey;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -63,7 +65,7 @@ impl Home {
     /// An empty folder with a key, `k.key`, and [`PLAN`] as `plan.toml`.
     pub fn new() -> Home {
         let home = Home { folder: tempfile::tempdir().unwrap() };
-        home.ok(&["key", "new", "--out", "k.key"]);
+        home.write_key("k.key");
         home.write("plan.toml", PLAN);
         home
     }
@@ -81,6 +83,17 @@ impl Home {
 
     pub fn write(&self, name: &str, content: impl AsRef<[u8]>) {
         std::fs::write(self.path(name), content).unwrap();
+    }
+
+    /// Writes a private key file. The key depends on `name` alone, so that a failure repeats.
+    pub fn write_key(&self, name: &str) {
+        let mut bytes = [7u8; 32];
+        for (at, byte) in name.bytes().enumerate() {
+            bytes[at % 32] = bytes[at % 32].wrapping_mul(31).wrapping_add(byte);
+        }
+        let mut file = tempfile::NamedTempFile::new_in(self.folder.path()).unwrap();
+        file.write_all(MasterKey::from_bytes(bytes).to_text().as_bytes()).unwrap();
+        file.persist(self.path(name)).unwrap();
     }
 
     pub fn read(&self, name: &str) -> Vec<u8> {

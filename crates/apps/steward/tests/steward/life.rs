@@ -170,6 +170,8 @@ fn a_draft_of_one_table_lists_its_quasi_identifiers_and_runs() {
 fn a_key_is_private_and_never_overwritten_by_accident() {
     use std::os::unix::fs::PermissionsExt as _;
     let home = Home::new();
+    std::fs::remove_file(home.path("k.key")).unwrap();
+    home.ok(&["key", "new", "--out", "k.key"]);
     let mode = std::fs::metadata(home.path("k.key")).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
     let before = home.text("k.key");

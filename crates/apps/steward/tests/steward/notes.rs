@@ -64,7 +64,7 @@ fn kept_field_of_a_message_is_named_if_it_loses_an_identifier() {
         "[plan]\nname = \"names\"\nversion = 1\nrelease-model = \"controlled\"\n\
          unmatched = \"keep\"\n[[rule]]\nmatch = { kind = \"person-name\" }\naction = \"redact\"\n",
     );
-    home.ok(&["key", "new", "--out", "a.key"]);
+    home.write_key("a.key");
     let said =
         home.ok(&["deid", "a.hl7", "--plan", "names.toml", "--key", "a.key", "--out", "out"]);
     assert!(said.stderr.contains("AL1-3 (1)"), "{}", said.all());

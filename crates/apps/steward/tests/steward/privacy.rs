@@ -262,7 +262,7 @@ fn an_earlier_release_that_was_changed_or_is_of_another_key_is_an_error() {
         said.all()
     );
     home.write("january/receipt.json", &receipt);
-    home.ok(&["key", "new", "--out", "other.key"]);
+    home.write_key("other.key");
     let args = [
         "deid",
         "t.csv",

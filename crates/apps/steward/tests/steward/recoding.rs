@@ -34,7 +34,7 @@ fn hospital(count: usize) -> Home {
     home.write("patients.csv", patients);
     home.write("visits.csv", visits);
     home.write("diagnoses.csv", diagnoses);
-    assert_eq!(run(&home, "key new --out k").code, Some(0));
+    home.write_key("k");
     home
 }
 

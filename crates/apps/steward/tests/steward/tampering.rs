@@ -118,7 +118,7 @@ fn a_rewritten_receipt_is_found_by_the_key_holder() {
 #[test]
 fn another_key_is_named() {
     let home = released();
-    home.ok(&["key", "new", "--out", "other.key"]);
+    home.write_key("other.key");
     let args = ["verify", "out/receipt.json", "--key", "other.key", "--raw", RAW[0], RAW[1]];
     refused_by(&home, &args, &["the key is not the one that the receipt was made with"]);
 }
