@@ -18,8 +18,8 @@
 //! ```
 //!
 //! A file proves its statements, which may be less than somebody asked for.
-//! [`Reading::answer`] reports whether a [`Question`] is answered, and how. `docs/guides/audit.md`
-//! lists the statements that answer each question.
+//! [`Reading::answer`] reports whether a [`Question`] is answered, and how. This crate's
+//! `README.md` lists the statements that answer each question.
 //!
 //! # Example
 //! ```no_run

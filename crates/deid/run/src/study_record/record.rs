@@ -19,7 +19,7 @@ use crate::request::Request;
 use crate::source::Source;
 use crate::source_dictionary::{headers, is_blank, updated};
 
-/// `docs/study-record.md` describes the fields.
+/// This crate's `README.md` describes the fields.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct StoredRecord {
     pub(super) releases: BTreeSet<String>,
