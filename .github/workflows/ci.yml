@@ -18,17 +18,40 @@ env:
   CARGO_TARGET_DIR: target
 
 jobs:
+  # Each job makes one kind of build, so that it fits a runner's disk and time. Pull requests get
+  # the first, which is the gate that every change must pass.
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        sections: >-
+          ${{ fromJSON(github.event_name == 'pull_request' && '[""]' || '[
+            "", "full tour browser enclave pooling python peers", "full simulation external",
+            "full minimal install", "full packages wheel", "full hosts", "full arm", "full windows"
+          ]') }}
     runs-on: ubuntu-24.04
-    # The gate installs Debian packages, so it runs as root in a container.
+    # The gate installs Debian packages, and makes namespaces for sandboxes and separate hosts.
     container:
       image: rust:1.95-bookworm
-      options: --init --shm-size=1g
+      options: --init --privileged --shm-size=1g
+      volumes:
+        - /usr/local/lib/android:/unused/android
+        - /usr/local/.ghcup:/unused/haskell
+        - /usr/share/dotnet:/unused/dotnet
     timeout-minutes: 360
+    env:
+      MEDVEIL_STRICT: "1"
+      MEDVEIL_TEST_DATA: /samples/data
+      MEDVEIL_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
     steps:
+      - name: Free the disk, of which GitHub promises only 14 GB
+        run: find /unused -mindepth 2 -delete
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The trial on separate hosts builds the previous release.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-node@v5
         with:
           node-version: 22
@@ -36,10 +59,19 @@ jobs:
         with:
           init-shell: none
       - run: rustup component add clippy rustfmt
-      - run: .ci/run full
+      - uses: Swatinem/rust-cache@v2
+        with:
+          workspaces: . -> target/ci/target
+          shared-key: gate
+          save-if: ${{ matrix.sections == '' }}
+      - name: Fetch the third-party test data
+        if: vars.TEST_DATA_URL != ''
+        run: mkdir /samples && curl --fail --silent --show-error --location "$URL" | tar -xJ -C /samples
         env:
-          MEDVEIL_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
-      - uses: actions/upload-artifact@v4
+          URL: ${{ vars.TEST_DATA_URL }}
+      - run: .ci/run ${{ matrix.sections }}
+      - if: matrix.sections == ''
+        uses: actions/upload-artifact@v4
         with:
           name: manual
           path: target/ci/target/manual
@@ -62,7 +94,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - if: runner.os == 'Linux'
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: rustup default 1.95
+      - uses: Swatinem/rust-cache@v2
       - run: cargo fetch --locked
       - run: cargo run --locked -p medveil-steward -- quickstart
       - run: cargo test --locked --no-fail-fast ${{ matrix.tests }}
