@@ -35,6 +35,16 @@ impl Note {
         Note { code: "hospitals-differ", text }
     }
 
+    pub(crate) fn curves_pool_hospitals() -> Note {
+        let text = words(
+            "The rate of events differs between hospitals. The curves and the log-rank test pool \
+             them, so that can pass for an effect. Only the Cox model compares within hospitals.",
+            "各医院的事件率不同。生存曲线和对数秩检验合并了各医院的数据，这种差异可能被误当作效应。\
+             只有 Cox 模型是在医院内部比较的。",
+        );
+        Note { code: "curves-pool-hospitals", text }
+    }
+
     pub(crate) fn patients_repeat() -> Note {
         let text = words(
             "Patients have several records, which count as independent, so the intervals may be \

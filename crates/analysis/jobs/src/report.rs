@@ -374,8 +374,8 @@ impl Table {
                  两侧都须有足够多的患者。",
             )) } }
             @if self.nobody > 0 { p .note { (say(
-                &format!("{} records without a patient id were excluded", self.nobody),
-                &format!("{} 条记录未注明患者，未计入", self.nobody),
+                &format!("{} or more records without a patient id were excluded", self.nobody),
+                &format!("至少 {} 条记录未注明患者，未计入", self.nobody),
             )) } }
         }
     }

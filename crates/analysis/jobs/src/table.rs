@@ -22,7 +22,8 @@ pub struct Table {
     pub cells: Vec<Cell>,
     /// Always 0 for each column: the number of small groups would tell one patient from none.
     pub unnamed: Vec<usize>,
-    /// The number of records that name no patient, unless they are few. They are left out.
+    /// The number of records that name no patient, rounded down to a power of ten, or 0 if they
+    /// are few. They are left out.
     #[serde(skip_serializing_if = "is_zero")]
     pub nobody: u64,
 }
@@ -207,7 +208,10 @@ impl Table {
             }
             cells.push(Cell { by, figures: Figures::Shown(shown) });
         }
-        let nobody = if counts.nobody < rules.fewest { 0 } else { rules.rounded(counts.nobody) };
+
+        // These records have no patient, so the history cannot compare their number with another.
+        let nobody = counts.nobody.checked_ilog10().filter(|_| counts.nobody >= rules.fewest);
+        let nobody = nobody.map_or(0, |digits| 10_u64.pow(digits));
         (Table { groups, cells, unnamed, nobody }, figures)
     }
 

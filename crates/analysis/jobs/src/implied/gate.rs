@@ -11,8 +11,8 @@ use crate::answer::Answer;
 use crate::error::JobError;
 
 /// The fields whose whole numbers are no exact counts of patients. The history has `records` as
-/// the patients' shares, `at-risk` and `effective-size` are coarsely rounded, and `hidden` has the
-/// layers of a network.
+/// the patients' shares, `nobody`, `at-risk` and `effective-size` are coarsely rounded, and
+/// `hidden` has the layers of a network.
 const EXEMPT: [&str; 6] = ["records", "nobody", "at-risk", "effective-size", "degrees", "hidden"];
 
 impl Answer {

@@ -92,9 +92,12 @@ impl Survey {
         });
         let compares =
             question.kind != Kind::Learning && question.by.len() + question.predictors.len() > 0;
-        let is_pooled = compares && question.baseline != Some(Baseline::Hospital);
-        if is_pooled && chi_square_p(root * root, self.degrees) < SIGNIFICANT {
-            answer.notes.push(Note::hospitals_differ());
+        if compares && chi_square_p(root * root, self.degrees) < SIGNIFICANT {
+            if question.baseline != Some(Baseline::Hospital) {
+                answer.notes.push(Note::hospitals_differ());
+            } else if question.kind == Kind::Survival && !question.by.is_empty() {
+                answer.notes.push(Note::curves_pool_hospitals());
+            }
         }
         if self.has_few_events && question.is_yes_or_no() {
             answer.notes.push(Note::few_events());

@@ -204,6 +204,22 @@ fn hospitals_and_repeated_visits_do_not_pass_for_an_effect() {
 }
 
 #[test]
+fn meta_analyses_cover_the_truth() {
+    let text =
+        format!("kind = 'regression'\n{TERMS}\noutcome.column = 'y'\nmodel.per-hospital = true");
+    simulate("meta-analysis", &text, Design::ThreeHospitals, |answer| {
+        let [.., x, arm] = &answer["inference"]["terms"].as_array().unwrap()[..] else { panic!() };
+        let (x, arm) = (&x["meta-analysis"], &arm["meta-analysis"]);
+        vec![
+            ("fixed slope", covers(&x["fixed"], SLOPE)),
+            ("random slope", covers(&x["random"], SLOPE)),
+            ("no fixed effect", arm["fixed"]["p"].as_f64().unwrap() >= 0.05),
+            ("no random effect", arm["random"]["p"].as_f64().unwrap() >= 0.05),
+        ]
+    });
+}
+
+#[test]
 fn survival_covers_the_truth() {
     let curves = "outcome = { column = 'event', is = 1 }\ntime.column = 'days'";
     let text = format!("kind = 'survival'\n{TERMS}\n{curves}\nby = [{{ column = 'arm' }}]");

@@ -52,6 +52,20 @@ fn an_answer_warns_of_a_design_that_it_ignores() {
 }
 
 #[test]
+fn curves_warn_that_they_pool_hospitals_although_the_cox_model_does_not() {
+    let survival = format!("kind = 'survival'\n{DIED}\ntime.column = 'age'\n{WITHIN}");
+    let cox = format!("{survival}\npredictors = [{{ column = 'arm' }}]");
+    let curves = format!("{cox}\nby = [{{ column = 'arm' }}]");
+    let warns = |risks, text: &str| {
+        let answer = clinics(risks, 1, |_, row| row).analyse(text, "cms").unwrap();
+        notes(&answer).contains("curves-pool-hospitals")
+    };
+    assert!(warns([0.2, 0.4, 0.6], &curves));
+    assert!(!warns([0.2, 0.4, 0.6], &cox));
+    assert!(!warns([0.4; 3], &curves));
+}
+
+#[test]
 fn a_hospital_with_an_empty_predictor_is_named_and_not_listed() {
     let blank = |site, row: String| if site == 1 { row.replace(['A', 'B'], "") } else { row };
     for baseline in ["", WITHIN] {

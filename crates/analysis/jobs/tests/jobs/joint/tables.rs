@@ -73,3 +73,15 @@ fn a_sum_that_one_patient_dominates_is_hidden_with_its_quantiles() {
         assert!(cells[1]["patients"] == 31 && cells[1]["quantiles"].is_null());
     }
 }
+
+#[test]
+fn records_without_a_patient_are_counted_only_in_powers_of_ten() {
+    for (nameless, printed) in [(3, None), (14, Some(10.0)), (15, Some(10.0)), (230, Some(100.0))] {
+        let named = (0..90).map(|patient| format!("P{patient:07},A"));
+        let rows = named.chain((0..nameless).map(|_| ",A".to_owned()));
+        let hospitals =
+            Hospitals::new("patient_id,ward", rows.enumerate().map(|(at, row)| (at % 3, row)));
+        let answer = hospitals.analyse("kind = 'table'\nby = [{ column = 'ward' }]", "cms");
+        assert_eq!(figure(&answer.unwrap(), "/nobody"), printed);
+    }
+}
