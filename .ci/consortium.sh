@@ -80,5 +80,5 @@ follow projects "$researcher"
 
 medveil contract publish --label answers --template clinical-research --dataset hospital-1/records \
   --answers --min-hospitals 1 --min-cohort 20 --committee regulator --account lin.key
-follow jobs "$researcher"
+follow ask-for-statistics "$researcher"
 follow backups "$operator"

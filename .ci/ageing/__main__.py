@@ -1,4 +1,4 @@
-"""Measures what time costs a consortium, and prints the tables of docs/benchmarks/consortium.md.
+"""Measures what time costs a consortium, and prints the tables of docs/benchmarks/nodes.md.
 
 It needs Linux and free ports from 7510 to 7551, and `years` needs libfaketime. After a failure, the
 members' folders and logs are kept.

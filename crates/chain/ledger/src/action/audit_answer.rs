@@ -24,7 +24,7 @@ use crate::transaction::Body;
 /// >
 /// > CHA-6: from rules 5, an answer is recorded as the auditor's access to the dataset's rows.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AuditAnswer {

@@ -29,7 +29,7 @@ use crate::transaction::Body;
 /// > CHA-5: from rules 5, a challenge is reduced to its share of the dataset's yearly quota, and is
 /// > refused if nothing is left.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AuditChallenge {

@@ -47,7 +47,7 @@ use crate::transaction::Body;
 /// > AUD-4: a thing of a kind that the ledger keeps must exist; other things are named by a digest,
 /// > as `external`.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AuditNotarise {

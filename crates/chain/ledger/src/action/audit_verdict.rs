@@ -26,7 +26,7 @@ use crate::transaction::Body;
 /// > CHA-4: a release that fails is not used any more, and an incident is opened for which its
 /// > owner is liable. A release that was replaced since keeps its later versions.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AuditVerdict {

@@ -21,7 +21,7 @@ use crate::state::custody::{
 /// > CUS-5: organisations with a seat speak; a session has at most 8 rounds, an organisation at
 /// > most 64 messages in each; they are numbered, and never change.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CommitteePost {

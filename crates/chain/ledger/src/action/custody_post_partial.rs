@@ -22,7 +22,7 @@ use crate::transaction::Body;
 /// > CUS-3: a member that was asked posts its partial once, as long as the request lasts and the
 /// > object is not to be destroyed. Whether the partial is a good one, its reader checks.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CustodyPostPartial {

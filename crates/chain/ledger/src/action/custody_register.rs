@@ -22,7 +22,7 @@ use crate::state::destruction::Destruction;
 /// >
 /// > CUS-3: what is to be destroyed gets no new version.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CustodyRegister {

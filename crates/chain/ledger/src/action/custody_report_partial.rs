@@ -23,7 +23,7 @@ use crate::transaction::Body;
 /// > CUS-4: who asked for a partial reports it, once, with the secret (X25519) of the one-time key
 /// > that it named. Whether it is bad, whoever reads it verifies with the member's public share.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CustodyReportPartial {

@@ -26,7 +26,7 @@ use crate::transaction::Body;
 /// >
 /// > CUS-3: what is to be destroyed is not opened.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CustodyRequestKey {

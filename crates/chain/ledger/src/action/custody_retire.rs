@@ -20,7 +20,7 @@ use crate::transaction::Body;
 /// # Rules
 /// > CUS-6: the owner or a regulator retires versions that exist and are not retired yet.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct CustodyRetire {

@@ -27,7 +27,7 @@ use crate::transaction::Body;
 /// > DES-4: from rules 5 on, the node of a release's recipient attests only its own copy. A person
 /// > attests for the organisation, once, also where an attestation of earlier rules exists.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct DestructionAttest {

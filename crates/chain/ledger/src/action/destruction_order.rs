@@ -30,7 +30,7 @@ use crate::transaction::Body;
 /// > DES-2: of a release of a cohort the cause `withdrawal` holds since the change of consents,
 /// > whoever states it and when: from that height on it is not used.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct DestructionOrder {

@@ -19,7 +19,7 @@ use crate::state::release::ReleaseRefusal;
 /// > INC-3: a hospital gives notice of an incident on the ledger, about a release of its own or
 /// > about its records as a whole. It may do so while it is frozen.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct IncidentNotify {

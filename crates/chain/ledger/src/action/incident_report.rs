@@ -31,7 +31,7 @@ use crate::state::{Record, Versioned};
 /// >
 /// > INC-2: that something was not destroyed in time is taken only when the ledger bears it out.
 ///
-/// See `docs/spec/audit.md`.
+/// See `docs/spec/accountability.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct IncidentReport {

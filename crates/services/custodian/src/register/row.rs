@@ -59,7 +59,7 @@ impl Defaults {
     }
 }
 
-/// A decision as text, by the columns in `docs/guides/consents.md`. Absent fields are empty.
+/// A decision as text, by the columns in `docs/guides/record-consents.md`. Absent fields are empty.
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
 pub struct Fields<'a> {
