@@ -212,6 +212,9 @@ struct Builder<'a> {
     alike: HashMap<(&'static str, Meaning), u16>,
     /// Whether kept values are searched for misplaced identifiers.
     watches: bool,
+    /// Whether the rule for places may not keep one that is free text. A birthplace can be a town,
+    /// but also a hospital or a home.
+    guards_places: bool,
 }
 
 impl<'a> Builder<'a> {
@@ -225,6 +228,7 @@ impl<'a> Builder<'a> {
         };
         let places = plan.rules.iter().enumerate().map(place).collect::<Result<_, _>>()?;
         let (fields, actions, bound, alike) = Default::default();
+        let version = medveil_deid_core::rules::Rules::of_run(plan, study);
         Ok(Builder {
             plan,
             study,
@@ -235,6 +239,7 @@ impl<'a> Builder<'a> {
             bound,
             alike,
             watches: hides_identifiers(plan),
+            guards_places: version.records.guards_fields && hides(plan, Kind::Address),
         })
     }
 
@@ -463,7 +468,11 @@ impl<'a> Builder<'a> {
             }
             let is_state = action == GENERALIZE
                 && matches!((field.ty, place.component), ("XAD", 4) | ("DLN", 2));
+            let may_be_address = self.guards_places
+                && field.ty == "ST"
+                && rule.matcher == Match::Kind(Kind::Geography);
             let fate = match (keeps, removes()) {
+                (true, _) if may_be_address => Fate::Remove,
                 (true, _) => Fate::Keep,
                 (_, true) => Fate::Remove,
                 _ => Fate::Apply(self.bind(Binding { rule: number, kind, recoded, is_state })?),

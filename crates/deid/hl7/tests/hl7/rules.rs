@@ -217,3 +217,18 @@ fn an_observation_of_the_age_or_birth_date_goes_where_these_go() {
         assert!(!out.contains("|93") && !out.contains("1931"), "{out}");
     }
 }
+
+#[test]
+fn a_birthplace_in_free_text_is_not_kept_as_a_town() {
+    let patient = format!("PID|1||||||||||^^Salem{}12 Elm Street", "|".repeat(12));
+    let places = ("kind = \"geography\"", "\"keep\"");
+    let addresses = ("kind = \"address\"", "\"redact\"");
+    let by_place = ("hl7 = \"PID-23\"", "\"keep\"");
+    let rules_5 = ("column = \"*\"", "{ infer = { content = \"keep\", rules = 5 } }");
+    let rules_6 = ("column = \"*\"", "{ infer = { content = \"keep\", rules = 6 } }");
+
+    let released = left(&plan("", &[places, addresses, rules_6]), &patient);
+    assert!(released.contains("Salem") && !released.contains("Elm"), "{released}");
+    assert!(left(&plan("", &[by_place, places, addresses, rules_6]), &patient).contains("Elm"));
+    assert!(left(&plan("", &[places, addresses, rules_5]), &patient).contains("Elm"));
+}
