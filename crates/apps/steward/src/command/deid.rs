@@ -15,7 +15,7 @@ use medveil_deid_core::plan::{Match, Plan};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, message};
-use medveil_report::{Document, Report, Warning, counted};
+use medveil_report::{Document, Report, Sharing, Warning, counted};
 use medveil_run::{
     self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
 };
@@ -272,6 +272,12 @@ fn next_step(document: &Document, args: &DeidArgs<impl Args>, console: &Console)
         ));
         let beside = || beside_release(&args.out, ".dictionary.toml");
         next_command::review(args, &args.schema.clone().unwrap_or_else(beside))
+    } else if matches!(document.sharing(), Sharing::Unmeasured | Sharing::JudgeFirst) {
+        console.wrapped(console.text(
+            "Next: judge the risk before the report is signed. Anyone can check the folder:",
+            "下一步：先判断风险，再签署报告。任何人都可以核验该文件夹：",
+        ));
+        next_command::verify(&args.out)
     } else {
         console.wrapped(console.text(
             "Next: have the report signed, and hand over the folder. Anyone can check it:",
