@@ -4,14 +4,14 @@
 # PROGRAM is a release build. The script prints each command with its output and cost, and ends with
 # a list of those that failed. The comparisons with other tools have their own scripts, which the
 # page names. Needs Linux, GNU time, 20 GB in TMPDIR, and free ports from 7510 to 7551.
-# `idle` and `ageing` need Python 3.9, and `ageing` needs libfaketime.
+# `idle` and `ageing` need Python 3.9, and `ageing` needs libfaketime. `enclave` needs bubblewrap.
 set -euo pipefail
 
 # These report CPU time, so other work on the machine disturbs them little.
 by_cpu_time=(extracts pooling formats quality adult computation delivery)
 # These report waiting times and rates, and need an idle machine.
-by_wall_time=(tables ledger faults consents release referral custody backups streams drills soak
-  idle ageing)
+by_wall_time=(tables ledger faults consents release referral enclave custody backups streams
+  drills soak idle ageing)
 
 section_extracts() {
   local plan
@@ -138,6 +138,27 @@ section_referral() {
     done
     du -b net/hospital-1/data/care/records/*/index.sqlite
     stop_consortium
+  done
+}
+
+# The script only prints the time, so the run's other cost is that of decrypting and starting it.
+section_enclave() {
+  local patients started
+  echo 'import time; print("started", time.time_ns() // 10**6)' >main.py
+  for patients in 3300 33000 330000; do
+    seq "$patients" | awk 'BEGIN { print "patient_id,age,glucose" }
+      { printf "P%08d,%d,%.1f\n", $1, 20 + $1 * 7 % 61, 4 + $1 * 13 % 67 / 10 }' >patients.csv
+    medveil enclave create "study-$patients" --name Benchmark --purpose Timing >/dev/null
+    medveil review patients.csv --plan "study-$patients/plan.toml" --schema "$patients.toml" \
+      --by steward --confirm all >/dev/null
+    measure enclave load "study-$patients" patients.csv --schema "$patients.toml" --memory 64MB
+    medveil enclave invite "study-$patients" --researcher Author >author.code
+    medveil enclave invite "study-$patients" --reviewer Reviewer >reviewer.code
+    medveil enclave submit "study-$patients" main.py --title Clock --code author.code >/dev/null
+    started=$(date +%s%3N)
+    measure enclave run "study-$patients"
+    medveil enclave review "study-$patients" 1 --code reviewer.code |
+      awk -v before="$started" '$1 == "started" { print "=> first line after", $2 - before, "ms" }'
   done
 }
 
