@@ -37,8 +37,9 @@ task("console", "pictures of the console", async ({ actAs }) => {
 
 task("desk", "pictures of the steward's two deliveries", async ({ actAs, lang, say }) => {
   const home = scratch();
-  medveil(home, lang, "synth --patients 200 --seed 1 --formats csv --out extract");
-  medveil(home, lang, "synth --patients 240 --seed 1 --formats csv --out february");
+  const synth = `synth --seed 1 --formats csv${lang === "en" ? " --english" : ""}`;
+  medveil(home, lang, `${synth} --patients 3000 --out extract`);
+  medveil(home, lang, `${synth} --patients 3200 --out february`);
   const desk = await startDesk(home);
   try {
     let u = await actAs("desk", { url: desk.address });
