@@ -280,6 +280,7 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
     let contract = &view["hospitals"][0]["contract"];
     surveillance::only_owners_report_and_only_recipients_read(&network, contract);
     surveillance::late_and_repeated_reports_count_once(&mut network, contract);
+    surveillance::a_hospital_that_is_down_is_shown_as_silent(&mut network);
 
     run(&network, HOSPITAL, "contract freeze hospital-1/report");
     shown("Reporting is paused");

@@ -63,6 +63,16 @@ pub(super) fn late_and_repeated_reports_count_once(network: &mut Network, contra
     assert!(log.to_string().contains(anchor["digest"].as_str().unwrap()));
 }
 
+pub(super) fn a_hospital_that_is_down_is_shown_as_silent(network: &mut Network) {
+    network.kill(HOSPITAL);
+    let view = office_sees(network, "/hospitals/0/status", &json!("unreachable"));
+    assert_eq!(cases(&view, "fever"), 340);
+
+    network.start(HOSPITAL);
+    network.reach(HOSPITAL, 1);
+    office_sees(network, "/hospitals/0/status", &json!("reporting"));
+}
+
 pub(super) fn only_owners_report_and_only_recipients_read(network: &Network, contract: &Value) {
     let refused = client(network, HOSPITAL, OFFICE).get("/api/v1/surveillance").unwrap_err();
     assert_eq!(refused.code(), Some("surveillance.other_node"));
