@@ -1,4 +1,4 @@
-//! Counts the cleaned texts that are not simply about one known patient.
+//! Counts the cleaned texts that the steward may want to read.
 
 use std::collections::BTreeMap;
 
@@ -13,6 +13,8 @@ pub enum TextIssue {
     OtherPatient,
     /// It had a relative's age.
     RelativesAge,
+    /// It had Chinese that was decoded in the wrong character set.
+    Garbled,
 }
 
 /// The records with each issue. A run may clean a text several times, so they are sets: a word of

@@ -40,6 +40,7 @@
 //! | `shorthand` | dates, people and hospitals in the telegraphic style of ward notes |
 //! | `facts` | the doses, scores, past ages and exposures that stay |
 //! | `coordinates` | latitudes and longitudes |
+//! | `garbled` | Chinese that was decoded in the wrong character set |
 //! | `record`, `characters` | a patient's own details; pinyin and traditional characters |
 //! | `spelling` | whether an unlisted word is spelt like a term or like a name |
 //! | [`language`] | the optional language model |
@@ -60,6 +61,7 @@ mod cues;
 mod demographics;
 mod facts;
 mod finding;
+mod garbled;
 mod informal;
 mod known;
 pub mod language;

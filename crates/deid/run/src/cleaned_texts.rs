@@ -87,6 +87,10 @@ pub(crate) fn warnings(extract: &Extract) -> Vec<Warning> {
             TextIssue::RelativesAge => {
                 Text::new("that states a relative's age, which was replaced", "含亲属年龄，已替换")
             }
+            TextIssue::Garbled => Text::new(
+                "whose garbled Chinese was removed (export it again in its own character set)",
+                "含乱码，所在行已删除（请按原字符集重新导出）",
+            ),
         };
         let words = words!(
             "records with a text {en}: {count}; the first is record {record} of {file}",

@@ -224,6 +224,7 @@ impl Action for CleanText {
         let cleaner = cleaner.with_informal_forms(reads_records).with_demographics(hidden);
         let cleaner = cleaner.with_coordinates(self.rules.finds_coordinates);
         let cleaner = cleaner.with_clinical_facts(self.rules.keeps_facts);
+        let cleaner = cleaner.with_garbled_lines(self.rules.finds_garbled_lines);
         let shifted = self.shifted_dates.as_ref();
         let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
         let dates = match self.rules.shift {
@@ -419,11 +420,16 @@ impl TextCleaner {
     }
 
     fn count_issues(&self, text: &str, patient: &str, found: &[Finding], cell: &Cell<'_>) {
-        let Some((extract, records)) = self.extract.as_ref().zip(self.records()) else { return };
+        let Some(extract) = &self.extract else { return };
         let count = |issue| {
             let (file, record) = cell.record.origin();
             extract.text_issues().insert(issue, &file, record);
         };
+        if found.iter().any(|finding| finding.kind == Kind::FreeText) {
+            count(TextIssue::Garbled);
+        }
+
+        let Some(records) = self.records() else { return };
         let is_personal = !patient.is_empty() || !found.is_empty();
         let is_known = self.numbers(patient).any(|number| records.describes(number));
         if is_personal && !is_known && records.has_values() {

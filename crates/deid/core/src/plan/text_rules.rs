@@ -23,6 +23,8 @@ pub struct TextRules {
     pub(crate) finds_coordinates: bool,
     /// See [`crate::rules::RecordRules::keeps_clinical_facts`].
     pub(crate) keeps_facts: bool,
+    /// Whether lines of garbled Chinese are removed.
+    pub(crate) finds_garbled_lines: bool,
     /// The demographics that become tags, because the tables may hide them.
     pub(crate) hidden: KindSet,
     /// The plan's [shift](Plan::common_shift), for surrogates of dates.
@@ -63,6 +65,7 @@ impl Plan {
             reads_records,
             finds_coordinates: rules.describes_variables,
             keeps_facts: rules.records.keeps_clinical_facts,
+            finds_garbled_lines: rules.records.keeps_clinical_facts,
             hidden,
             shift,
             shifts_in_columns,

@@ -35,6 +35,7 @@ pub struct Cleaner<'a> {
     is_corrected: bool,
     finds_informal_forms: bool,
     finds_coordinates: bool,
+    finds_garbled_lines: bool,
     keeps_facts: bool,
     demographics: KindSet,
 }
@@ -76,6 +77,7 @@ impl<'a> Cleaner<'a> {
             is_corrected: false,
             finds_informal_forms: false,
             finds_coordinates: false,
+            finds_garbled_lines: false,
             keeps_facts: false,
             demographics: KindSet::EMPTY,
         }
@@ -114,6 +116,13 @@ impl<'a> Cleaner<'a> {
         Cleaner { finds_coordinates, ..self }
     }
 
+    /// Finds lines of Chinese that was decoded in the wrong character set too, as free text.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_garbled_lines(self, finds_garbled_lines: bool) -> Self {
+        Cleaner { finds_garbled_lines, ..self }
+    }
+
     /// Keeps doses, scores, thresholds and exposures, and writes past ages as bands. With informal
     /// forms, it also reads the shorthand of ward notes.
     #[doc(hidden)]
@@ -142,6 +151,10 @@ impl<'a> Cleaner<'a> {
     /// As [`find`](Self::find). `terms` is empty, and gets the guesses that stay as medical terms.
     fn decide(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let mut found = self.built_in(text, known, terms);
+        if self.finds_garbled_lines {
+            found.extend(crate::garbled::find(text));
+            found = merged(found);
+        }
         let mut sites = known.iter().filter_map(|known| known.rules.as_deref()).peekable();
         if self.english.is_none() && sites.peek().is_none() {
             return found;

@@ -175,5 +175,6 @@ pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Fa
         .with_language_model(language)
         .with_corrections(true)
         .with_clinical_facts(true)
+        .with_garbled_lines(true)
         .with_informal_forms(true))
 }
