@@ -109,8 +109,8 @@ fn next_cue(before: &str, rest: &str) -> Option<(Cue, usize)> {
     if is_within_word {
         return Some((Cue::Other, 1));
     }
-    if rest.strip_prefix("体温").is_some_and(is_raised) {
-        return Some((Cue::Symptom(Symptom::Fever), "体温".len()));
+    if begins_with_raised_temperature(before, rest) {
+        return Some((Cue::Symptom(Symptom::Fever), first.len_utf8()));
     }
     // Chinese has no spaces between words, so one stands for a comma or a new line.
     if first == ' ' && before.ends_with(|last: char| ('一'..='\u{9fff}').contains(&last)) {
@@ -121,13 +121,36 @@ fn next_cue(before: &str, rest: &str) -> Option<(Cue, usize)> {
     Some(found.map_or((Cue::Other, first.len_utf8()), |(phrase, cue)| (*cue, phrase.len())))
 }
 
-/// Whether the number that follows the word for the temperature is a fever, in degrees Celsius.
-fn is_raised(text: &str) -> bool {
-    let text = text.trim_start_matches(|letter| " :最高达升至为是到在约".contains(letter));
-    let number = text.split(|letter: char| !letter.is_ascii_digit() && letter != '.').next();
-    let degrees = number.and_then(|number| number.trim_end_matches('.').parse::<f32>().ok());
-    degrees.is_some_and(|degrees| (37.3..43.0).contains(&degrees))
+/// Whether `rest` begins with a temperature that is a fever: 体温38.5, T:38.5 or 38.5℃. Without its
+/// colon or unit, T38.5 may be the code of a poisoning.
+fn begins_with_raised_temperature(before: &str, rest: &str) -> bool {
+    let after_label = ["体温", "體溫", "t:"].iter().find_map(|label| rest.strip_prefix(label));
+    let number = match after_label {
+        Some(text) => text.trim_start_matches(|letter| BEFORE_DEGREES.contains(letter)),
+        None => rest.strip_prefix('t').unwrap_or(rest),
+    };
+    let Some((degrees, unit)) = leading_degrees(number) else { return false };
+
+    let subject = before.trim_end_matches(|letter| BEFORE_DEGREES.contains(letter));
+    let is_of_body = after_label.is_some()
+        || unit.trim_start().starts_with("°c")
+            && !["气温", "室温", "水温", "高温"].iter().any(|other| subject.ends_with(other));
+    is_of_body && (37.3..43.0).contains(&degrees)
 }
+
+/// The number with which a text begins, and the rest. 37度8 is 37.8.
+fn leading_degrees(text: &str) -> Option<(f32, &str)> {
+    let rest = text.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == '.');
+    let number = text[..text.len() - rest.len()].trim_end_matches('.');
+    let tenths = rest.strip_prefix('度').and_then(|rest| rest.chars().next()?.to_digit(10));
+    match tenths.filter(|_| !number.contains('.')) {
+        Some(tenths) => Some((format!("{number}.{tenths}").parse().ok()?, rest)),
+        None => Some((number.parse().ok()?, rest)),
+    }
+}
+
+/// The letters that may stand between the word for a temperature and its number.
+const BEFORE_DEGREES: &str = " :最高时可达升至为是到在约波动于";
 
 /// Whether a form's answer to a symptom is no: 发热(-), 发热:无.
 fn begins_with_no(text: &str) -> bool {
@@ -154,7 +177,8 @@ static BY_INITIAL: LazyLock<BTreeMap<char, Vec<(&str, Cue)>>> = LazyLock::new(||
 const PHRASES: [(Cue, &str); 13] = [
     (
         Cue::Symptom(Symptom::Fever),
-        "fever|febrile|pyrexia|发热|发烧|高热|低热|高烧|低烧|烧到|体温升高|發熱|發燒|高燒",
+        "fever|febrile|pyrexia|发热|发烧|高热|低热|高烧|低烧|烧到|发高烧|发低烧|发高热|发低热|\
+         体温升高|体温增高|体温上升|体温偏高|体温过高|發熱|發燒|高燒|低燒|高熱|低熱",
     ),
     (Cue::Symptom(Symptom::Cough), "cough|咳"),
     (
@@ -172,14 +196,18 @@ const PHRASES: [(Cue, &str); 13] = [
     (Cue::DeniesList, "no |not |without |denies |denied |negative for |无|無|否认|否認"),
     (Cue::DeniesNext, "不|没|沒|未"),
     (Cue::Filler, "明显|明顯|再|曾|会|怎么|任何"),
-    (Cue::Verb, "有|伴|见|诉|出现|出現|发现|发生|开始|突发|突然"),
+    (Cue::Verb, "有|伴|见|诉|述|测及|出现|出現|发现|发生|开始|突发|突然"),
     // A Chinese enumeration (、) does not end a clause: 无发热、咳嗽 denies both.
     (
         Cue::End,
         ",|;|.|。|!|?|:|\n| but | now |但|现|仍|仅|只是|就是|\
-         诱因|誘因|原因|征兆|好转|缓解|改善|无效",
+         诱因|诱引|誘因|原因|征兆|好转|缓解|改善|无效",
     ),
-    (Cue::Other, "无力|無力|无法|无痛|无意|无故|止咳|镇咳|咳嗽药|咳嗽糖浆|发热门诊|hay fever"),
+    (
+        Cue::Other,
+        "无力|無力|无法|无痛|无意|无故|无痰|无汗|无精打采|止咳|镇咳|咳嗽药|咳嗽糖浆|发热门诊|\
+         hay fever|高热量|低热量|发烧心|发烧伤|手心发热|足心发热|局部发热|发热患者接触|接触发热",
+    ),
 ];
 
 #[cfg(test)]
@@ -200,18 +228,42 @@ mod tests {
 
     #[test]
     fn a_denial_covers_only_its_own_object() {
-        let has_fever = |text: &str| Symptoms::of(&[text.to_owned()]).any(&[Symptom::Fever]);
         for text in "无明显诱因发热 无明确原因出现高热 四肢无力、发热 咳嗽无痰伴发热 \
-                     不吃奶发烧 高烧不退 体温最高38.6℃ 发热：无寒战"
+                     不吃奶发烧 高烧不退 体温最高38.6℃ 发热：无寒战 咳嗽无痰发热2天"
             .split(' ')
         {
             assert!(has_fever(text), "{text}");
         }
         for text in "无明显发热 未再出现发热 不伴有寒战、高热 没发烧 无四肢无力、发热 \
-                     无腹部不适及发热 发热（-） 发热：无 体温36.8℃"
+                     无腹部不适及发热 发热（-） 发热：无 体温36.8℃ 不发高烧 未述发热"
             .split(' ')
         {
             assert!(!has_fever(text), "{text}");
         }
+    }
+
+    #[test]
+    fn a_temperature_is_a_fever_if_it_is_raised_and_of_the_body() {
+        for text in
+            "T38.5℃ T：39.0 体温最高可达39度 体温波动于38-39℃ 体温37度8 咳嗽，腋温38.2℃".split(' ')
+        {
+            assert!(has_fever(text), "{text}");
+        }
+        for text in "T36.5℃ T39.1 体温37度2 气温达39℃，头晕 屈曲40度 138.5℃".split(' ')
+        {
+            assert!(!has_fever(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn other_words_with_the_same_letters_are_no_fever() {
+        for text in "高热量饮食 伴发烧心 并发烧伤感染 手足心发热 有发热患者接触史".split(' ')
+        {
+            assert!(!has_fever(text), "{text}");
+        }
+    }
+
+    fn has_fever(text: &str) -> bool {
+        Symptoms::of(&[text.to_owned()]).any(&[Symptom::Fever])
     }
 }
