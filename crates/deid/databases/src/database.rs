@@ -116,9 +116,11 @@ impl Database {
 fn changes_text() -> Message {
     phrase!(
         "the driver changes Chinese text; set its character set to UTF-8 (CHARSET=utf8mb4 for \
-         MySQL, the variable NLS_LANG=.AL32UTF8 for Oracle), and install the locale C.UTF-8",
+         MySQL, the variable NLS_LANG=.AL32UTF8 for Oracle, the driver `PostgreSQL Unicode`), and \
+         install the locale C.UTF-8",
         "驱动会改变中文文本；请将其字符集设为 UTF-8（MySQL 为 CHARSET=utf8mb4，\
-         Oracle 为环境变量 NLS_LANG=.AL32UTF8），并安装 C.UTF-8 区域设置"
+         Oracle 为环境变量 NLS_LANG=.AL32UTF8，PostgreSQL 请用 `PostgreSQL Unicode` 驱动），\
+         并安装 C.UTF-8 区域设置"
     )
 }
 

@@ -150,13 +150,23 @@ impl Known<'_> {
     /// The message for an error of a driver.
     pub(crate) fn said(&self, error: &OdbcError) -> String {
         match error {
-            OdbcError::Diagnostics { record, .. }
-                if WRONG_TEXT.contains(&record.state.as_str()) =>
-            {
+            // The database's own words for these two would quote the text.
+            OdbcError::Diagnostics { record, .. } if record.state.as_str() == INVALID_BYTES => {
                 phrase!(
-                    "the database holds text that is not in its encoding (SQLSTATE {})",
-                    "数据库中有不符合其编码的文本（SQLSTATE {}）",
-                    record.state.as_str()
+                    "the database holds text that is not in its encoding (SQLSTATE \
+                     {INVALID_BYTES}); to find the cells in PostgreSQL, use the driver `PostgreSQL \
+                     ANSI` with LANG=C",
+                    "数据库中有不符合其编码的文本（SQLSTATE {INVALID_BYTES}）；如需在 PostgreSQL \
+                     中定位这些单元格，请设置 LANG=C 并使用 `PostgreSQL ANSI` 驱动"
+                )
+                .into()
+            }
+            OdbcError::Diagnostics { record, .. } if record.state.as_str() == UNTRANSLATABLE => {
+                phrase!(
+                    "the encoding of the database or of the connection lacks a character \
+                     (SQLSTATE {UNTRANSLATABLE}); use UTF-8 for both",
+                    "数据库或连接的编码无法表示某个字符（SQLSTATE {UNTRANSLATABLE}）；\
+                     请将两者都设为 UTF-8"
                 )
                 .into()
             }
@@ -181,6 +191,8 @@ impl Known<'_> {
     }
 }
 
-/// States of a text that cannot be read in the encoding that the database says it has: of the
-/// standard, and PostgreSQL's own.
-const WRONG_TEXT: [&str; 2] = ["22021", "22P05"];
+/// The state of a text that is invalid in the encoding that the database claims for it.
+const INVALID_BYTES: &str = "22021";
+
+/// PostgreSQL's state of a valid character that another encoding lacks.
+const UNTRANSLATABLE: &str = "22P05";

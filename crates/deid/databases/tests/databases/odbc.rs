@@ -485,6 +485,52 @@ fn a_connection_to_mariadb_that_loses_letters_is_refused() {
 
 #[test]
 #[ignore = "needs ODBC databases"]
+fn chinese_from_postgresql_is_exact_or_refused() {
+    let text = variable("MEDVEIL_ODBC_POSTGRES");
+    let within = |name: &str| text.replace("Database=postgres", &format!("Database={name}"));
+    // 高血压 in UTF-8 and in GBK.
+    let (utf8, gbk) = ("e9ab98e8a180e58e8b", "b8dfd1aad1b9");
+    for (name, encoding, bytes) in [
+        ("utf8", "UTF8", utf8),
+        ("euc", "EUC_CN", gbk),
+        ("raw_utf8", "SQL_ASCII", utf8),
+        ("raw_gbk", "SQL_ASCII", gbk),
+    ] {
+        let create = format!("CREATE DATABASE {name} ENCODING '{encoding}' TEMPLATE template0");
+        Place::new(text.clone()).run(&create);
+        Place::new(within(name)).run(&format!(
+            "CREATE TABLE a AS SELECT convert_from(decode('{bytes}', 'hex'), '{encoding}') AS ward"
+        ));
+    }
+
+    for (name, driver, client, refusal) in [
+        ("utf8", "Unicode", "LATIN1", None),
+        ("utf8", "Unicode", "GBK", None),
+        ("utf8", "ANSI", "SQL_ASCII", None),
+        ("utf8", "ANSI", "GBK", Some("changes Chinese text")),
+        ("utf8", "ANSI", "LATIN1", Some("lacks a character")),
+        ("euc", "Unicode", "SQL_ASCII", None),
+        ("euc", "ANSI", "SQL_ASCII", Some("changes Chinese text")),
+        ("raw_utf8", "Unicode", "GBK", None),
+        ("raw_gbk", "Unicode", "GBK", Some("not in its encoding")),
+        ("raw_gbk", "ANSI", "SQL_ASCII", Some("row 1")),
+    ] {
+        let start = within(name).replace("Unicode", driver);
+        let address = format!("odbc:{start};ConnSettings={{set client_encoding to '{client}'}}");
+        let found = connect(&address.parse().unwrap())
+            .and_then(|database| database.extract(&Query::table("a"), &LIMITS));
+        match refusal {
+            None => assert_eq!(read(found.unwrap())[0].2, ["高血压"], "{address}"),
+            Some(cause) => {
+                let error = found.unwrap_err().to_string();
+                assert!(error.contains(cause), "{address}: {error}");
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs ODBC databases"]
 fn a_table_of_mariadb_that_would_lose_values_keeps_its_rows() {
     let his = Place::mariadb("losses");
     his.run("ALTER DATABASE losses CHARACTER SET latin1");
