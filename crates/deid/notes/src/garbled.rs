@@ -73,7 +73,7 @@ fn is_chinese_in_gbk(bytes: &[u8]) -> bool {
 /// How GBK decodes the first two bytes that Chinese characters and marks have in UTF-8, sorted.
 /// These characters are rare, so real text is seldom examined further.
 static UTF8_STARTS_AS_GBK: LazyLock<Vec<char>> = LazyLock::new(|| {
-    let leads = (0xe3..=0xe9).chain([0xef]);
+    let leads = (0xe2..=0xe9).chain([0xef]);
     let pairs = leads.flat_map(|lead| (0x80..=0xbf).flat_map(move |next| [lead, next]));
     let bytes = Vec::from_iter(pairs);
     let mut starts = Vec::from_iter(GBK.decode_without_bom_handling(&bytes).0.chars());
@@ -99,7 +99,7 @@ mod tests {
     #[test]
     fn a_garbled_line_is_removed_whole_and_other_lines_stay() {
         let cleaner = Cleaner::default().with_garbled_lines(true);
-        for line in ["张伟", "男，李秀英陪同，住院号 4711", "BP 120/80 （王芳查房）"]
+        for line in ["张伟", "①张伟", "男，李秀英陪同，住院号 4711", "BP 120/80 （王芳查房）"]
         {
             for line in garbled(line) {
                 let mut out = String::new();
