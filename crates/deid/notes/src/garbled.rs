@@ -45,8 +45,9 @@ fn is_garbled(run: &str) -> bool {
         return false;
     }
     let (bytes, ..) = GBK.encode(&run[..run.floor_char_boundary(24)]);
-    let start = bytes.utf8_chunks().next();
-    start.is_some_and(|start| has_chinese_in_utf8(start.valid().as_bytes()))
+    // GBK damages the last of an odd number of characters, so a mark may count as one of the two.
+    let start = bytes.utf8_chunks().next().map_or("", |start| start.valid());
+    start.chars().filter(|letter| letter.len_utf8() == 3).count() >= 2 && start.contains(is_han)
 }
 
 /// The byte that Latin-1 or Windows-1252 decodes as `letter`, or `?`.
