@@ -21,6 +21,7 @@ provide() {
         debian bubblewrap r-base-core python3; } &&
         bwrap --unshare-all --unshare-user --disable-userns --ro-bind / / --proc /proc true
       ;;
+    libfaketime) compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null || debian libfaketime ;;
     SoftHSM) have softhsm2-util || debian softhsm2 ;;
     Mosquitto) { have mosquitto && have mosquitto_pub; } || debian mosquitto mosquitto-clients ;;
     dciodvfy) have dciodvfy || debian dicom3tools ;;

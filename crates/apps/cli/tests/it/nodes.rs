@@ -429,6 +429,40 @@ fn a_validator_whose_clock_is_wrong_says_so() {
 }
 
 #[test]
+#[ignore = "needs libfaketime"]
+fn a_validator_whose_clock_is_corrected_votes_again() {
+    let mut network = Network::new(4);
+    (0..3).for_each(|index| network.start(index));
+    network.home.write("clock", "+0");
+    let library = format!("/usr/lib/{}-linux-gnu/faketime", std::env::consts::ARCH);
+    network.environment = vec![
+        ("LD_PRELOAD", format!("{library}/libfaketimeMT.so.1")),
+        ("FAKETIME_TIMESTAMP_FILE", network.home.path("clock").display().to_string()),
+        ("FAKETIME_CACHE_DURATION", "1".into()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+    ];
+    network.start(3);
+    network.reach(3, 2);
+
+    for (restarts, wrong) in [(1, "+1h"), (2, "-1h")] {
+        network.home.write("clock", wrong);
+        network.note(0, restarts);
+        // The node reads the file once a second, and must use the wrong time for a while.
+        std::thread::sleep(Duration::from_secs(5));
+        network.home.write("clock", "+0");
+        wait_for("a restart", Duration::from_secs(120), || {
+            let log = network.log(3);
+            (log.matches("the node runs").count() > usize::from(restarts)).then_some(())
+        });
+        network.reach(3, network.height(0));
+    }
+
+    // Without the first member, a block needs the vote of the fourth.
+    network.kill(0);
+    network.agree(network.note(3, 3));
+}
+
+#[test]
 fn commands_ask_over_tls_where_the_node_has_a_certificate() {
     let mut network = Network::new(1);
     let place =

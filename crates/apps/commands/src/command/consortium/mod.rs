@@ -50,6 +50,7 @@ pub mod network;
 pub mod node;
 mod node_card;
 mod node_join;
+mod node_restart;
 mod node_voting;
 pub mod output;
 pub mod patient;

@@ -19,7 +19,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
-use super::{node_card, node_join, node_voting, output};
+use super::{node_card, node_join, node_restart, node_voting, output};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::logging;
@@ -233,7 +233,7 @@ pub(super) fn run_node(args: &RunNodeArgs, console: &Console) -> Result<(), Fail
             // A store that does not answer is waited for, and a signal ends the waiting.
             signal = signals::stopped() => {
                 tracing::info!(target: LOG, signal, "stopped before the start");
-                return Ok(());
+                return Ok(Afterwards::Exit);
             }
         };
         let node = opened.start(clock::now_ms(), 0).await.map_err(refuse)?;
@@ -242,7 +242,16 @@ pub(super) fn run_node(args: &RunNodeArgs, console: &Console) -> Result<(), Fail
     // Some work does not end by itself, such as a custodian's run over much data. It continues
     // after the next start.
     runtime.shutdown_timeout(Duration::from_secs(1));
-    ended
+    match ended? {
+        Afterwards::Exit => Ok(()),
+        Afterwards::Restart => Err(node_restart::restart(args, console)),
+    }
+}
+
+/// What follows an orderly stop of the node.
+enum Afterwards {
+    Exit,
+    Restart,
 }
 
 /// Runs a started node until it ends or is stopped.
@@ -253,7 +262,7 @@ async fn serve(
     (listener, tls): (tokio::net::TcpListener, Option<Tls>),
     stop_with_parent: bool,
     console: &Console,
-) -> Result<(), Failure> {
+) -> Result<Afterwards, Failure> {
     let settings = &opened.settings;
     info!(
         target: LOG,
@@ -318,10 +327,16 @@ async fn serve(
     });
     let ended = tokio::select! {
         name = signals::stopped() => {
-            info!(target: LOG, signal = name, "shutdown requested"); Ok(())
+            info!(target: LOG, signal = name, "shutdown requested");
+            Ok(Afterwards::Exit)
         }
         () = parent_gone(stop_with_parent) => {
-            info!(target: LOG, "the parent process exited or closed standard input"); Ok(())
+            info!(target: LOG, "the parent process exited or closed standard input");
+            Ok(Afterwards::Exit)
+        }
+        step_ms = node_restart::clock_set_back(&node, settings.clock.drift_ms.get()) => {
+            warn!(target: LOG, step_ms, "the clock was set back, so the node restarts");
+            Ok(Afterwards::Restart)
         }
         () = halted(&node) => Err(why_halted(&opened.folder, console)),
         served = &mut api => {
