@@ -58,10 +58,10 @@ pub fn take(
     }
     let released = found.version;
     if earlier.is_some_and(|earlier| earlier >= released) {
-        return Err(fail(
-            &console
-                .text("exists, and there is no later delivery for it", "已存在，且没有更新的交付"),
-        ));
+        return Err(fail(&console.text(
+            "exists, and has the newest delivery so far; a recent withdrawal may bring another",
+            "已存在，且已是目前最新的交付；若刚有患者撤回，稍后还会有新的交付",
+        )));
     }
     let beside = |end: &str| {
         let name = out.file_name().unwrap_or_default().to_string_lossy();
