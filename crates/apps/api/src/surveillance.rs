@@ -12,10 +12,10 @@ use chrono::{DateTime, Local};
 use medveil_ledger::role::Capacity;
 use medveil_node::custody::surveillance::{SurveillanceError, Totals};
 use medveil_protocol::{
-    Empty, build,
+    build,
     surveillance::{
-        DEFAULT_DAYS, MAX_DAYS, OutbreakSignal, ReportingHospital, SurveillanceView,
-        SyndromeReport, SyndromeSeries,
+        AcceptedReport, DEFAULT_DAYS, MAX_DAYS, OutbreakSignal, ReportingHospital,
+        SurveillanceView, SyndromeReport, SyndromeSeries,
     },
 };
 use medveil_syndromes::{
@@ -36,8 +36,8 @@ use crate::{
 /// Accepts a report from the node's own hospital, and answers once it is anchored.
 pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     let staff = OwnStaff::<SyndromeReport>::read(&app, request, MAX_BODY).await?;
-    staff.custody.accept_counts(staff.body).await?;
-    Ok(reply::json(&Empty::default()))
+    let behind = staff.custody.accept_counts(staff.body).await?;
+    Ok(reply::json(&build!(AcceptedReport { behind })))
 }
 
 /// Hands this hospital's reports to a recipient's node.

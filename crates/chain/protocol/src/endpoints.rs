@@ -477,7 +477,7 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         Op::json::<surveillance::SurveillanceView>().with(&["surveillance-days"]);
     surveillance_reports(): Supervisor POST "/api/v1/surveillance/reports" => surveillance::post,
         "anchors this hospital's protected counts" "将本院受保护的计数上链存证",
-        Op::json::<Empty>().takes::<surveillance::SyndromeReport>();
+        Op::json::<surveillance::AcceptedReport>().takes::<surveillance::SyndromeReport>();
     peer_surveillance(): Signed POST "/internal/v1/surveillance" => surveillance::for_member,
         "encrypted counts, for the recipient's node" "接收方节点读取加密的计数",
         Op::bytes(SEALED).takes::<surveillance::ReportsRequest>();

@@ -25,6 +25,12 @@ messages! {
         pub counts: Vec<SyndromeCount>,
     }
 
+    /// The node's answer to a report.
+    pub struct AcceptedReport {
+        /// The number of totals that are below the same source's earlier ones, and were ignored.
+        pub behind: u32,
+    }
+
     /// The published total of a day so far. It replaces earlier totals of that day.
     pub struct SyndromeCount {
         /// The hospital's calendar day, counted from 1970.

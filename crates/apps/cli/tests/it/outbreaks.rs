@@ -234,7 +234,7 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
         &network,
         HOSPITAL,
         "contract publish --label report --template public-health-report --dataset \
-         hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8 \
+         hospital-1/visits --answers --ethics-of visits.csv --min-cohort 8 \
          --recipient hospital-2",
     );
     let node = surveillance::at(&network, HOSPITAL);

@@ -41,9 +41,9 @@ pub(super) fn cases(view: &Value, syndrome: &str) -> u64 {
 pub(super) fn late_and_repeated_reports_count_once(network: &mut Network, contract: &Value) {
     let month: Vec<_> = (3..33).map(|ago| (ago, 10)).collect();
     // Only the first two are news. Then come a repeat, a late one, less than a group, the future.
-    for days in [&month[..], &[(2, 40)], &month, &[(2, 20)], &[(2, 47), (1, 7)], &[(-400, 50)]] {
-        report(network, HOSPITAL, contract, days).unwrap();
-    }
+    let reports = [&month[..], &[(2, 40)], &month, &[(2, 20)], &[(2, 47), (1, 7)], &[(-400, 50)]];
+    let answers = reports.map(|days| report(network, HOSPITAL, contract, days).unwrap());
+    assert_eq!(answers.map(|answer| answer["behind"].clone()), [0, 0, 0, 1, 0, 0]);
 
     // The office returns without any report, and must fetch the whole month.
     network.kill(OFFICE);

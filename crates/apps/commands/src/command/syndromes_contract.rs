@@ -10,7 +10,9 @@ use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::freeze::Freeze;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, ObjectRef, Text};
-use medveil_node::custody::surveillance::{is_for_surveillance, is_within_budget};
+use medveil_node::custody::surveillance::{
+    demands_noise, gives_no_records, is_for_surveillance, is_within_budget,
+};
 
 use super::consortium::references::IdOrLabel;
 use super::syndromes_clock;
@@ -42,7 +44,14 @@ pub(super) fn follow(
         Some(fault) => Err(Failure::Refused(fault.in_language(console.language()).to_owned())),
         None => Ok(()),
     };
-    holds(terms)?;
+    holds(terms.clone())?;
+    if !gives_no_records(&terms) {
+        console.warn(console.text(
+            "this contract also lets its recipients fetch patients' records; for counts alone, \
+             publish it with --answers",
+            "该合同还允许接收方获取患者记录；若只提供计数，请在订立合同时加上 --answers",
+        ));
+    }
     // It ends with the program.
     std::thread::spawn(move || {
         loop {
@@ -103,6 +112,8 @@ fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Optio
              term together",
             "--epsilon 超出合同允许的范围：单次申请的上限，或合同期内各日之和的上限",
         )
+    } else if epsilon.is_none() && demands_noise(terms) {
+        ("the contract demands noise: add --epsilon", "合同要求加噪：请加上 --epsilon")
     } else if epsilon.is_none() && u64::from(terms.min_cohort) > fewest {
         ("the contract now asks for larger groups: start again", "合同现要求更大的分组：请重新启动")
     } else {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use medveil_client::{Client, ClientError};
 use medveil_ledger::{ContractId, Digest};
-use medveil_protocol::surveillance::{MAX_COUNTS, SyndromeCount, SyndromeReport};
-use medveil_protocol::{Empty, build, paths};
+use medveil_protocol::surveillance::{AcceptedReport, MAX_COUNTS, SyndromeCount, SyndromeReport};
+use medveil_protocol::{build, paths};
 use medveil_syndromes::outbox::{DayTotals, Outbox};
 
 use crate::console::Console;
@@ -35,14 +35,14 @@ impl Sender {
             }
 
             // A heartbeat comes first, so that a node that refuses is not sent years of counts.
-            let mut outcome = self.post(&[]);
+            let mut outcome = self.post(&[], console);
             let totals = self.outbox.totals();
             if outcome.is_ok() && Instant::now() >= next_report && !Arc::ptr_eq(&sent, &totals) {
                 let counts = changes(&sent, &totals);
                 if !counts.is_empty() {
                     next_report = Instant::now() + REPORT_INTERVAL;
                 }
-                outcome = counts.chunks(MAX_COUNTS).try_for_each(|part| self.post(part));
+                outcome = counts.chunks(MAX_COUNTS).try_for_each(|part| self.post(part, console));
                 sent = totals;
             }
 
@@ -55,7 +55,7 @@ impl Sender {
         }
     }
 
-    fn post(&self, counts: &[SyndromeCount]) -> Result<(), ClientError> {
+    fn post(&self, counts: &[SyndromeCount], console: &Console) -> Result<(), ClientError> {
         let report = build!(SyndromeReport {
             contract: self.contract,
             source: Digest(self.outbox.source()),
@@ -63,7 +63,12 @@ impl Sender {
             idle: self.outbox.is_idle(),
             counts: counts.to_vec()
         });
-        self.client.post_as::<Empty>(&paths::surveillance_reports(), &report).map(drop)
+        let accepted: AcceptedReport =
+            self.client.post_as(&paths::surveillance_reports(), &report)?;
+        if accepted.behind > 0 {
+            warn_of_restored_folder(accepted.behind, console);
+        }
+        Ok(())
     }
 }
 
@@ -79,6 +84,20 @@ fn changes(sent: &DayTotals, totals: &DayTotals) -> Vec<SyndromeCount> {
         })
     });
     counts.collect()
+}
+
+/// Nothing can be added up safely here, since the missing visits may or may not come again.
+fn warn_of_restored_folder(behind: u32, console: &Console) {
+    console.warn(console.say(
+        format!(
+            "daily totals below those already reported: {behind}; the office misses new cases of \
+             those days. If the folder was restored, send all messages since its backup again"
+        ),
+        format!(
+            "有 {behind} 项每日合计低于已上报的数值，疾控部门将漏计这些日期的新病例。\
+             若该文件夹是从备份恢复的，请重发备份之后的全部消息"
+        ),
+    ));
 }
 
 fn announce(fault: Option<&str>, console: &Console) {

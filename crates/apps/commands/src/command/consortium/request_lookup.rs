@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use medveil_client::Signer;
+use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, RequestRecord, paths};
@@ -145,6 +146,15 @@ pub(super) fn await_release(
         let part = part.ok_or_else(|| no_single_release(console))?;
         if part.status == DeliveryStatus::Released {
             return Ok(ReleaseId::derive(id, dataset));
+        }
+        if let RequestStatus::Granted(obligations) = &request.status
+            && AnswerPlan::parse(obligations.plan).is_some()
+        {
+            let text = console.text(
+                "the contract gives only statistics, and no records; see `job`",
+                "该合同只提供统计结果，不提供记录；请参见 `job`",
+            );
+            return Err(Failure::Refused(format!("request/{id}: {text}")));
         }
         let may_come = part.status == DeliveryStatus::Preparing
             || part.status == DeliveryStatus::Waiting && wait.is_some();

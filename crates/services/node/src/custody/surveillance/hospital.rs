@@ -12,7 +12,9 @@ use medveil_vault::committee::{SealKey, Sealed};
 
 use super::{
     DAY_MS, Result, SurveillanceError, failed,
-    permission::{check_reader, check_reporter, is_within_budget, ledger_time_ms, require},
+    permission::{
+        check_reader, check_reporter, demands_noise, is_within_budget, ledger_time_ms, require,
+    },
     report::{Batch, Feed, SaltedReport, is_well_formed},
 };
 use crate::{
@@ -22,18 +24,21 @@ use crate::{
 
 #[doc(hidden)]
 impl Custody {
-    /// Anchors and stores what is new in a report of this hospital. It is safe to repeat.
+    /// Anchors and stores what is new in a report of this hospital. It is safe to repeat. Returns
+    /// how many of its totals are below those that its source has reported before.
     ///
     /// # Errors
     /// The report is malformed, the contract does not allow it, or it cannot be stored.
-    pub async fn accept_counts(&self, mut report: SyndromeReport) -> Result<()> {
+    pub async fn accept_counts(&self, mut report: SyndromeReport) -> Result<u32> {
         if !is_well_formed(&report) {
             return Err(SurveillanceError::Invalid);
         }
         let (node, feed) = (self.agent().node(), self.own_feed(report.contract).await?);
         let terms = check_reporter(node, feed).await?.terms;
-        let is_affordable = report.epsilon.is_none_or(|epsilon| is_within_budget(&terms, epsilon));
-        require(is_affordable, "decision.epsilon")?;
+        match report.epsilon {
+            Some(epsilon) => require(is_within_budget(&terms, epsilon), "decision.epsilon")?,
+            None => require(!demands_noise(&terms), "surveillance.terms")?,
+        }
 
         // The budget covers only the term. Days after tomorrow come from a wrong clock.
         let first = if report.epsilon.is_some() { terms.term.from_ms / DAY_MS } else { 0 };
@@ -41,13 +46,14 @@ impl Custody {
         report.counts.retain(|count| u64::try_from(count.day).is_ok_and(|day| days.contains(&day)));
 
         let (source, idle) = ((report.contract, report.source), report.idle);
+        let mut behind = 0;
         if !report.counts.is_empty() {
             // A client that hangs up must not leave an anchor without its report.
             let anchored = self.clone().anchor_counts(feed, report, terms.min_cohort);
-            tokio::spawn(anchored).await.map_err(failed)??;
+            behind = tokio::spawn(anchored).await.map_err(failed)??;
         }
         lock(&self.0.surveillance.heartbeats).insert(source, (Instant::now(), idle));
-        Ok(())
+        Ok(behind)
     }
 
     /// This hospital's next reports, encrypted for a recipient's node.
@@ -86,11 +92,17 @@ impl Custody {
         Ok(Feed { hospital: self.organisation(), contract })
     }
 
-    async fn anchor_counts(self, feed: Feed, report: SyndromeReport, min_group: u32) -> Result<()> {
+    async fn anchor_counts(
+        self,
+        feed: Feed,
+        report: SyndromeReport,
+        min_group: u32,
+    ) -> Result<u32> {
         let _turn = self.0.surveillance.anchoring.lock().await;
-        let report = self.with_reports(move |store| store.changes(feed, report, min_group)).await?;
+        let (report, behind) =
+            self.with_reports(move |store| store.changes(feed, report, min_group)).await?;
         if report.counts.is_empty() {
-            return Ok(());
+            return Ok(behind);
         }
 
         let salted = SaltedReport::new(&report, Digest(*random().map_err(failed)?))?;
@@ -107,7 +119,8 @@ impl Custody {
         };
 
         // After a crash here, the source repeats its report, which gets a new anchor.
-        self.with_reports(move |store| store.add(feed, &[(entry, salted)])).await
+        self.with_reports(move |store| store.add(feed, &[(entry, salted)])).await?;
+        Ok(behind)
     }
 }
 

@@ -34,7 +34,7 @@ use report::Feed;
 use store::Store;
 
 pub(super) use office::run;
-pub use permission::{is_for_surveillance, is_within_budget};
+pub use permission::{demands_noise, gives_no_records, is_for_surveillance, is_within_budget};
 pub use store::Totals;
 
 /// The reason why counts are not accepted or handed out.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use medveil_ledger::{
     AccountId, BlockContext, Digest, Key, Missing, ObjectRef, OrganisationId, Snapshot,
+    answer_rules::AnswerPlan,
     bounded::BoundedSet,
     decision::{PreviewError, preview},
     role::Role,
@@ -29,6 +30,16 @@ pub fn is_for_surveillance(terms: &Terms) -> bool {
         && matches!(terms.consent, ConsentMode::Waiver { .. })
 }
 
+/// Whether the terms have rules for answers in place of a plan, without which no records leave.
+pub fn gives_no_records(terms: &Terms) -> bool {
+    AnswerPlan::parse(terms.plan).is_some()
+}
+
+/// Whether the terms demand differential privacy for every result, and so for counts.
+pub fn demands_noise(terms: &Terms) -> bool {
+    AnswerPlan::parse(terms.plan).is_some_and(|plan| plan.rules().noise)
+}
+
 /// Whether the budgets hold even for a patient who comes on every day of the term. A day is taken
 /// for one request.
 pub fn is_within_budget(terms: &Terms, epsilon: u64) -> bool {
@@ -50,7 +61,8 @@ pub(super) async fn check_reporter(node: &Node, feed: Feed) -> Result<Contract> 
     let is_direct = terms.approvals.needed == 0
         && terms.price.fen == 0
         && terms.sandbox.is_none()
-        && matches!(terms.release, ReleaseModel::Public | ReleaseModel::Controlled)
+        && (gives_no_records(terms)
+            || matches!(terms.release, ReleaseModel::Public | ReleaseModel::Controlled))
         && node.latest::<Hosting>(&feed.contract).await?.is_none();
     require(is_for_surveillance(terms) && is_direct, "surveillance.terms")?;
 

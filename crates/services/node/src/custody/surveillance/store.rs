@@ -28,26 +28,31 @@ impl Store {
 
     /// Keeps the counts that are newer than the stored ones. A total without noise must also grow
     /// by a whole group, even if it was counted before the contract or restored from a backup.
+    /// Also returns the number of counts that are older than the stored ones.
     pub(super) fn changes(
         &mut self,
         feed: Feed,
         mut report: SyndromeReport,
         min_group: u32,
-    ) -> Result<SyndromeReport> {
+    ) -> Result<(SyndromeReport, u32)> {
         let step = if report.epsilon.is_some() { 1 } else { i64::from(min_group.max(1)) };
         let (feed, source) = (feed.object().id, report.source.0);
         let mut select = self.database()?.prepare_cached(
             "SELECT revision FROM totals
              WHERE feed = ? AND day = ? AND source = ? AND district = ? AND syndrome = ?",
         )?;
+        let mut behind = 0;
         for count in std::mem::take(&mut report.counts) {
             let key = params![feed, count.day, source, count.district, count.syndrome];
             let stored: Option<i64> = select.query_row(key, |row| row.get(0)).optional()?;
-            if i64::from(count.revision()) >= stored.unwrap_or(0) + step {
+            let growth = i64::from(count.revision()) - stored.unwrap_or(0);
+            if growth >= step {
                 report.counts.push(count);
+            } else if growth < 0 {
+                behind += 1;
             }
         }
-        Ok(report)
+        Ok((report, behind))
     }
 
     /// Stores anchored reports with their totals, all or none.
