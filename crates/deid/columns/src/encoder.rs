@@ -2,10 +2,11 @@
 
 use std::hash::BuildHasher;
 
-use arrow_array::builder::StringBuilder;
+use arrow_array::StringArray;
+use arrow_buffer::{Buffer, OffsetBuffer};
 use foldhash::fast::RandomState;
 
-use crate::column::{EMPTY_CODE, EncodedColumn};
+use crate::column::EncodedColumn;
 
 /// Encodes one column after the other, and reuses its memory.
 ///
@@ -14,91 +15,152 @@ use crate::column::{EMPTY_CODE, EncodedColumn};
 #[derive(Default)]
 pub struct ColumnEncoder {
     hasher: RandomState,
-    /// A hash table with linear probing. A free slot has [`EMPTY_CODE`].
+    /// A hash table with linear probing. Each slot has a code, or is [`FREE`].
     slots: Vec<u32>,
-    /// The key of each code, and its first row.
-    known: Vec<(CellKey, usize)>,
+    /// By code.
+    known: Vec<KnownCell>,
+}
+
+/// The first bytes of a cell, filled up with zeros. Most cells are no longer than this.
+type Prefix = [u128; 2];
+
+struct KnownCell {
+    prefix: Prefix,
+    length: usize,
+    first_row: usize,
 }
 
 impl ColumnEncoder {
     /// Encodes the cells of a column. Together they must be shorter than 2 GiB.
     pub fn encode(&mut self, cells: &[&str]) -> EncodedColumn {
-        self.slots.clear();
-        self.slots.resize((2 * cells.len()).next_power_of_two(), EMPTY_CODE);
-        self.known.clear();
-        self.known.push((CellKey::default(), 0));
-        let codes = (0..cells.len()).map(|row| self.code(cells, row)).collect();
-
-        let distinct = &self.known[1..];
-        let size = distinct.iter().map(|(key, _)| key.length).sum();
-        let mut values = StringBuilder::with_capacity(self.known.len(), size);
-        values.append_value("");
-        for (_, row) in distinct {
-            values.append_value(cells[*row]);
-        }
-        EncodedColumn { values: values.finish(), codes }
+        self.encode_cells(cells, &[])
     }
 
-    #[inline]
-    fn code(&mut self, cells: &[&str], row: usize) -> u32 {
-        let cell = cells[row];
-        if cell.is_empty() {
-            return EMPTY_CODE;
+    /// The same for cells in UTF-8. It is faster for those that are slices of `buffer`.
+    ///
+    /// # Panics
+    /// If a cell is not UTF-8.
+    pub fn encode_in(&mut self, buffer: &[u8], cells: &[&[u8]]) -> EncodedColumn {
+        self.encode_cells(cells, buffer)
+    }
+
+    /// Encodes the cells `texts[code]`. The texts may repeat, but each must be used, and the filled
+    /// ones must come in the order of their first rows.
+    pub fn encode_coded(&mut self, texts: &[&str], codes: &[u32]) -> EncodedColumn {
+        let EncodedColumn { values, codes: new_codes } = self.encode(texts);
+        let new_codes = &*new_codes;
+        EncodedColumn { values, codes: codes.iter().map(|it| new_codes[*it as usize]).collect() }
+    }
+
+    fn encode_cells(&mut self, cells: &[impl AsRef<[u8]>], buffer: &[u8]) -> EncodedColumn {
+        self.slots.clear();
+        self.slots.resize((2 * cells.len() + 2).next_power_of_two(), FREE);
+        self.known.clear();
+        // The empty cell gets the first code.
+        self.code(cells, 0, &[], Prefix::default());
+
+        let mut codes = vec![0; cells.len()];
+        for (row, (code, cell)) in codes.iter_mut().zip(cells).enumerate() {
+            let cell = cell.as_ref();
+            *code = self.code(cells, row, cell, prefix(cell, buffer));
         }
-        let key = CellKey::new(cell.as_bytes());
-        let hash = match key.is_whole() {
-            true => self.hasher.hash_one((key.head, key.tail)),
+        EncodedColumn { values: self.values(cells), codes: codes.into() }
+    }
+
+    #[inline(always)]
+    fn code(&mut self, cells: &[impl AsRef<[u8]>], row: usize, cell: &[u8], prefix: Prefix) -> u32 {
+        let is_short = cell.len() <= PREFIX;
+        let hash = match is_short {
+            true => self.hasher.hash_one((prefix[0], prefix[1])),
             false => self.hasher.hash_one(cell),
         };
-        let mask = self.slots.len() - 1;
+        let mask = self.slots.len().wrapping_sub(1);
         let mut slot = hash as usize & mask;
-        while self.slots[slot] != EMPTY_CODE {
-            let (other, first_row) = self.known[self.slots[slot] as usize];
-            if other == key && (key.is_whole() || cells[first_row] == cell) {
+        while let Some(known) = self.known.get(self.slots[slot] as usize) {
+            let difference = (known.prefix[0] ^ prefix[0]) | (known.prefix[1] ^ prefix[1]);
+            if difference == 0
+                && known.length == cell.len()
+                && (is_short || cells[known.first_row].as_ref() == cell)
+            {
                 return self.slots[slot];
             }
-            slot = (slot + 1) & mask;
+            slot = slot.wrapping_add(1) & mask;
         }
         self.slots[slot] = self.known.len() as u32;
-        self.known.push((key, row));
+        self.known.push(KnownCell { prefix, length: cell.len(), first_row: row });
         self.slots[slot]
     }
-}
 
-/// The length of a cell with its first and last bytes. Most cells are short enough to be compared
-/// by these alone.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-struct CellKey {
-    length: usize,
-    head: u64,
-    tail: u64,
-}
-
-impl CellKey {
-    /// `bytes` is not empty.
-    #[inline]
-    fn new(bytes: &[u8]) -> CellKey {
-        let length = bytes.len();
-        let (head, tail) = if let Some((head, tail)) = bytes.first_chunk().zip(bytes.last_chunk()) {
-            (u64::from_le_bytes(*head), u64::from_le_bytes(*tail))
-        } else if let Some((head, tail)) = bytes.first_chunk().zip(bytes.last_chunk()) {
-            (u32::from_le_bytes(*head).into(), u32::from_le_bytes(*tail).into())
-        } else {
-            (u16::from_le_bytes([bytes[0], bytes[length / 2]]).into(), bytes[length - 1].into())
-        };
-        CellKey { length, head, tail }
-    }
-
-    /// Whether head and tail cover every byte.
-    #[inline]
-    fn is_whole(self) -> bool {
-        self.length <= 16
+    /// The text of each code.
+    fn values(&self, cells: &[impl AsRef<[u8]>]) -> StringArray {
+        let offsets = OffsetBuffer::<i32>::from_lengths(self.known.iter().map(|it| it.length));
+        let size = offsets[offsets.len() - 1] as usize;
+        let mut text = vec![0; size + PREFIX];
+        for (known, start) in self.known.iter().zip(offsets.iter()) {
+            let rest = &mut text[*start as usize..];
+            if known.length <= PREFIX {
+                // A copy of fixed length needs no call. The next value overwrites the surplus.
+                rest[..PREFIX].copy_from_slice(known.prefix.map(u128::to_le_bytes).as_flattened());
+            } else {
+                rest[..known.length].copy_from_slice(cells[known.first_row].as_ref());
+            }
+        }
+        text.truncate(size);
+        StringArray::try_new(offsets, Buffer::from_vec(text), None).expect("cells are UTF-8")
     }
 }
+
+/// Within `buffer`, it reads past the end of a short cell and masks the surplus. That needs no
+/// branch on the length, which the processor could not predict.
+#[inline(always)]
+fn prefix(cell: &[u8], buffer: &[u8]) -> Prefix {
+    let offset = cell.as_ptr().addr().wrapping_sub(buffer.as_ptr().addr());
+    match buffer.get(offset..).and_then(<[u8]>::first_chunk::<PREFIX>) {
+        Some(window) => {
+            let (halves, masks) = (window.as_chunks().0, &MASKS[cell.len().min(PREFIX)]);
+            [0, 1].map(|half| u128::from_le_bytes(halves[half]) & masks[half])
+        }
+        None => [padded(cell), padded(cell.get(PREFIX / 2..).unwrap_or_default())],
+    }
+}
+
+/// Up to 16 bytes as a little-endian number, from reads that overlap.
+#[inline(always)]
+fn padded(bytes: &[u8]) -> u128 {
+    let length = bytes.len();
+    if let Some(whole) = bytes.first_chunk() {
+        u128::from_le_bytes(*whole)
+    } else if let Some((head, tail)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+        let [head, tail] = [head, tail].map(|word| u128::from(u64::from_le_bytes(*word)));
+        head | tail << (8 * (length - 8))
+    } else if let Some((head, tail)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+        let [head, tail] = [head, tail].map(|word| u64::from(u32::from_le_bytes(*word)));
+        (head | tail << (8 * (length - 4))).into()
+    } else {
+        bytes.iter().rfold(0, |word, byte| word << 8 | u32::from(*byte)).into()
+    }
+}
+
+const FREE: u32 = u32::MAX;
+
+/// The length of a [`Prefix`] in bytes.
+const PREFIX: usize = size_of::<Prefix>();
+
+/// For each length, the bits of a [`Prefix`] that belong to the cell.
+static MASKS: [Prefix; PREFIX + 1] = {
+    let (mut masks, mut length) = ([[0; 2]; PREFIX + 1], 1);
+    while length <= PREFIX {
+        masks[length] = masks[length - 1];
+        masks[length][(length - 1) / 16] |= 0xff << (8 * ((length - 1) % 16));
+        length += 1;
+    }
+    masks
+};
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::PackedColumn;
 
     fn encode(cells: &[String]) -> EncodedColumn {
         ColumnEncoder::default().encode(&Vec::from_iter(cells.iter().map(String::as_str)))
@@ -132,13 +194,33 @@ mod tests {
     }
 
     #[test]
-    fn a_written_column_is_read_back_with_codes_of_any_width() {
+    fn slices_of_a_buffer_are_encoded_like_any_cells() {
+        let buffer = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab\0\0".repeat(3);
+        let ranges = (0..buffer.len()).flat_map(|end| (0..=end).map(move |start| start..end));
+        let cells = Vec::from_iter(ranges.map(|range| &buffer[range]));
+        let bytes = Vec::from_iter(cells.iter().map(|cell| cell.as_bytes()));
+        let column = ColumnEncoder::default().encode_in(buffer.as_bytes(), &bytes);
+        assert_eq!(column.map(|value| value), cells);
+        assert_eq!(column.codes(), ColumnEncoder::default().encode(&cells).codes());
+    }
+
+    #[test]
+    fn repeated_texts_of_coded_cells_get_one_code() {
+        let column = ColumnEncoder::default().encode_coded(&["", "b", "a", "b"], &[1, 2, 0, 3]);
+        assert_eq!(column.codes(), [1, 2, 0, 1]);
+        assert_eq!(column.values(), ["", "b", "a"]);
+    }
+
+    #[test]
+    fn a_packed_column_is_read_back_with_codes_of_any_width() {
         for rows in [0, 255, 256, 65_535, 65_536] {
             let cells: Vec<String> = (0..rows).map(|row| format!("第{row}")).collect();
-            let mut bytes = Vec::new();
-            encode(&cells).write(&mut bytes);
-            assert_eq!(EncodedColumn::read(&mut &*bytes).unwrap().map(|value| value), cells);
-            assert!(EncodedColumn::read(&mut &bytes[..bytes.len() - 1]).is_none());
+            let (packed, mut bytes) = (PackedColumn::new(&encode(&cells)), Vec::new());
+            packed.write(&mut bytes);
+            for column in [packed, PackedColumn::read(&mut &*bytes).unwrap()] {
+                assert_eq!(column.unpack().map(|value| value), cells);
+            }
+            assert!(PackedColumn::read(&mut &bytes[..bytes.len() - 1]).is_none());
         }
     }
 }

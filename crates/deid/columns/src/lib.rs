@@ -4,13 +4,16 @@
 //!
 //! Most cells of a hospital's table repeat a value that stands nearby. An [`EncodedColumn`] holds
 //! each distinct value once, and a code for each row, so that work on a value is done only once.
-//! A [`SpillStore`] keeps such columns in memory up to a budget, and the rest in an encrypted file.
+//! Between passes it is a [`PackedColumn`]: in memory up to the budget of a [`SpillStore`], and
+//! beyond that in its encrypted file.
 
 #![doc(hidden)]
 
 mod column;
 mod encoder;
+mod packed;
 
 pub use crate::column::{EMPTY_CODE, EncodedColumn};
 pub use crate::encoder::ColumnEncoder;
+pub use crate::packed::PackedColumn;
 pub use medveil_scratch::{SpillStore, StoredBytes};

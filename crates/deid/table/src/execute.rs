@@ -20,10 +20,25 @@ use crate::watch::{is_watched, rows_with_identifiers};
 /// Whether a record has no value. Spreadsheets write only delimiters for rows that were cleared. In
 /// a table of one column, an empty cell is an ordinary missing value.
 pub(super) fn is_empty(rows: &impl TextRows, row: usize, columns: usize) -> bool {
-    // Most cells begin with a letter or digit. `trim` is slow, so it only sees the others.
-    let is_blank =
-        |cell: &str| !cell.starts_with(|c: char| c.is_ascii_graphic()) && cell.trim().is_empty();
     columns > 1 && (0..columns).all(|c| is_blank(rows.text(row, c)))
+}
+
+/// Whether each row is skipped or [empty](is_empty).
+fn empty_rows(rows: &ColumnBlock, columns: usize, skipped: &[bool]) -> Vec<bool> {
+    // A single column without blank cells settles it for the whole block.
+    let mut candidates = Vec::from_iter(rows.columns.iter().take(columns));
+    candidates.sort_by_key(|column| column.value_count());
+    let filled = candidates.iter().find(|it| it.value_count() > 1 && it.empty_cells() == 0);
+    if filled.is_some_and(|column| column.rows_where(&mut is_blank).is_empty()) {
+        return skipped.to_vec();
+    }
+    (0..rows.rows()).map(|row| skipped[row] || is_empty(rows, row, columns)).collect()
+}
+
+#[inline]
+fn is_blank(cell: &str) -> bool {
+    // Most cells begin with a letter or digit. `trim` is slow, so it only sees the others.
+    !cell.starts_with(|c: char| c.is_ascii_graphic()) && cell.trim().is_empty()
 }
 
 /// The part of a block on which a pass runs the actions. The rest stays raw, so only the result for
@@ -53,11 +68,13 @@ pub(super) fn transform(
 ) -> Result<TransformedBlock, TableError> {
     let width = binding.columns.len();
     let is_skipped = |row: usize| skipped.get(row) == Some(&true);
+    let mut all_skipped = skipped.to_vec();
+    all_skipped.resize(rows.rows(), false);
     let mut done = TransformedBlock {
         columns: std::iter::repeat_with(|| None).take(width).collect(),
         dropped: binding.unlisted_rows(rows),
-        empty: (0..rows.rows()).map(|row| is_skipped(row) || is_empty(rows, row, width)).collect(),
-        skipped: (0..rows.rows()).map(is_skipped).collect(),
+        empty: empty_rows(rows, width, &all_skipped),
+        skipped: all_skipped,
         counts: vec![Counts { kept: rows.rows() as u64, ..Counts::default() }; width],
         refused: vec![None; width],
         followed: 0,

@@ -3,6 +3,8 @@
 //! A format decodes blocks of records and encodes their results. All between is here. Spark's
 //! partitions use the same [`BlockExecutor`], and add up its figures in a form that can be merged.
 
+use std::sync::Arc;
+
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
 use medveil_deid_core::error::{TableError, Trouble};
@@ -46,7 +48,7 @@ pub(crate) struct BlockExecutor<'a> {
 
 /// What the release of one block adds to the receipt and the report.
 pub(crate) struct BlockFigures {
-    pub(crate) leaves: Vec<Hash>,
+    pub(crate) leaves: Arc<[Hash]>,
     bytes: u64,
     /// The ranks of the released records, if they change their order.
     pub(crate) ranks: Vec<u128>,
@@ -206,7 +208,7 @@ impl<'a> BlockExecutor<'a> {
             numbers(false).map(|number| order.rank(keys.noise.place(number))).collect()
         });
         BlockFigures {
-            leaves: rows.leaves.clone(),
+            leaves: Arc::clone(&rows.leaves),
             bytes,
             ranks: ranks.unwrap_or_default(),
             counts: done.counts.clone(),

@@ -4,6 +4,7 @@
 //! the file's own columns again.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use medveil_columns::ColumnEncoder;
 use medveil_deid_core::action::{Change, Output, Site};
@@ -92,13 +93,16 @@ impl Binding {
         let cells = shape.read(source);
         let mut encoder = ColumnEncoder::default();
         let columns = (0..cells.columns()).map(|at| match source.columns.get(at) {
-            Some(column) if ruled.contains(&at) || !shape.touched().contains(&at) => column.clone(),
-            _ => encoder.encode(&cells.texts(at)),
+            Some(column) if ruled.contains(&at) || !cells.differs(at) => column.clone(),
+            _ => {
+                let (texts, codes) = cells.dictionary(at);
+                encoder.encode_coded(&texts, &codes)
+            }
         });
         Some(ColumnBlock {
             columns: columns.collect(),
             origin: source.origin.clone(),
-            leaves: source.leaves.clone(),
+            leaves: Arc::clone(&source.leaves),
             cache: source.cache.clone(),
         })
     }
@@ -133,9 +137,21 @@ impl Binding {
         for at in shape.touched().iter().filter(|at| self.is_written(**at)) {
             written[*at] = Some(NewColumn::unchanged(source.rows()));
         }
+
+        // A row stays as it is unless a variable takes one of its cells, or the plan changes one.
+        let mut is_changed = shape.rearranged_rows(source);
+        for at in shape.touched().iter().copied().filter(|at| written[*at].is_some()) {
+            if table.columns[at].remove || at >= source.columns.len() {
+                is_changed.fill(true);
+            } else if let Some(new) = &done.columns[at] {
+                (0..).zip(&mut is_changed).for_each(|(row, it)| *it |= new.place(row).is_some());
+            }
+        }
+
         let results = &*done;
-        shape.write(
+        shape.write_rows(
             source,
+            &mut (0..source.rows()).filter(|row| is_changed[*row]),
             &|row, at| results.released(self, rows, row, at),
             &mut |row, at, text| {
                 let Some(column) = &mut written[at] else { return };

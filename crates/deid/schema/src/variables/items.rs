@@ -123,32 +123,37 @@ impl ItemVariables {
         for (&host, selector) in &self.values {
             let variables = Vec::from_iter(items.iter().map(|item| selector.find(item)));
             let (texts, codes) = block.dictionary(host);
-            let loses_cells = variables.iter().flatten().any(|it| !it.follows_host);
-            let mut rest = loses_cells.then(|| CodedCells::empty(block.rows()));
+            let (mut stays, mut loses_cells) = (vec![true; block.rows()], false);
 
-            // For each text: its code in `rest`, and the variable that had it last with its code.
-            let mut known = vec![(None, (host, 0)); texts.len()];
-            for (row, (item, code)) in item_codes.iter().zip(codes.iter()).enumerate() {
-                let (item, text) = (*item as usize, texts[*code as usize]);
-                let (in_rest, last) = &mut known[*code as usize];
-                let variable = variables[item]
-                    .filter(|_| !items[item].is_empty() || !is_blank(block, row, block.columns()));
-                if let Some(variable) = variable
-                    && let Some(cells) = &mut columns[variable.at]
-                {
+            // For each text, the variable that had it last, and its code there.
+            let mut latest = vec![(host, 0); texts.len()];
+            for (row, item) in item_codes.iter().enumerate() {
+                let Some(variable) = &variables[*item as usize] else { continue };
+                if items[*item as usize].is_empty() && is_blank(block, row, block.columns()) {
+                    continue;
+                }
+                stays[row] = variable.follows_host;
+                loses_cells |= !variable.follows_host;
+                if let Some(cells) = &mut columns[variable.at] {
+                    let (code, last) = (codes[row] as usize, &mut latest[codes[row] as usize]);
                     if last.0 != variable.at {
-                        *last = (variable.at, cells.add(variable.value(text).into()));
+                        *last = (variable.at, cells.add(variable.value(texts[code]).into()));
                     }
                     cells.codes[row] = last.1;
                 }
-                if let Some(rest) = &mut rest
-                    && variable.is_none_or(|it| it.follows_host)
-                {
-                    rest.codes[row] = *in_rest.get_or_insert_with(|| rest.add(text.into()));
-                }
             }
-            columns[host] = rest;
+            columns[host] = loses_cells.then(|| CodedCells::select(&texts, &codes, &stays));
         }
+    }
+
+    /// Whether each row has an item that takes a cell from its host, or hides the row.
+    pub(super) fn rearranged_rows(&self, block: &dyn Cells) -> Vec<bool> {
+        let (items, codes) = block.dictionary(self.item);
+        let rearranges = items.into_iter().map(|item| {
+            self.selected(&cell::identity(item)).any(|(_, it)| !it.follows_host || it.hides_row)
+        });
+        let rearranges = Vec::from_iter(rearranges);
+        codes.iter().map(|code| rearranges[*code as usize]).collect()
     }
 
     pub(super) fn write<'a>(&self, source: &[Cow<'a, str>], out: &mut [Cow<'a, str>]) {

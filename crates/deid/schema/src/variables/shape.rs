@@ -121,7 +121,8 @@ impl Shape {
         }
         let mut all = vec![Vec::new(); block.rows()];
         let mut row = self.empty_row();
-        for (number, hidden) in all.iter_mut().enumerate() {
+        let is_rearranged = self.rearranged_rows(block);
+        for (number, hidden) in all.iter_mut().enumerate().filter(|(at, _)| is_rearranged[*at]) {
             row.cells.fill(Cow::Borrowed(""));
             self.load(block, number, &mut row);
             for step in &self.steps {
@@ -146,13 +147,19 @@ impl Shape {
         }
         let mut columns = vec![None; self.width];
         columns.resize(self.entries, Some(CodedCells::empty(block.rows())));
-        match &self.steps[..] {
-            [Step::Items(items)] if items.only_moves_cells(self.width) => {
-                items.read_block(block, &mut columns)
-            }
-            _ => self.read_rows(block, &mut columns),
+        match self.only_items() {
+            Some(items) => items.read_block(block, &mut columns),
+            None => self.read_rows(block, &mut columns),
         }
         VariableCells { block, columns }
+    }
+
+    /// The only step, if all it does is to move whole cells to their items' variables.
+    fn only_items(&self) -> Option<&ItemVariables> {
+        match &self.steps[..] {
+            [Step::Items(items)] if items.only_moves_cells(self.width) => Some(items),
+            _ => None,
+        }
     }
 
     fn read_rows<'a>(&self, block: &'a dyn Cells, columns: &mut [Option<CodedCells<'a>>]) {
@@ -177,10 +184,32 @@ impl Shape {
         released: &dyn Fn(usize, usize) -> &'a str,
         put: &mut dyn FnMut(usize, usize, &str),
     ) {
+        self.write_rows(block, &mut (0..block.rows()), released, put);
+    }
+
+    /// Whether each row may lose a cell to a variable, or be hidden. In the others, the file's
+    /// columns are read and written as they are.
+    #[doc(hidden)]
+    pub fn rearranged_rows(&self, block: &dyn Cells) -> Vec<bool> {
+        match self.only_items().filter(|_| block.columns() == self.width) {
+            Some(items) => items.rearranged_rows(block),
+            None => vec![true; block.rows()],
+        }
+    }
+
+    /// Like [`write`](Self::write), for some rows.
+    #[doc(hidden)]
+    pub fn write_rows<'a>(
+        &self,
+        block: &'a dyn Cells,
+        rows: &mut dyn Iterator<Item = usize>,
+        released: &dyn Fn(usize, usize) -> &'a str,
+        put: &mut dyn FnMut(usize, usize, &str),
+    ) {
         let mut row = self.empty_row();
         let mut out = vec![Cow::Borrowed(""); self.entries];
         let mut starts = Vec::new();
-        for number in 0..block.rows() {
+        for number in rows {
             self.load(block, number, &mut row);
             for step in &self.steps {
                 starts.push(row.replaced.len());
@@ -332,6 +361,14 @@ impl<'a> Row<'a> {
     }
 }
 
+impl VariableCells<'_> {
+    /// Whether an entry may have other cells than the file's column.
+    #[doc(hidden)]
+    pub fn differs(&self, at: usize) -> bool {
+        self.columns[at].is_some()
+    }
+}
+
 impl Cells for VariableCells<'_> {
     fn rows(&self) -> usize {
         self.block.rows()
@@ -359,6 +396,28 @@ impl Cells for VariableCells<'_> {
 impl<'a> CodedCells<'a> {
     pub(super) fn empty(rows: usize) -> Self {
         CodedCells { texts: vec![Cow::Borrowed("")], codes: vec![0; rows] }
+    }
+
+    /// Some cells of a column, without the texts that none of them has.
+    pub(super) fn select(texts: &[&'a str], codes: &[u32], is_selected: &[bool]) -> Self {
+        const UNSEEN: u32 = u32::MAX;
+
+        // New texts come at random, so the loop does without branches.
+        let unseen = texts.iter().map(|text| if text.is_empty() { 0 } else { UNSEEN });
+        let mut new_codes = Vec::from_iter(std::iter::once(0).chain(unseen));
+        let (mut order, mut count) = (vec![0; texts.len() + 2], 1);
+        let mut selected = vec![0; codes.len()];
+        for ((own, code), is_selected) in selected.iter_mut().zip(codes).zip(is_selected) {
+            let new = &mut new_codes[usize::from(*is_selected) * (*code as usize + 1)];
+            let is_first = *new == UNSEEN;
+            *new = (*new).min(count);
+            order[count as usize] = *code;
+            count += u32::from(is_first);
+            *own = *new;
+        }
+        let used = order[1..count as usize].iter().map(|code| texts[*code as usize]);
+        let texts = std::iter::once("").chain(used).map(Cow::Borrowed).collect();
+        CodedCells { texts, codes: selected }
     }
 
     /// A code for a text, which is new unless the text repeats the last one.

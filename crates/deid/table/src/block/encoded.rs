@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::hash::BuildHasher;
 use std::sync::{Arc, LazyLock};
 
-use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::quality::RandomState;
 use medveil_columns::{ColumnEncoder, EncodedColumn};
 use medveil_deid_core::cell::is_same;
@@ -24,6 +23,10 @@ pub(crate) trait TextRows {
     fn column(&self, column: usize) -> impl Iterator<Item = &str> {
         (0..self.rows()).map(move |row| self.text(row, column))
     }
+    /// A column with a code for each distinct text.
+    fn encode(&self, column: usize, encoder: &mut ColumnEncoder) -> EncodedColumn {
+        encoder.encode(&Vec::from_iter(self.column(column)))
+    }
     /// Whether each cell of a column is known to have the same text as the cell above it.
     fn repeated(&self, column: usize) -> Vec<bool> {
         let mut before: Option<&str> = None;
@@ -40,13 +43,13 @@ pub(crate) struct ColumnBlock {
     pub(crate) columns: Vec<EncodedColumn>,
     pub(crate) origin: BlockOrigin,
     /// The leaf of each record in the Merkle tree of the input; empty if the pass needs none.
-    pub(crate) leaves: Vec<Hash>,
+    pub(crate) leaves: Arc<[Hash]>,
     /// `None` unless the block is stored for later passes.
     pub(crate) cache: Option<Arc<ActionCache>>,
 }
 
 /// Where a block stands in its file.
-#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default)]
 pub(crate) struct BlockOrigin {
     /// The number of its first record, from 0.
     pub(crate) first: u64,
@@ -89,14 +92,9 @@ impl ColumnBlock {
         origin: BlockOrigin,
         leaves: Vec<Hash>,
     ) -> ColumnBlock {
-        let (mut encoder, mut cells) = (ColumnEncoder::default(), Vec::new());
-        let mut columns = Vec::with_capacity(width);
-        for column in 0..width {
-            cells.clear();
-            cells.extend(rows.column(column));
-            columns.push(encoder.encode(&cells));
-        }
-        ColumnBlock { columns, origin, leaves, cache: None }
+        let mut encoder = ColumnEncoder::default();
+        let columns = (0..width).map(|column| rows.encode(column, &mut encoder)).collect();
+        ColumnBlock { columns, origin, leaves: leaves.into(), cache: None }
     }
 
     /// The number of records.

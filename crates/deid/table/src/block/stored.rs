@@ -3,12 +3,12 @@
 use std::sync::{Arc, OnceLock};
 use std::{fmt, io, ptr};
 
-use borsh::BorshDeserialize;
-use medveil_columns::{EncodedColumn, SpillStore, StoredBytes};
+use medveil_columns::{EncodedColumn, PackedColumn, SpillStore, StoredBytes};
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::study::Prf;
 
 use super::action_cache::ActionCache;
@@ -27,12 +27,22 @@ pub struct StoredTable {
 }
 
 pub(crate) struct StoredBlock {
-    first: u64,
+    origin: BlockOrigin,
     records: u64,
-    columns: StoredBytes,
-    /// They are stored apart, because most passes need none.
-    leaves: StoredBytes,
+    content: BlockContent,
     cache: Arc<ActionCache>,
+}
+
+enum BlockContent {
+    InMemory {
+        columns: Vec<PackedColumn>,
+        leaves: Arc<[Hash]>,
+    },
+    /// The leaves are stored apart, because most passes need none.
+    Spilled {
+        columns: StoredBytes,
+        leaves: StoredBytes,
+    },
 }
 
 impl StoredTable {
@@ -71,19 +81,26 @@ impl StoredTable {
 
     /// Stores a block that has its leaves, and gives it a cache for the results of actions.
     pub(crate) fn put(&self, block: &mut ColumnBlock) -> Result<StoredBlock, TableError> {
-        let failed = |error| TableError::new(Trouble::Write(error));
-        let mut columns = Vec::with_capacity(block.origin.bytes as usize);
-        borsh::to_writer(&mut columns, &block.origin).map_err(failed)?;
-        for column in &block.columns {
-            column.write(&mut columns);
-        }
-        let cache = block.cache.insert(Arc::new(ActionCache::new(Arc::clone(&self.store))));
+        let columns = Vec::from_iter(block.columns.iter().map(PackedColumn::new));
+        let size: usize = columns.iter().map(PackedColumn::size).sum();
+        let content = if self.store.reserve(size + size_of_val(&*block.leaves)) {
+            BlockContent::InMemory { columns, leaves: Arc::clone(&block.leaves) }
+        } else {
+            let mut bytes = Vec::with_capacity(size);
+            columns.iter().for_each(|column| column.write(&mut bytes));
+            let failed = |error| TableError::new(Trouble::Write(error));
+            BlockContent::Spilled {
+                columns: self.store.put(bytes).map_err(failed)?,
+                leaves: self.store.put(block.leaves.as_flattened().to_vec()).map_err(failed)?,
+            }
+        };
+        let cache = Arc::new(ActionCache::new(Arc::clone(&self.store)));
+        block.cache = Some(Arc::clone(&cache));
         Ok(StoredBlock {
-            cache: Arc::clone(cache),
-            first: block.origin.first,
+            origin: block.origin.clone(),
             records: block.rows() as u64,
-            columns: self.store.put(columns).map_err(failed)?,
-            leaves: self.store.put(block.leaves.as_flattened().to_vec()).map_err(failed)?,
+            content,
+            cache,
         })
     }
 
@@ -93,18 +110,18 @@ impl StoredTable {
     }
 
     pub(crate) fn load(&self, block: &StoredBlock, with_leaves: bool) -> io::Result<ColumnBlock> {
-        let bytes = self.store.get(&block.columns)?;
-        let mut rest = &*bytes;
-        let origin = BlockOrigin::deserialize(&mut rest)?;
-        let mut columns = Vec::new();
-        while !rest.is_empty() {
-            columns.push(EncodedColumn::read(&mut rest).ok_or(io::ErrorKind::InvalidData)?);
-        }
-        let leaves = match with_leaves {
-            true => self.store.get(&block.leaves)?.as_chunks().0.to_vec(),
-            false => Vec::new(),
+        let (columns, leaves) = match &block.content {
+            BlockContent::InMemory { columns, leaves } => {
+                (columns.iter().map(PackedColumn::unpack).collect(), Arc::clone(leaves))
+            }
+            BlockContent::Spilled { columns, leaves } => {
+                let leaves = with_leaves.then(|| self.store.get(leaves)).transpose()?;
+                let leaves = leaves.as_deref().unwrap_or_default().as_chunks().0.into();
+                (read_columns(&self.store.get(columns)?)?, leaves)
+            }
         };
-        Ok(ColumnBlock { columns, origin, leaves, cache: Some(Arc::clone(&block.cache)) })
+        let (origin, cache) = (block.origin.clone(), Some(Arc::clone(&block.cache)));
+        Ok(ColumnBlock { columns, origin, leaves, cache })
     }
 
     /// The stored form of a block that has just been read again.
@@ -113,7 +130,7 @@ impl StoredTable {
     /// The file has changed. The run's decisions were then made for other records.
     pub(crate) fn load_unchanged(&self, origin: &BlockOrigin) -> Result<ColumnBlock, TableError> {
         let blocks = self.blocks().unwrap_or_default();
-        let index = blocks.binary_search_by_key(&origin.first, |block| block.first).ok();
+        let index = blocks.binary_search_by_key(&origin.first, |block| block.origin.first).ok();
         let block = index.map(|index| self.load(&blocks[index], true)).transpose()?;
         block
             .filter(|block| block.origin.checksum == origin.checksum)
@@ -124,6 +141,14 @@ impl StoredTable {
     pub(crate) fn records(&self) -> u64 {
         self.blocks().unwrap_or_default().iter().map(|block| block.records).sum()
     }
+}
+
+fn read_columns(mut bytes: &[u8]) -> io::Result<Vec<EncodedColumn>> {
+    let mut columns = Vec::new();
+    while !bytes.is_empty() {
+        columns.push(PackedColumn::read(&mut bytes).ok_or(io::ErrorKind::InvalidData)?.unpack());
+    }
+    Ok(columns)
 }
 
 fn settings(job: &Job<'_>) -> (Hints, usize) {

@@ -22,7 +22,7 @@ pub(super) fn check(
         return;
     };
     // No action makes a formula of a cell that does not begin like one.
-    for (at, column) in binding.columns.iter().enumerate() {
+    for (at, column) in binding.columns.iter().enumerate().filter(|(_, it)| it.released()) {
         let signed = rows.columns[at].rows_where(&mut has_sign).into_iter();
         let formulas: Vec<(usize, String)> = signed
             .filter_map(|row| Some((row, neutralised(done.released(binding, rows, row, at))?)))

@@ -1,5 +1,6 @@
 //! Implements [`TableReader`] for delimited text.
 
+use medveil_columns::{ColumnEncoder, EncodedColumn};
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::error::TableError;
@@ -101,6 +102,11 @@ impl TextRows for Block<'_> {
 
     fn column(&self, column: usize) -> impl Iterator<Item = &str> {
         Block::column(self, column)
+    }
+
+    fn encode(&self, column: usize, encoder: &mut ColumnEncoder) -> EncodedColumn {
+        let buffer = if self.records() > 0 { self.raw_row(0).bytes } else { &[] };
+        encoder.encode_in(buffer, &Vec::from_iter(self.cell_bytes(0..self.records(), column)))
     }
 
     fn repeated(&self, column: usize) -> Vec<bool> {

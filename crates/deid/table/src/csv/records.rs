@@ -1,11 +1,12 @@
 //! Writes the records of a block with their new values.
 
+use medveil_columns::EncodedColumn;
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::write::{is_verbatim, write_field};
 
 use crate::bind::Binding;
-use crate::block::NewColumn;
+use crate::block::{ColumnBlock, NewColumn};
 use crate::copy::copy;
 use crate::transformed::TransformedBlock;
 
@@ -27,12 +28,14 @@ enum RecordPiece<'a> {
     /// A recoded column. Its unchanged cells are written like the others, because their quotes
     /// would tell them apart within a class.
     Recoded(usize, &'a NewColumn),
+    /// A recoded column in which no old or new value needs quotes or another encoding.
+    RecodedVerbatim(&'a EncodedColumn, &'a NewColumn),
 }
 
 impl<'a> RecordWriter<'a> {
     pub(super) fn new(
         binding: &Binding,
-        block: &'a Block<'a>,
+        (block, columns): (&'a Block<'a>, &'a ColumnBlock),
         done: &'a TransformedBlock,
         dialect: &'a Dialect,
     ) -> Self {
@@ -48,7 +51,14 @@ impl<'a> RecordWriter<'a> {
                     if binding.columns[c].level > 0 && binding.rules.hides_implied_values
                         || binding.is_rewritten(c) =>
                 {
-                    pieces.push(RecordPiece::Recoded(c, new));
+                    let old = columns.columns.get(c).filter(|old| {
+                        let mut texts = old.values().into_iter().chain([new.text()]);
+                        !alone && texts.all(|text| is_verbatim(text, dialect))
+                    });
+                    pieces.push(match old {
+                        Some(old) => RecordPiece::RecodedVerbatim(old, new),
+                        None => RecordPiece::Recoded(c, new),
+                    });
                 }
                 (Some(new), _) if !alone && is_verbatim(new.text(), dialect) => {
                     pieces.push(RecordPiece::Verbatim(c, new));
@@ -77,6 +87,10 @@ impl<'a> RecordWriter<'a> {
                         write_field(&new.text()[place], self.dialect, self.pieces.len() == 1, out);
                     }
                     None => copy(row.bytes, row.fields(c, c), out),
+                },
+                RecordPiece::RecodedVerbatim(old, new) => match new.place(record) {
+                    Some(place) => copy(new.text().as_bytes(), place, out),
+                    None => copy(old.value_bytes(), old.place(record), out),
                 },
                 RecordPiece::Recoded(c, new) => {
                     let text = new.place(record).map(|place| &new.text()[place]);

@@ -262,7 +262,7 @@ impl CsvCodec<'_> {
 
         let mut bytes = Vec::with_capacity(raw.bytes.len() + raw.bytes.len() / 2);
         let mut ends = Vec::with_capacity(block.records());
-        let writer = RecordWriter::new(binding, block, &done, &self.dialect);
+        let writer = RecordWriter::new(binding, (block, &columns), &done, &self.dialect);
         for r in (0..block.records()).filter(|r| !done.dropped[*r]) {
             writer.write(r, &mut bytes);
             if self.executor.order.is_some() && block.line_end(r).is_empty() {

@@ -121,9 +121,12 @@ impl CellScreen {
         let resembled = |text: &str| self.resembled(column, text, matters);
         // Each distinct value is judged once. Most are harmless whoever the patient is.
         let doubtful = rows.columns[at].rows_where(&mut |text| {
+            if is_small_number(text) {
+                return false;
+            }
             let fingerprint = push(seed, text);
             let slot = &self.harmless[(fingerprint >> 32) as usize % CACHE];
-            if is_small_number(text) || slot.load(Ordering::Relaxed) == fingerprint {
+            if slot.load(Ordering::Relaxed) == fingerprint {
                 return false;
             }
             let is_doubtful = resembled(text).is_some() || identifiers.may_be_in(text);
@@ -269,6 +272,9 @@ impl CellScreen {
 /// Most cells are numbers that are too short to identify anybody.
 #[inline]
 fn is_small_number(text: &str) -> bool {
+    if text.len() > 6 {
+        return false;
+    }
     let digits = text.bytes().filter(u8::is_ascii_digit).count();
     text.len() <= 4 && digits == text.len()
         || digits <= 5 && digits + 1 == text.len() && text.as_bytes().contains(&b'.')
