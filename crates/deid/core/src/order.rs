@@ -57,6 +57,25 @@ impl Order {
         self.0.encrypt_block(&mut block);
         u128::from_be_bytes(block.into())
     }
+
+    /// The [rank](Order::rank) for each place. The processor encrypts several blocks at once.
+    #[doc(hidden)]
+    pub fn ranks(&self, places: impl Iterator<Item = u64>) -> Vec<u128> {
+        const BATCH: usize = 128;
+        let mut ranks = Vec::with_capacity(places.size_hint().1.unwrap_or(0));
+        ranks.extend(places.map(u128::from));
+        let mut blocks = [Array::from([0; 16]); BATCH];
+        for batch in ranks.chunks_mut(BATCH) {
+            for (block, place) in blocks.iter_mut().zip(&*batch) {
+                *block = Array::from(place.to_be_bytes());
+            }
+            self.0.encrypt_blocks(&mut blocks[..batch.len()]);
+            for (rank, block) in batch.iter_mut().zip(&blocks) {
+                *rank = u128::from_be_bytes((*block).into());
+            }
+        }
+        ranks
+    }
 }
 
 impl std::fmt::Debug for Order {
@@ -180,11 +199,12 @@ impl<'a> Outgoing<'a> {
         if let Some(shuffle) = self.shuffle.take() {
             // Two threads keep the writer busy. More would only hold more buckets.
             let threads = threads.min(const { NonZeroUsize::new(2).unwrap() });
+            let shared_bits = shuffle.buckets.len().ilog2();
             let (mut buckets, store) = (shuffle.buckets.into_iter(), shuffle.store);
             pipeline::run(
                 Width { threads, in_flight: threads.saturating_add(1) },
                 || Ok(buckets.next()),
-                |bucket: Bucket| bucket.into_sorted(store.as_ref(), &shuffle.opening),
+                |bucket: Bucket| bucket.into_sorted(store.as_ref(), &shuffle.opening, shared_bits),
                 |(records, leaves)| {
                     self.tree.extend(&leaves);
                     self.write(&records)
@@ -224,50 +244,109 @@ impl Shuffle<'_> {
             let full = std::mem::replace(&mut bucket.waiting, Vec::with_capacity(self.piece));
             bucket.stored.push(store.put(full)?);
         }
-        bucket.waiting.extend_from_slice(&rank.to_be_bytes());
-        bucket.waiting.extend_from_slice(leaf);
         let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
-        bucket.waiting.extend_from_slice(&length.to_be_bytes());
-        bucket.waiting.push(shared as u8);
+        let mut head = [shared as u8; HEAD];
+        head[..16].copy_from_slice(&rank.to_le_bytes());
+        head[16..48].copy_from_slice(leaf);
+        head[48..52].copy_from_slice(&length.to_le_bytes());
+        bucket.waiting.extend_from_slice(&head);
         bucket.waiting.extend_from_slice(record);
         Ok(())
     }
 }
 
 impl Bucket {
-    /// Its records and their leaves, in the order of their ranks.
+    /// Its records and their leaves, in the order of their ranks. All ranks agree in their first
+    /// `shared_bits`.
     fn into_sorted(
         self,
         store: Option<&SpillStore>,
         opening: &[[u8; SHARED_UNIT]],
+        shared_bits: u32,
     ) -> io::Result<(Vec<u8>, Vec<Hash>)> {
         let stored = store.into_iter().flat_map(|store| self.stored.iter().map(|it| store.get(it)));
         let stored = stored.collect::<io::Result<Vec<_>>>()?;
-        let mut all = Vec::new();
+        let (mut entries, mut size) = (Vec::new(), 0);
         for mut piece in stored.iter().map(|piece| &piece[..]).chain([&self.waiting[..]]) {
             while !piece.is_empty() {
-                all.push(take_record(&mut piece).ok_or(io::ErrorKind::InvalidData)?);
+                let entry = Entry::take(&mut piece).ok_or(io::ErrorKind::InvalidData)?;
+                size += entry.shared_units() * SHARED_UNIT + entry.rest().len();
+                entries.push(entry);
             }
         }
-        all.sort_unstable_by_key(|(rank, _)| *rank);
 
-        let shared = |entry: &[u8]| opening[..entry[HEAD - 1].into()].as_flattened();
-        let size = all.iter().map(|(_, entry)| shared(entry).len() + entry.len() - HEAD).sum();
-        let (mut records, mut leaves) = (Vec::with_capacity(size), Vec::with_capacity(all.len()));
-        for (_, entry) in all {
-            leaves.extend(entry[16..].first_chunk::<32>());
-            records.extend_from_slice(shared(entry));
-            records.extend_from_slice(&entry[HEAD..]);
+        let (mut records, mut leaves) =
+            (Vec::with_capacity(size), Vec::with_capacity(entries.len()));
+        for entry in sorted(&entries, shared_bits) {
+            leaves.push(entry.leaf());
+            if entry.shared_units() > 0 {
+                records.extend_from_slice(opening[..entry.shared_units()].as_flattened());
+            }
+            records.extend_from_slice(entry.rest());
         }
         Ok((records, leaves))
     }
 }
 
-/// The rank of a bucket's next record, and the record with its head. `None` if it is cut off.
-fn take_record<'a>(piece: &mut &'a [u8]) -> Option<(u128, &'a [u8])> {
-    let rank = u128::from_be_bytes(*piece.first_chunk()?);
-    let length = u32::from_be_bytes(*piece.get(48..)?.first_chunk()?) as usize;
-    Some((rank, piece.split_off(..HEAD.checked_add(length)?)?))
+/// A record in a bucket, with its [head](HEAD).
+#[derive(Clone, Copy)]
+struct Entry<'a>(&'a [u8]);
+
+impl<'a> Entry<'a> {
+    /// Takes the next entry from a piece of a bucket. `None` if it is cut off.
+    fn take(piece: &mut &'a [u8]) -> Option<Entry<'a>> {
+        let length = u32::from_le_bytes(*piece.get(48..)?.first_chunk()?) as usize;
+        piece.split_off(..HEAD.checked_add(length)?).map(Entry)
+    }
+
+    fn rank(self) -> u128 {
+        u128::from_le_bytes(*self.0.first_chunk().expect("an entry has a head"))
+    }
+
+    fn leaf(self) -> Hash {
+        *self.0[16..].first_chunk().expect("an entry has a head")
+    }
+
+    fn shared_units(self) -> usize {
+        self.0[HEAD - 1].into()
+    }
+
+    /// The record without the units that it shares with the opening.
+    fn rest(self) -> &'a [u8] {
+        &self.0[HEAD..]
+    }
+}
+
+/// Sorts entries whose ranks agree in their first `shared_bits`.
+///
+/// Ranks are uniform, so their next bits almost give the place of an entry. A counting sort by these
+/// leaves about one entry in each slot, and little to compare.
+fn sorted<'a>(entries: &[Entry<'a>], shared_bits: u32) -> Vec<Entry<'a>> {
+    let slot_of = |entry: &Entry<'_>| {
+        let fraction = (entry.rank() << shared_bits) >> 64;
+        ((fraction * entries.len() as u128) >> 64) as usize
+    };
+    let slots: Vec<usize> = entries.iter().map(slot_of).collect();
+
+    // First the size of each slot, then its start, and at last its end.
+    let mut bounds = vec![0; entries.len()];
+    slots.iter().for_each(|slot| bounds[*slot] += 1);
+    let mut total = 0;
+    for bound in &mut bounds {
+        total += std::mem::replace(bound, total);
+    }
+    let mut sorted = entries.to_vec();
+    for (entry, slot) in entries.iter().zip(slots) {
+        sorted[bounds[slot]] = *entry;
+        bounds[slot] += 1;
+    }
+
+    let mut start = 0;
+    for end in bounds {
+        sorted[start..end].sort_unstable_by_key(|entry| entry.rank());
+        start = end;
+    }
+    sorted
 }
 
 #[cfg(test)]
@@ -324,6 +403,17 @@ mod tests {
         sorted.sort_unstable();
         assert!(sorted.iter().copied().eq(0..RECORDS) && sorted != first.0);
         assert_eq!(written(None, 0, None).0, sorted);
+    }
+
+    #[test]
+    fn records_leave_in_the_order_of_their_ranks() {
+        let order = order("a", 1);
+        let ranks = order.ranks(0..RECORDS);
+        assert!((0..RECORDS).map(|place| order.rank(place)).eq(ranks.iter().copied()));
+        for memory in [0, 1 << 30] {
+            let (records, _) = written(Some(&order), memory, None);
+            assert!(records.is_sorted_by_key(|record| ranks[*record as usize]));
+        }
     }
 
     #[test]

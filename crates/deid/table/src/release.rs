@@ -204,9 +204,10 @@ impl<'a> BlockExecutor<'a> {
             let numbered = (first..).zip(&done.dropped);
             numbered.filter(move |(_, dropped)| **dropped == is_dropped).map(|(number, _)| number)
         };
-        let ranks = self.order.as_ref().map(|order| {
-            numbers(false).map(|number| order.rank(keys.noise.place(number))).collect()
-        });
+        let ranks = self
+            .order
+            .as_ref()
+            .map(|order| order.ranks(numbers(false).map(|number| keys.noise.place(number))));
         BlockFigures {
             leaves: Arc::clone(&rows.leaves),
             bytes,
