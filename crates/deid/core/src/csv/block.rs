@@ -11,7 +11,7 @@ use memchr::{memchr, memchr_iter};
 use super::blocks::{QUOTE, RawBlock, closing_quote};
 use super::dialect::Dialect;
 use super::encoding::Encoding;
-use super::marks::{Marks, front_ends};
+use super::marks::{Marks, SLACK, front_ends, separators};
 use crate::cell::is_same;
 use crate::error::{TableError, Trouble};
 
@@ -468,28 +468,32 @@ fn fields(
 /// The [bounds](Fields::bounds) of the records in the most common case: no quotes, the right number
 /// of fields, and a line feed after every record. Returns `None` for other blocks.
 fn plain_bounds(bytes: &[u8], delimiter: u8, columns: usize) -> Option<Vec<u32>> {
-    if bytes.is_empty() {
+    if !bytes.ends_with(b"\n") || delimiter != QUOTE && memchr(QUOTE, bytes).is_some() {
         return None;
     }
-    let mut bounds = Vec::with_capacity(bytes.len() / 8);
-    let mut marks = Marks::new(bytes, delimiter);
-    let (mut before, mut next) = (u32::MAX, 0);
-    while next < bytes.len() {
-        let record = bounds.len();
-        bounds.resize(record + 1 + columns, before);
-        let (last, ends) = bounds[record + 1..].split_last_mut()?;
-        for end in ends {
-            let at = marks.next()?;
-            // A line feed or a quote.
-            if bytes[at] != delimiter {
-                return None;
-            }
-            *end = place(at);
-        }
-        let at = marks.next().filter(|at| bytes[*at] == b'\n')?;
-        *last = place(if at > next && bytes[at - 1] == b'\r' { at - 1 } else { at });
-        (before, next) = (place(at), at + 1);
+    let records = memchr_iter(b'\n', bytes).count();
+    let size = place(bytes.len()) as usize;
+    let fields = records.checked_mul(columns).filter(|fields| *fields <= size)?;
+    let mut bounds = vec![0; fields + records + SLACK];
+    if separators(bytes, delimiter, &mut bounds)? != fields {
+        return None;
     }
+
+    // Each record moves back, to make room for the place before it. If all of them end at a line
+    // feed, no line feed is left for another place.
+    for record in (0..records).rev() {
+        let (from, to) = (record * columns, record * (columns + 1));
+        let end = bounds[from + columns - 1];
+        if bytes[end as usize] != b'\n' {
+            return None;
+        }
+        let has_return = bytes[..end as usize].ends_with(b"\r");
+        let before = from.checked_sub(1).map_or(u32::MAX, |at| bounds[at]);
+        bounds.copy_within(from..from + columns, to + 1);
+        bounds[to] = before;
+        bounds[to + columns] = end - u32::from(has_return);
+    }
+    bounds.truncate(fields + records);
     Some(bounds)
 }
 

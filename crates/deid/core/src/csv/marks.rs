@@ -23,6 +23,9 @@ pub(super) struct Marks<'a> {
 
 const CHUNK: usize = 64;
 
+/// The number of places that are written without a branch.
+const BATCH: usize = 4;
+
 impl<'a> Marks<'a> {
     pub(super) fn new(bytes: &'a [u8], delimiter: u8) -> Self {
         Marks { delimiter, rest: bytes, base: 0, marks: 0, seen: 0 }
@@ -52,6 +55,52 @@ impl Iterator for Marks<'_> {
         self.marks &= self.marks - 1;
         Some(at)
     }
+}
+
+/// Writes the places of all delimiters and line feeds to the front of `places`, and returns their
+/// number. It may return `None` if that leaves fewer than [`SLACK`] places.
+pub(super) fn separators(bytes: &[u8], delimiter: u8, places: &mut [u32]) -> Option<usize> {
+    let level = if medveil_lanes::usable() { Level::new() } else { Level::baseline() };
+    dispatch!(level, simd => separators_by(simd, bytes, delimiter, places))
+}
+
+/// The number of places after the last separator that [`separators`] may overwrite.
+pub(super) const SLACK: usize = CHUNK;
+
+#[inline(always)]
+fn separators_by<S: Simd>(
+    simd: S,
+    bytes: &[u8],
+    delimiter: u8,
+    places: &mut [u32],
+) -> Option<usize> {
+    let (chunks, rest) = bytes.as_chunks::<CHUNK>();
+    let mut count = 0;
+    for (index, chunk) in chunks.iter().enumerate() {
+        let chunk = u8x64::from_slice(simd, chunk);
+        let mut marks = (chunk.simd_eq(delimiter) | chunk.simd_eq(b'\n')).to_bitmask();
+        let room = places.get_mut(count..)?.first_chunk_mut::<SLACK>()?;
+        count += marks.count_ones() as usize;
+
+        // Writing places beyond the last mark costs less than a branch for each mark.
+        let base = (index * CHUNK) as u32;
+        for batch in room.as_chunks_mut::<BATCH>().0 {
+            for place in batch {
+                *place = base.wrapping_add(marks.trailing_zeros());
+                marks &= marks.wrapping_sub(1);
+            }
+            if marks == 0 {
+                break;
+            }
+        }
+    }
+    for (at, byte) in (bytes.len() - rest.len()..).zip(rest) {
+        if *byte == delimiter || *byte == b'\n' {
+            *places.get_mut(count)? = at as u32;
+            count += 1;
+        }
+    }
+    Some(count)
 }
 
 /// The marks among the first 64 bytes, or among all bytes if there are fewer.
@@ -136,6 +185,17 @@ mod tests {
     use super::*;
 
     proptest! {
+        #[test]
+        fn separators_are_those_that_one_finds_by_looking(
+            bytes in prop::collection::vec(prop::sample::select(b",,\n\0a".to_vec()), 0..300),
+        ) {
+            let naive: Vec<u32> =
+                (0..).zip(&bytes).filter(|(_, b)| b",\n".contains(b)).map(|(at, _)| at).collect();
+            let mut places = vec![0; naive.len() + SLACK];
+            prop_assert_eq!(separators(&bytes, b',', &mut places), Some(naive.len()));
+            prop_assert_eq!(&places[..naive.len()], naive);
+        }
+
         #[test]
         fn marks_are_those_that_one_finds_by_looking(
             bytes in prop::collection::vec(prop_oneof![3 => any::<u8>(), 1 =>
