@@ -85,6 +85,23 @@ fn pad(out: &mut String, start: usize) {
     }
 }
 
+/// The orders in which a date may be written, if it has three numbers and the first is short.
+#[inline]
+fn possible_orders(value: Secret<'_>) -> Option<Orders> {
+    // Normalising leaves leading digits alone.
+    if value.0.as_bytes().first_chunk::<3>().is_some_and(are_digits) {
+        return None;
+    }
+    let text = value.text();
+    let is_short = text.as_bytes().get(1..3)?.iter().any(|byte| matches!(byte, b'/' | b'-' | b'.'));
+    if is_short { Orders::of(&text) } else { None }
+}
+
+#[inline]
+fn are_digits<const N: usize>(bytes: &[u8; N]) -> bool {
+    bytes.iter().all(u8::is_ascii_digit)
+}
+
 /// A function that applies an action to a cell.
 type CellFn<'a> = dyn Fn(&Cell<'_>, &mut String) -> Result<Effect, Refusal> + 'a;
 
@@ -113,18 +130,14 @@ impl DateAction {
         out: &mut String,
         apply: &CellFn<'_>,
     ) -> Result<Effect, Refusal> {
-        let text = &*cell.value.text();
         // A date of three numbers is read as its column writes it, even if the action could read it
         // alone.
-        let bytes = text.as_bytes();
-        let short = bytes
-            .get(1..3)
-            .is_some_and(|next| next.iter().any(|byte| matches!(byte, b'/' | b'-' | b'.')));
-        let Some(possible) = (if short { Orders::of(text) } else { None }) else {
+        let Some(possible) = possible_orders(cell.value) else {
             let start = out.len();
             return match apply(cell, out) {
                 Err(Refusal::NotADate) => {
                     out.truncate(start);
+                    let text = &*cell.value.text();
                     match Local::read(text, Order::Undeclared, self.newest) {
                         Some(local) => self.apply_to_plain(cell, &local, out, apply),
                         None => removed_if_missing(text, Refusal::NotADate),
@@ -133,6 +146,7 @@ impl DateAction {
                 done => done,
             };
         };
+        let text = &*cell.value.text();
         let left = possible.and(self.orders);
         // Dates with points have the day first, unless somebody says that the year is.
         if left.is_none()
@@ -232,8 +246,9 @@ pub(super) struct IdentifierAction {
 impl IdentifierAction {
     #[inline]
     fn check(cell: &Cell<'_>) -> Result<(), Refusal> {
-        let text = &*cell.value.text();
-        match is_rounded(text) {
+        // An exponent has two digits, and normalising leaves trailing digits alone.
+        let ends_in_digits = cell.value.0.as_bytes().last_chunk::<3>().is_some_and(are_digits);
+        match !ends_in_digits && is_rounded(&cell.value.text()) {
             true => Err(Refusal::Rounded),
             false => Ok(()),
         }

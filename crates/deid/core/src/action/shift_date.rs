@@ -232,10 +232,11 @@ impl Shifter {
     }
 
     fn offset(&self, tag: &[u8; 32]) -> i32 {
-        let tag = self.shared.as_ref().and_then(|shared| shared.tag(tag)).unwrap_or(*tag);
+        let shared = self.shared.as_ref().and_then(|shared| shared.tag(tag));
+        let tag = shared.as_ref().unwrap_or(tag);
         let word = u64::from_be_bytes(tag[..8].try_into().expect("8 of 32 bytes"));
-        let step = if self.keep_weekday { 7 } else { 1 };
-        let range = self.max_days / step;
+        let (step, range) =
+            if self.keep_weekday { (7, self.max_days / 7) } else { (1, self.max_days) };
         // The modulo bias is below 7300 / 2^64.
         let pick = word % (2 * range);
         let magnitude = (pick / 2 + 1) * step;
@@ -290,8 +291,9 @@ impl Tagged for Shifter {
             return Err(Refusal::NotADate);
         }
         let offset = self.group_offset(cell).unwrap_or_else(|| self.offset(tag));
-        let shifted = date.date.day_number() + offset;
-        if self.period.is_some_and(|period| period.truncates(shifted, self.max_days as i32)) {
+        if let Some(period) = self.period
+            && period.truncates(date.date.day_number() + offset, self.max_days as i32)
+        {
             return Ok(Effect::Removed);
         }
         if date.write_shifted(offset, out) {

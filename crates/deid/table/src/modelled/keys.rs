@@ -117,7 +117,9 @@ impl Tagged for KeyAction {
         tag: &[u8; 32],
         out: &mut String,
     ) -> Result<Effect, Refusal> {
-        if is_missing(&cell.value.text()) {
+        // No null marker ends in a digit, and normalising leaves a last digit alone.
+        let ends_in_digit = cell.value.0.as_bytes().last().is_some_and(u8::is_ascii_digit);
+        if !ends_in_digit && is_missing(&cell.value.text()) {
             return Ok(Effect::Removed);
         }
         self.inner().apply_tag(cell, tag, out)

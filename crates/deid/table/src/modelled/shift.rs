@@ -128,7 +128,9 @@ impl ShiftAction {
             return self.number(cell, tag, out);
         }
         let text = cell.value.text();
-        if let Some(month) = compact_month(&text).filter(|_| self.reads_compact_months) {
+        if self.reads_compact_months
+            && let Some(month) = compact_month(&text)
+        {
             let mut moved = String::new();
             let effect = self.shift(&Cell { value: Secret(&month), ..*cell }, tag, &mut moved)?;
             out.extend(moved.split('-'));
@@ -150,13 +152,13 @@ impl ShiftAction {
             }
             (ValueType::Year, _) => return Ok(Effect::Kept),
             (_, Precision::Day) => {
-                let (day, is_edge) = (parsed.date, is_month_edge(parsed.date));
+                let day = parsed.date;
                 let months = match self.step {
                     ShiftUnit::Months(months) => months,
-                    ShiftUnit::MonthEdges if is_edge => 1,
+                    ShiftUnit::MonthEdges if is_month_edge(day) => 1,
                     _ => return self.shift_plain(cell, tag, out),
                 };
-                let to_end = self.form == ValueType::Month && is_edge && day.day() > 1;
+                let to_end = self.form == ValueType::Month && is_month_edge(day) && day.day() > 1;
                 let moved = by_months(day, self.offset(cell, tag)?, months, to_end);
                 moved.ok_or(Refusal::DateOverflow)?.day_number() - day.day_number()
             }

@@ -1,7 +1,5 @@
 //! Writes pseudonyms as base32, digits and UUIDs.
 
-use crate::cell::push_ascii;
-
 pub(super) const HEX: &[u8; 16] = b"0123456789abcdef";
 
 /// Crockford's base32, which has no characters that look alike.
@@ -10,13 +8,19 @@ const BASE32: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// Writes at most `length` characters. Missing bits of the last one are zero.
 pub(super) fn write_base32(bytes: &[u8], length: usize, out: &mut String) {
     let mut left = length.min((bytes.len() * 8).div_ceil(5));
-    for five in bytes.chunks(5) {
-        let word = (0..5).fold(0, |word, at| word << 8 | u64::from(*five.get(at).unwrap_or(&0)));
-        let letters: [u8; 8] =
-            std::array::from_fn(|i| BASE32[(word >> (35 - 5 * i) & 31) as usize]);
+    for part in bytes.chunks(10) {
+        let ten: [u8; 10] = match part.first_chunk() {
+            Some(ten) => *ten,
+            None => std::array::from_fn(|at| part.get(at).copied().unwrap_or(0)),
+        };
+        let mut letters = [0; 16];
+        for (letters, five) in letters.as_chunks_mut::<8>().0.iter_mut().zip(ten.as_chunks().0) {
+            let [a, b, c, d, e] = *five;
+            let word = u64::from_be_bytes([0, 0, 0, a, b, c, d, e]);
+            *letters = std::array::from_fn(|i| BASE32[(word >> (35 - 5 * i) & 31) as usize]);
+        }
         let written = left.min(letters.len());
-        push_ascii(&letters, out);
-        out.truncate(out.len() - (letters.len() - written));
+        out.push_str(std::str::from_utf8(&letters[..written]).expect("the letters are ASCII"));
         left -= written;
         if left == 0 {
             return;
