@@ -50,16 +50,23 @@ impl Prf {
     /// The tag of `lead` followed by each body. The tags are those of [`Prf::tag`], but several are
     /// computed in parallel if that is faster.
     pub fn tags<'a>(&self, lead: &[u8], bodies: impl Iterator<Item = &'a [u8]>) -> Vec<[u8; 32]> {
-        let (Some(lanes), Some(empty)) = (self.lanes(), self.message(lead, &[])) else {
-            return bodies.map(|body| self.tag(&[lead, body])).collect();
-        };
-        let messages: Vec<_> = bodies.map(|body| Message { body, ..empty }).collect();
-        if let [only] = messages[..] {
-            return vec![self.tag(&[lead, only.body])];
+        self.tags_of(lead, bodies)
+    }
+
+    /// Like [`tags`](Prf::tags), for bodies that may own their bytes.
+    #[doc(hidden)]
+    pub fn tags_of(&self, lead: &[u8], bodies: impl Iterator<Item: AsRef<[u8]>>) -> Vec<[u8; 32]> {
+        let is_alone = matches!(bodies.size_hint(), (_, Some(0 | 1)));
+        match self.lanes().zip(self.message(lead, &[])) {
+            Some((lanes, model)) if !is_alone => {
+                let bodies = Vec::from_iter(bodies);
+                let messages = bodies.iter().map(|body| Message { body: body.as_ref(), ..model });
+                let mut tags = vec![[0; 32]; bodies.len()];
+                lanes.macs(&Vec::from_iter(messages), &mut tags);
+                tags
+            }
+            _ => bodies.map(|body| self.tag(&[lead, body.as_ref()])).collect(),
         }
-        let mut tags = vec![[0; 32]; messages.len()];
-        lanes.macs(&messages, &mut tags);
-        tags
     }
 
     /// The means to compute many tags in parallel, if that is faster than one by one.

@@ -747,6 +747,51 @@ impl NoiseKey {
     pub fn records(&self, first: u64, leaves: &[[u8; 32]]) -> Vec<Record<'_>> {
         leaves.iter().zip(first..).map(|(leaf, index)| self.record(index, *leaf)).collect()
     }
+
+    /// Like [`records`](Self::records), but a record is made only when it is used.
+    #[doc(hidden)]
+    pub fn lazy_records<'a>(&'a self, first: u64, leaves: &'a [[u8; 32]]) -> LazyRecords<'a> {
+        let batches = leaves.chunks(LazyRecords::BATCH).map(|_| OnceCell::new()).collect();
+        LazyRecords { noise: self, first, leaves, batches }
+    }
+}
+
+/// The random choices for consecutive records, by row. Most plans need those of few records.
+#[doc(hidden)]
+pub struct LazyRecords<'a> {
+    noise: &'a NoiseKey,
+    first: u64,
+    leaves: &'a [[u8; 32]],
+    batches: Vec<OnceCell<Vec<Record<'a>>>>,
+}
+
+impl<'a> LazyRecords<'a> {
+    /// The number of records that are made together.
+    const BATCH: usize = 64;
+
+    /// The record of a row, if there is one.
+    pub fn get(&self, row: usize) -> Option<&Record<'a>> {
+        (row < self.leaves.len()).then(|| &self[row])
+    }
+
+    /// All records, in order.
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = &Record<'a>> {
+        (0..self.leaves.len()).map(|row| &self[row])
+    }
+}
+
+impl<'a> std::ops::Index<usize> for LazyRecords<'a> {
+    type Output = Record<'a>;
+
+    #[inline]
+    fn index(&self, row: usize) -> &Record<'a> {
+        let batch = self.batches[row / Self::BATCH].get_or_init(|| {
+            let start = row - row % Self::BATCH;
+            let end = self.leaves.len().min(start + Self::BATCH);
+            self.noise.records(self.first + start as u64, &self.leaves[start..end])
+        });
+        &batch[row % Self::BATCH]
+    }
 }
 
 /// Makes the keys of the [random streams](Record::rng) of several records at once, if this machine
@@ -760,8 +805,7 @@ pub fn prepare<'a>(records: impl Iterator<Item = &'a Record<'a>>) {
         return;
     };
     let records: Vec<_> = records.filter(|record| record.key.get().is_none()).collect();
-    let seeds: Vec<[u8; 40]> = records.iter().map(|record| record.seed()).collect();
-    let keys = prf.tags(&[], seeds.iter().map(<[u8; 40]>::as_slice));
+    let keys = prf.tags_of(&[], records.iter().map(|record| record.seed()));
     for (record, key) in records.iter().zip(keys) {
         record.key.get_or_init(|| key);
     }
