@@ -20,6 +20,7 @@
 //! |---|---|
 //! | `message` | a message and its padding |
 //! | `sha256`, `sm3` | the compression functions, for eight messages side by side |
+//! | `short` | HMAC of many short messages under one key |
 //! | `transpose` | eight messages as vectors, and back |
 //! | `twins` | SHA-256 of two messages by special instructions |
 //! | `sm4` | the encryption of many blocks |
@@ -38,6 +39,7 @@
 mod message;
 #[cfg(target_arch = "x86_64")]
 mod sha256;
+mod short;
 #[cfg(target_arch = "x86_64")]
 mod sm3;
 mod sm4;
@@ -55,6 +57,7 @@ mod vectors;
 
 pub use message::Message;
 use message::Room;
+use short::ShortMacs;
 pub use sm4::Sm4;
 pub use tried::{Alone, alone, announced, refuse, refuse_avx512, usable};
 
@@ -69,6 +72,10 @@ pub const BLOCK: usize = 64;
 
 /// The number of messages that are hashed side by side.
 const WIDTH: usize = 8;
+
+/// The number of messages from which it pays to group them as they come. Fewer would leave many
+/// lanes empty.
+const MANY: usize = 128;
 
 /// One word of each message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -175,6 +182,42 @@ impl Lanes {
         self.hash(messages, out, true);
     }
 
+    /// The HMAC of each body, in a message that is otherwise like `model`.
+    #[doc(hidden)]
+    pub fn macs_like<Body: AsRef<[u8]>>(
+        self,
+        model: &Message<'_>,
+        bodies: impl Iterator<Item = Body>,
+    ) -> Vec<Digest> {
+        let (expected, _) = bodies.size_hint();
+        let vectors = match self.way {
+            Method::Eight(vectors) if expected >= MANY => vectors,
+            _ => return self.macs_in_place(model, &Vec::from_iter(bodies)),
+        };
+        let mut tags = Vec::with_capacity(expected);
+        let mut short = ShortMacs::new(vectors, self.function, model);
+        let (mut long, mut places) = (Vec::new(), Vec::new());
+        for (place, body) in bodies.enumerate() {
+            tags.push([0; 32]);
+            if !short.take(body.as_ref(), &mut tags) {
+                long.push(body);
+                places.push(place);
+            }
+        }
+        short.finish(&mut tags);
+        for (place, tag) in places.into_iter().zip(self.macs_in_place(model, &long)) {
+            tags[place] = tag;
+        }
+        tags
+    }
+
+    fn macs_in_place(self, model: &Message<'_>, bodies: &[impl AsRef<[u8]>]) -> Vec<Digest> {
+        let messages = bodies.iter().map(|body| Message { body: body.as_ref(), ..*model });
+        let mut tags = vec![[0; 32]; bodies.len()];
+        self.macs(&Vec::from_iter(messages), &mut tags);
+        tags
+    }
+
     /// The plain hash of each message, starting from `inner`. `outer` is not used.
     ///
     /// # Panics
@@ -202,10 +245,6 @@ impl Lanes {
             messages.iter().zip(0..).map(|(message, place)| (message.blocks(), place)).collect();
         order.sort_unstable_by_key(|(blocks, _)| *blocks);
         let mut rooms = [Room::EMPTY; WIDTH];
-        // The outer hash takes one block: the words of the inner hash and the padding.
-        let mut outer = [Words([0; WIDTH]); 16];
-        outer[8] = Words([0x8000_0000; WIDTH]);
-        outer[15] = Words([(BLOCK as u32 + 32) * 8; WIDTH]);
         for group in order.chunks(WIDTH) {
             let lane = |lane: usize| group[lane.min(group.len() - 1)];
             let lanes: [&Message<'_>; WIDTH] =
@@ -230,7 +269,7 @@ impl Lanes {
                 }
             }
             if keyed {
-                outer[..8].copy_from_slice(&states);
+                let outer = outer_block(&states);
                 states = vectors.states(&lanes.map(|message| message.outer));
                 vectors.compress(self.function, &mut states, &outer);
             }
@@ -280,6 +319,16 @@ impl Lanes {
             out.copy_from_slice(&vectors.digests(&states)[..out.len()]);
         }
     }
+}
+
+/// The only block of an HMAC's outer hash: the words of the inner hash and the padding.
+#[inline]
+fn outer_block(inner: &[Words; 8]) -> [Words; 16] {
+    let mut block = [Words([0; WIDTH]); 16];
+    block[..8].copy_from_slice(inner);
+    block[8] = Words([0x8000_0000; WIDTH]);
+    block[15] = Words([(BLOCK as u32 + 32) * 8; WIDTH]);
+    block
 }
 
 /// Hashes each message together with the next one that has the same number of blocks.
@@ -445,6 +494,21 @@ mod tests {
                     library(function, &[&[0; 32], &text[..length]]),
                     "{function:?}, {length}"
                 );
+            }
+        }
+    }
+
+    #[test]
+    fn bodies_of_every_length_in_any_order_have_their_own_tags() {
+        let text: Vec<u8> = (0..500u32).map(|i| (i * 7 + i / 256) as u8).collect();
+        let bodies = || (0..1003).map(|at| &text[..at * 37 % text.len()]);
+        let key = std::array::from_fn(|i| i as u8);
+        for (function, lanes) in all() {
+            let [inner, outer] = states(lanes, function, &key);
+            for lead in [0, 1, 70, 400].map(|length| &text[100..][..length]) {
+                let model = Message { inner: &inner, outer: &outer, absorbed: 64, lead, body: &[] };
+                let expected = bodies().map(|body| mac(function, &key, &[lead, body]));
+                assert!(expected.eq(lanes.macs_like(&model, bodies())), "{function:?}");
             }
         }
     }

@@ -58,13 +58,7 @@ impl Prf {
     pub fn tags_of(&self, lead: &[u8], bodies: impl Iterator<Item: AsRef<[u8]>>) -> Vec<[u8; 32]> {
         let is_alone = matches!(bodies.size_hint(), (_, Some(0 | 1)));
         match self.lanes().zip(self.message(lead, &[])) {
-            Some((lanes, model)) if !is_alone => {
-                let bodies = Vec::from_iter(bodies);
-                let messages = bodies.iter().map(|body| Message { body: body.as_ref(), ..model });
-                let mut tags = vec![[0; 32]; bodies.len()];
-                lanes.macs(&Vec::from_iter(messages), &mut tags);
-                tags
-            }
+            Some((lanes, model)) if !is_alone => lanes.macs_like(&model, bodies),
             _ => bodies.map(|body| self.tag(&[lead, body.as_ref()])).collect(),
         }
     }
