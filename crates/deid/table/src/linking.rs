@@ -1,5 +1,7 @@
 //! Feeds the records of a table, before and after the plan, to the measure of risk.
 
+use std::ops::Range;
+
 use medveil_anonymity::fingerprint::push;
 use medveil_deid_core::assess::{NOBODY, person};
 use medveil_deid_core::cell::{identity, is_same};
@@ -11,7 +13,7 @@ use medveil_schema::meaning::GroupLinks;
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::execute::{BlockSelection, transform};
-use crate::fingerprints::{NO_ID, ids, people, people_in};
+use crate::fingerprints::{NO_ID, id_in_column, people, people_in};
 use crate::generalise::ChosenRecoding;
 use crate::knowledge;
 use crate::pass::BoundTable;
@@ -38,17 +40,22 @@ impl<'a> RiskFeed<'a> {
         Some(RiskFeed { linker, layout, marks: knowledge::marks(terms, binding) })
     }
 
-    /// For each of these patients, whether the measure will skip their record.
-    fn left_out(&self, people: &[u64]) -> Vec<bool> {
+    /// Whether the measure will skip the records of a patient.
+    fn leaves_out(&self, patient: u64) -> bool {
         let (guide, layout) = (self.linker.guide(), &self.layout);
-        let is_left_out = |patient: &u64| {
-            layout.is_linked
-                && !guide.has_groups()
-                && *patient != NOBODY
-                && guide.leaves_out(layout, *patient)
-        };
-        let runs = people.chunk_by(u64::eq);
-        runs.flat_map(|run| std::iter::repeat_n(is_left_out(&run[0]), run.len())).collect()
+        layout.is_linked
+            && !guide.has_groups()
+            && patient != NOBODY
+            && guide.leaves_out(layout, patient)
+    }
+
+    /// The same for each of these patients.
+    fn left_out(&self, people: &[u64]) -> Vec<bool> {
+        let mut all = Vec::with_capacity(people.len());
+        for run in people.chunk_by(u64::eq) {
+            all.resize(all.len() + run.len(), self.leaves_out(run[0]));
+        }
+        all
     }
 
     /// Adds a block. `people` are its patients, if it names any. `hidden` has the entries that each
@@ -60,15 +67,16 @@ impl<'a> RiskFeed<'a> {
         (people, done): (&[u64], &TransformedBlock),
         hidden: &[Vec<usize>],
     ) {
+        let taken = taken_rows(&done.skipped);
         let mut block = RecordBlock {
-            records: record_keys(binding, rows, (people, done)),
+            records: self.record_keys(binding, rows, (people, done), &taken),
             marks: &self.marks,
             answers: binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default(),
             ..RecordBlock::default()
         };
         let guide = self.linker.guide();
         for (at, column) in self.layout.columns.iter().enumerate() {
-            let coded = guide.reads(column).then(|| coded_column(binding, rows, done, at));
+            let coded = guide.reads(column).then(|| coded_column(binding, rows, done, &taken, at));
             block.columns.push(coded.unwrap_or_default());
             if column.role == Role::Relative {
                 let named = people_in(binding, rows, at).into_iter().enumerate();
@@ -86,67 +94,101 @@ impl<'a> RiskFeed<'a> {
         }
         self.linker.add_records(&self.layout, &block);
     }
+
+    /// The `taken` records that have a value, and that the study lists. Those of patients outside
+    /// the sample are only counted, so their visits are not read.
+    fn record_keys(
+        &self,
+        binding: &Binding,
+        rows: &ColumnBlock,
+        (people, done): (&[u64], &TransformedBlock),
+        taken: &[Range<usize>],
+    ) -> Vec<RecordKeys> {
+        let unlisted = binding.unlisted_rows(rows);
+        let mut visits = binding.visit.map(|at| {
+            let column = &rows.columns[at];
+            (column, column.codes(), id_in_column(binding, at), vec![None; column.value_count()])
+        });
+        let mut visit_in = |row: usize| {
+            let (column, codes, id, by_code) = visits.as_mut()?;
+            let visit = *by_code[codes[row] as usize].get_or_insert_with(|| id(column.text(row)));
+            (visit != NO_ID).then_some(visit)
+        };
+
+        let mut records = Vec::with_capacity(taken.iter().map(Range::len).sum());
+        let (mut latest, mut is_left_out) = (NOBODY, false);
+        for run in taken {
+            for row in run.clone().filter(|row| !done.empty[*row] && !unlisted[*row]) {
+                let patient = people.get(row).copied().unwrap_or(NOBODY);
+                if patient != latest {
+                    (latest, is_left_out) = (patient, self.leaves_out(patient));
+                }
+                records.push(RecordKeys {
+                    row,
+                    patient: (patient != NOBODY).then_some(patient),
+                    visit: if is_left_out { None } else { visit_in(row) },
+                    number: rows.origin.first + row as u64,
+                    is_released: !done.dropped[row],
+                });
+            }
+        }
+        records
+    }
+}
+
+/// The runs of rows that a pass does not skip.
+fn taken_rows(skipped: &[bool]) -> Vec<Range<usize>> {
+    let (mut all, mut start) = (Vec::new(), 0);
+    for run in skipped.chunk_by(bool::eq) {
+        all.extend((!run[0]).then_some(start..start + run.len()));
+        start += run.len();
+    }
+    all
 }
 
 /// A column before and after the plan. A row shares its code with the last one that has its raw
-/// text, if both leave alike. Skipped rows count as empty.
+/// text, if both leave alike. Only the `taken` rows may be read.
 fn coded_column<'a>(
     binding: &Binding,
     rows: &'a ColumnBlock,
     done: &'a TransformedBlock,
+    taken: &[Range<usize>],
     at: usize,
 ) -> CodedColumn<'a> {
     let (old, is_released) = (&rows.columns[at], binding.columns[at].released());
-    let values = old.values();
     let Some(new) = done.columns[at].as_ref().filter(|_| is_released) else {
-        let pairs = values.into_iter().map(|raw| [raw, if is_released { raw } else { "" }]);
+        let pairs = old.values().into_iter().map(|raw| [raw, if is_released { raw } else { "" }]);
         let (pairs, codes) = (pairs.collect(), old.codes().into());
         return CodedColumn { pairs, codes, hidden_rows: Vec::new() };
     };
-    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(values.len() + 1);
+    let count = taken.iter().map(Range::len).sum();
+    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(old.value_count().min(count) + 1);
     pairs.push([""; 2]);
-    // By raw text: its last code, and the place of that code's new text.
-    let mut latest = vec![(u32::MAX, None); values.len()];
+    // By raw text: its last code, or 0.
+    let mut latest = vec![0_u32; old.value_count()];
+    // By code: the last place of its new text.
+    let mut places = Vec::with_capacity(pairs.capacity());
+    places.push(None);
     let mut codes = vec![0; old.codes().len()];
-    for (row, (own, &old)) in codes.iter_mut().zip(old.codes()).enumerate() {
-        if done.skipped[row] {
-            continue;
-        }
-        let (code, place) = &mut latest[old as usize];
-        if *code == u32::MAX || *place != new.place(row) {
-            *place = new.place(row);
-            let raw = values[old as usize];
-            let released = place.clone().map_or(raw, |place| &new.text()[place]);
-            let known = pairs.get(*code as usize).map(|[_, known]| known.as_bytes());
-            if !known.is_some_and(|known| is_same(known, released.as_bytes())) {
-                *code = pairs.len() as u32;
-                pairs.push([raw, released]);
+    for run in taken {
+        let cells = codes[run.clone()].iter_mut().zip(&old.codes()[run.clone()]);
+        for (row, (own, &old_code)) in run.clone().zip(cells) {
+            let (code, place) = (&mut latest[old_code as usize], new.place(row));
+            if *code == 0 || places[*code as usize] != place {
+                let raw = old.text(row);
+                let released = place.clone().map_or(raw, |place| &new.text()[place]);
+                if *code != 0 && is_same(pairs[*code as usize][1].as_bytes(), released.as_bytes()) {
+                    places[*code as usize] = place;
+                } else {
+                    *code = pairs.len() as u32;
+                    pairs.push([raw, released]);
+                    places.push(place);
+                }
             }
+            *own = *code;
         }
-        *own = *code;
     }
     CodedColumn { pairs, codes: codes.into(), hidden_rows: Vec::new() }
-}
-
-/// The records of a block that have a value, and that the study lists.
-fn record_keys(
-    binding: &Binding,
-    rows: &ColumnBlock,
-    (people, done): (&[u64], &TransformedBlock),
-) -> Vec<RecordKeys> {
-    let unlisted = binding.unlisted_rows(rows);
-    let visits = binding.visit.map(|at| ids(binding, at, rows)).unwrap_or_default();
-    let mut records = Vec::with_capacity(rows.rows());
-    for row in (0..rows.rows()).filter(|row| !done.empty[*row] && !unlisted[*row]) {
-        records.push(RecordKeys {
-            row,
-            patient: people.get(row).copied().filter(|patient| *patient != NOBODY),
-            visit: visits.get(row).copied().filter(|visit| *visit != NO_ID),
-            number: rows.origin.first + row as u64,
-            is_released: !done.dropped[row],
-        });
-    }
-    records
 }
 
 /// The groups that a block shows: each column, group and member.
