@@ -1,5 +1,8 @@
 //! Counts what finally became of the values of each column, in every format.
 
+use std::borrow::Cow;
+use std::ops::Range;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::account::{Entry, Outcome, Outcomes};
 use medveil_deid_core::code::calendar::Date;
@@ -58,10 +61,8 @@ impl AccountTerms {
         self.is_precise && self.waiting.binary_search(&(patient << 1)).is_ok()
     }
 
-    fn state(&self, record: &RecordKeys) -> u8 {
-        let is_new =
-            record.patient.is_some_and(|id| self.newcomers.binary_search(&(id << 1)).is_ok());
-        (if is_new { NEWCOMER } else { 0 }) | if record.is_released { 0 } else { WITHHELD }
+    fn is_newcomer(&self, patient: u64) -> bool {
+        self.newcomers.binary_search(&(patient << 1)).is_ok()
     }
 
     /// Whether the errors of a record are measured.
@@ -104,19 +105,27 @@ impl TableAccount {
         let Some(last) = block.records.last() else { return TableAccount::default() };
         let mut of_records = vec![IGNORED; last.row + 1];
         let mut compared = Vec::new();
-        for record in &block.records {
-            of_records[record.row] = terms.state(record);
-            if terms.compares(layout.grain, record) {
-                compared.push(record.row);
+        for run in block.records.chunk_by(|a, b| a.patient == b.patient) {
+            let is_new = run[0].patient.is_some_and(|patient| terms.is_newcomer(patient));
+            let state = if is_new { NEWCOMER } else { 0 };
+            for record in run {
+                of_records[record.row] = state | if record.is_released { 0 } else { WITHHELD };
+                if terms.compares(layout.grain, record) {
+                    compared.push(record.row);
+                }
             }
         }
 
+        let runs = runs_by_state(&of_records);
         let entries = layout.columns.iter().zip(&block.columns).map(|(column, cells)| {
-            let mut states = of_records.clone();
+            let mut states = Cow::from(&of_records);
             for row in cells.hidden_rows.iter().filter(|row| **row <= last.row) {
-                states[*row] |= HIDDEN;
+                states.to_mut()[*row] |= HIDDEN;
             }
-            let mut entry = count_outcomes(cells, &states);
+            let mut entry = match &states {
+                Cow::Borrowed(_) => count_outcomes(cells, &runs),
+                Cow::Owned(states) => count_outcomes(cells, &runs_by_state(states)),
+            };
             let is_time =
                 matches!(column.kind, Some(Kind::Age | Kind::BirthDate | Kind::EventDate));
             if is_time || is_measure(column) {
@@ -134,14 +143,36 @@ impl TableAccount {
     }
 }
 
+/// The runs of rows in each state that counts.
+type StateRuns = [Vec<Range<usize>>; IGNORED as usize];
+
+fn runs_by_state(states: &[u8]) -> StateRuns {
+    let (mut all, mut start) = (StateRuns::default(), 0);
+    for run in states.chunk_by(u8::eq) {
+        if let Some(own) = all.get_mut(usize::from(run[0])) {
+            own.push(start..start + run.len());
+        }
+        start += run.len();
+    }
+    all
+}
+
 /// Counts the rows of each code in each state, and then judges the codes.
-fn count_outcomes(cells: &CodedColumn<'_>, states: &[u8]) -> Entry {
-    let used_bits = states.iter().fold(0, |all, state| all | state);
+fn count_outcomes(cells: &CodedColumn<'_>, runs: &StateRuns) -> Entry {
     let mut entry = Entry::default();
-    for state in (0..IGNORED).filter(|state| state & !used_bits == 0) {
+    for (state, runs) in (0..).zip(runs).filter(|(_, runs)| !runs.is_empty()) {
         let mut by_code = vec![0_u32; cells.pairs.len()];
-        for (code, own) in cells.codes.iter().zip(states) {
-            by_code[*code as usize] += u32::from(*own == state);
+        for run in runs {
+            // Neighbouring rows often share a code, and each increment would wait for the last.
+            let (eights, rest) = cells.codes[run.clone()].as_chunks::<8>();
+            for codes in eights {
+                if *codes == [codes[0]; 8] {
+                    by_code[codes[0] as usize] += 8;
+                } else {
+                    codes.iter().for_each(|code| by_code[*code as usize] += 1);
+                }
+            }
+            rest.iter().for_each(|code| by_code[*code as usize] += 1);
         }
         let mut outcomes = Outcomes::default();
         for (cell, rows) in cells.pairs.iter().zip(by_code).filter(|(_, rows)| *rows > 0) {

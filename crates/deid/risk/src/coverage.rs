@@ -44,7 +44,8 @@ impl Coverage {
         let has_disclosures = !population.disclosures.is_empty();
         let mut coverage = Coverage { has_disclosures, ..Coverage::default() };
         coverage.visit_facts.extend(population.has_dates().then_some(Kind::EventDate as u8));
-        for history in population.histories.iter().filter(|history| history.is_released()) {
+        let mut is_in_visits = [false; 1 << u8::BITS];
+        for history in population.released_with_facts() {
             let birth = history.birth().map(|_| Kind::BirthDate as u8);
             let demographics = Vec::from_iter(released_kinds(history.person).chain(birth));
             let has_demographics = history.has_class() || !demographics.is_empty();
@@ -52,7 +53,7 @@ impl Coverage {
 
             let mut visits = Vec::new();
             for (_, event) in population.visits(history) {
-                coverage.visit_facts.extend(released_kinds(event));
+                released_kinds(event).for_each(|kind| is_in_visits[usize::from(kind)] = true);
                 visits.extend(identity(event));
             }
             visits.sort_unstable();
@@ -60,6 +61,7 @@ impl Coverage {
             let visits = visits.iter().map(|visit| both(patient, *visit as u64) as u32).collect();
             coverage.patients.insert(patient, CoveredPatient { has_demographics, visits });
         }
+        coverage.visit_facts.extend((0..=u8::MAX).filter(|kind| is_in_visits[usize::from(*kind)]));
         coverage
     }
 

@@ -3,6 +3,8 @@
 //! A number gives back its trait exactly. A shifted date gives back the birth as closely as the
 //! release narrows the shifts: to the day for the patients who share a closing day.
 
+use std::cell::LazyCell;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::{HashMap, HashSet};
 use medveil_anonymity::fingerprint::{SEED, both, spread};
@@ -64,7 +66,8 @@ pub(crate) fn disclosures(
     population: &Population<'_>,
     counted: &dyn Fn(ColumnId) -> bool,
 ) -> Vec<Disclosure> {
-    let blurs = shift_uncertainties(population);
+    // Only derived dates need them, and they take a pass over all events.
+    let blurs = LazyCell::new(|| shift_uncertainties(population));
     let gaps = common_gaps(population);
     let (mut all, mut values) = (Vec::new(), Vec::new());
     for (patient, history) in population.histories.iter().enumerate() {

@@ -40,7 +40,7 @@ pub(crate) struct ClueSet {
 impl ClueSet {
     pub(crate) fn find(population: &Population<'_>, threads: NonZeroUsize) -> Self {
         let (hints, mut clues) = (learning::learn(population, threads), Vec::new());
-        for history in population.released() {
+        for history in population.released_with_facts() {
             stated(population, history.first - 1, history.person, &mut clues);
             for (at, event) in population.visits(history) {
                 stated(population, at, event, &mut clues);

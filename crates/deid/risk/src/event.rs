@@ -1,6 +1,7 @@
 //! All that the records of one visit hold, before and after the release, as fingerprints.
 
 use std::cmp::Ordering;
+use std::hint::black_box;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both};
@@ -45,9 +46,9 @@ pub(crate) struct Event {
     /// For a person, the sum over all their records of what unconfirmed columns release.
     pub(crate) unconfirmed: u64,
     pub(crate) has_text: bool,
-    pub(crate) facts: Vec<Fact>,
-    pub(crate) terms: Vec<Term>,
-    pub(crate) entries: Vec<ClinicalEntry>,
+    pub(crate) facts: Box<[Fact]>,
+    pub(crate) terms: Box<[Term]>,
+    pub(crate) entries: Box<[ClinicalEntry]>,
     /// Only a person has them, and only if the dictionary has derived columns.
     pub(crate) derived: Option<Box<DerivedCells>>,
 }
@@ -213,6 +214,30 @@ impl Event {
         merge(&mut self.entries, part.entries, ClinicalEntry::key);
     }
 
+    /// Reads fields from all over the event, for [`preload`].
+    #[inline]
+    fn touch(&self) -> u64 {
+        let days = [self.start, self.end].map(|date| date.map_or(0, |date| date.label));
+        let lengths = self.facts.len() ^ self.terms.len() ^ self.entries.len();
+        self.key ^ self.chart ^ lengths as u64 ^ u64::from(days[0] ^ days[1] ^ self.records)
+    }
+
+    /// The same for its facts.
+    #[inline]
+    pub(crate) fn touch_facts(&self) -> u32 {
+        touch_ends(&self.facts, |fact| fact.value)
+    }
+
+    #[inline]
+    pub(crate) fn touch_terms(&self) -> u32 {
+        touch_ends(&self.terms, |term| term.value.into())
+    }
+
+    #[inline]
+    pub(crate) fn touch_entries(&self) -> u32 {
+        touch_ends(&self.entries, |entry| entry.subject)
+    }
+
     /// Its size in bytes, the same on every machine. More records never make it smaller.
     pub(crate) fn size(&self) -> usize {
         224 + 12 * self.facts.len() + 4 * self.terms.len() + 16 * self.entries.len()
@@ -225,6 +250,24 @@ impl ClinicalEntry {
     fn key(&self) -> u64 {
         (self.topic as u64) << u32::BITS | u64::from(self.subject)
     }
+}
+
+/// Brings events, and the lists that `touch` reads, into the processor's cache.
+///
+/// A sample is far larger than the cache. Work on one event after the other waits for each miss in
+/// turn, while these reads do not depend on each other, and so overlap.
+#[inline]
+pub(crate) fn preload<'a>(
+    events: impl Iterator<Item = &'a Event> + Clone,
+    touch: impl Fn(&Event) -> u32,
+) {
+    black_box(events.clone().fold(0, |all, event| all ^ event.touch()));
+    black_box(events.fold(0, |all, event| all ^ touch(event)));
+}
+
+#[inline]
+fn touch_ends<T>(list: &[T], read: impl Fn(&T) -> u32) -> u32 {
+    list.first().map_or(0, &read) ^ list.last().map_or(0, &read)
 }
 
 /// Each value of some sorted facts: the fact that shows most of it, and all that have it.
@@ -246,10 +289,10 @@ pub(crate) fn least<T: Ord>(a: Option<T>, b: Option<T>) -> Option<T> {
 
 /// Joins two sorted lists in memory of the exact size. Of two items with one key, the lower stays.
 #[inline]
-fn merge<T: Copy + Ord, K: Ord>(list: &mut Vec<T>, mut more: &[T], key: impl Fn(&T) -> K) {
+fn merge<T: Copy + Ord, K: Ord>(list: &mut Box<[T]>, mut more: &[T], key: impl Fn(&T) -> K) {
     let Some(first) = more.first() else { return };
     let mut merged = Vec::with_capacity(list.len() + more.len());
-    let mut old = list.as_slice();
+    let mut old = &**list;
     // The columns of a later table sort last.
     if old.last().is_some_and(|last| key(last) >= key(first)) {
         while let ([a, after_a @ ..], [b, after_b @ ..]) = (old, more) {
@@ -265,8 +308,7 @@ fn merge<T: Copy + Ord, K: Ord>(list: &mut Vec<T>, mut more: &[T], key: impl Fn(
     merged.extend_from_slice(old);
     merged.extend_from_slice(more);
     merged.truncate(LONGEST_LIST);
-    merged.shrink_to_fit();
-    *list = merged;
+    *list = merged.into_boxed_slice();
 }
 
 /// Sorts a list, and keeps its lowest items, each once.

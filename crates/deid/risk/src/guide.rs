@@ -30,6 +30,10 @@ pub struct Guide {
     /// Whether a visit number in any record makes an event a visit. Earlier rules ask only the
     /// first record in each block, which matters if a table of patients repeats one.
     pub(crate) asks_every_record: bool,
+    /// Whether the sample serves only a [breakdown](crate::Linker::for_breakdown).
+    pub(crate) is_for_breakdown: bool,
+    /// Whether no search compares charts. An event then only notes whether it has one.
+    pub(crate) ignores_charts: bool,
     /// `None` in a rehearsal.
     pub(crate) account: Option<AccountTerms>,
     pub(crate) first_column: ColumnId,

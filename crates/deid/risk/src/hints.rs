@@ -126,6 +126,11 @@ impl<'a> CandidateHints<'a> {
         CandidateHints { model, scope, latest: vec![(u32::MAX, 0.0); model.evidence.len()] }
     }
 
+    /// Prepares for weighing the terms of these events.
+    pub(crate) fn preload(&self, candidates: impl Iterator<Item = u32>) {
+        self.model.sets.preload(candidates);
+    }
+
     /// How much more likely the terms of the event `candidate` make the hidden values of `known`.
     #[inline]
     pub(crate) fn ratio(&mut self, known: u32, candidate: u32) -> f64 {

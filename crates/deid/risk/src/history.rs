@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::kind::Kind;
 
-use crate::event::{ColumnId, Event, EventDay, VisitLikeness};
+use crate::event::{ColumnId, Event, EventDay, VisitLikeness, preload};
 use crate::patient_set::PatientSet;
-use crate::sample::EventSample;
+use crate::sample::{EventSample, PRELOADED_EVENTS, PRELOADED_PATIENTS};
 
 /// What the search must know of a column.
 #[derive(Clone, Copy, Default, BorshSerialize, BorshDeserialize)]
@@ -92,7 +92,8 @@ impl<'a> Population<'a> {
         columns: &'a [ColumnInfo],
         relatives: &PatientSet,
     ) -> Self {
-        let (mut events, mut histories) = (Vec::<&Event>::new(), Vec::new());
+        let mut events = Vec::<&Event>::with_capacity(sample.patients().map(<[_]>::len).sum());
+        let mut histories = Vec::with_capacity(sample.patients().size_hint().0);
         for own in sample.patients() {
             let (person, is_relative) = (&own[0], relatives.contains(own[0].patient));
             histories.push(PatientHistory {
@@ -165,6 +166,25 @@ impl<'a> Population<'a> {
 
     pub(crate) fn released(&self) -> impl Iterator<Item = &PatientHistory<'a>> {
         self.histories.iter().filter(|history| history.is_released())
+    }
+
+    /// All histories, for a pass over their events and the lists that `touch` reads.
+    pub(crate) fn preloaded(
+        &self,
+        touch: impl Fn(&Event) -> u32 + Copy,
+    ) -> impl Iterator<Item = &PatientHistory<'a>> {
+        self.histories.chunks(PRELOADED_PATIENTS).flat_map(move |histories| {
+            let events = histories.iter().flat_map(|own| {
+                &self.events[own.first - 1..own.first + own.events.len().min(PRELOADED_EVENTS)]
+            });
+            preload(events.copied(), touch);
+            histories
+        })
+    }
+
+    /// The same for the released patients and their facts.
+    pub(crate) fn released_with_facts(&self) -> impl Iterator<Item = &PatientHistory<'a>> {
+        self.preloaded(Event::touch_facts).filter(|history| history.is_released())
     }
 
     #[inline]

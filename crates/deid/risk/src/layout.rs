@@ -107,6 +107,11 @@ impl Role {
     pub fn needs_released_text(self) -> bool {
         !matches!(self, Role::Unused | Role::Pseudonym | Role::Relative)
     }
+
+    /// Whether it is assumed to give away the hidden facts of its visit.
+    pub(crate) fn gives_facts_away(self) -> bool {
+        matches!(self, Role::FreeText | Role::RelativeTime | Role::Charge)
+    }
 }
 
 impl Column {

@@ -96,12 +96,18 @@ pub(crate) fn learn(population: &Population<'_>, threads: NonZeroUsize) -> HintM
 
 /// The values of each kind of which some are hidden, sorted by value and then by patient.
 fn occurrences(population: &Population<'_>) -> Vec<Vec<FactOccurrence>> {
-    let mut may_be_hidden = [false; 1 << u8::BITS];
-    for fact in population.events.iter().flat_map(|event| &event.facts) {
-        may_be_hidden[usize::from(fact.kind)] |= fact.state != FactVisibility::Shown;
+    let (mut may_be_hidden, mut counts) = ([false; 1 << u8::BITS], [0; 1 << u8::BITS]);
+    for history in population.preloaded(Event::touch_facts) {
+        for event in std::iter::once(history.person).chain(history.events) {
+            for fact in &event.facts {
+                may_be_hidden[usize::from(fact.kind)] |= fact.state != FactVisibility::Shown;
+                counts[usize::from(fact.kind)] += 1;
+            }
+        }
     }
-    let mut kinds = vec![Vec::new(); may_be_hidden.len()];
-    for (patient, history) in (0..).zip(population.released()) {
+    let room = |(is_needed, count)| Vec::with_capacity(if is_needed { count } else { 0 });
+    let mut kinds = Vec::from_iter(may_be_hidden.into_iter().zip(counts).map(room));
+    for (patient, history) in (0..).zip(population.released_with_facts()) {
         let person = (history.first - 1, history.person);
         for (event, own) in population.visits(history).chain([person]) {
             for (&fact, _) in values(&own.facts) {
@@ -134,7 +140,7 @@ fn number_terms(population: &Population<'_>) -> (Vec<Term>, TermSets) {
     };
     let mut sets = TermSets::with_capacity(population.events.len());
     let (mut person, mut events) = (TermSet::default(), Vec::new());
-    for history in &population.histories {
+    for history in population.preloaded(Event::touch_terms) {
         events.resize_with(events.len().max(history.events.len()), TermSet::default);
         if history.is_released() {
             for (at, event) in history.released() {
@@ -236,6 +242,7 @@ impl<'a> HintLearner<'a> {
 
     /// The terms that several patients have together with this value, each with their number.
     fn shared_terms(&self, group: &[FactOccurrence], tally: &mut TermTally<'_>) -> Vec<(u32, f64)> {
+        self.hints.sets.preload(group.iter().map(|one| one.event));
         for own in group.chunk_by(|a, b| a.patient == b.patient) {
             tally.add(own.iter().map(|one| one.event as usize));
         }

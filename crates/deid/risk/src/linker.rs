@@ -28,7 +28,7 @@ use crate::headcount::Headcount;
 use crate::hints::HintColumns;
 use crate::history::{Arrival, ColumnInfo, Population};
 use crate::kinship::Kinship;
-use crate::layout::{Column, ColumnMarks, Grain, Layout, Role};
+use crate::layout::{Column, ColumnMarks, Grain, Layout};
 use crate::parts::BlockParts;
 use crate::patient_set::{PatientSet, PatientSlots};
 use crate::reader::Reader;
@@ -201,6 +201,16 @@ impl Linker {
         Linker { threads, ..self }
     }
 
+    /// Collects only what a [breakdown](Self::breakdown) reads. It cannot [measure](Self::measure).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_breakdown(mut self) -> Linker {
+        self.guide.is_for_breakdown = true;
+        self.guide.ignores_charts =
+            matches!(self.measurement.assumed, Knowledge::Demographics | Knowledge::OneVisit);
+        self
+    }
+
     /// What a partition on another machine needs to read the current table.
     pub fn guide(&self) -> &Guide {
         &self.guide
@@ -241,7 +251,7 @@ impl Linker {
             ..TableSample::default()
         };
         block.shown_relatives().for_each(|(.., other)| part.relatives.push(other));
-        let released = block.released_patients();
+        let released = if guide.is_for_breakdown { Vec::new() } else { block.released_patients() };
 
         let mut table = self.table_mut();
         table.merge(part);
@@ -331,6 +341,7 @@ impl Linker {
 
     /// Searches the tables with every grade of knowledge, and repeats the linked analyses.
     pub fn measure(&self) -> Measurement {
+        assert!(!self.guide.is_for_breakdown, "a measurement needs the whole sample");
         let table = self.table();
         let population = self.population(&table, &|_| true);
         let analyse = || {
@@ -449,7 +460,10 @@ impl Linker {
         // The grades already run side by side.
         let search =
             PatientSearch { threads: NonZeroUsize::MIN, ..self.patient_search(population, &basis) };
-        let mut all = vec![Demographics, OneVisit, TwoDates, Chart, Everything];
+        let mut all = match self.guide.is_for_breakdown {
+            true => Vec::new(),
+            false => vec![Demographics, OneVisit, TwoDates, Chart, Everything],
+        };
         if !all.contains(&measurement.assumed) {
             all.push(measurement.assumed);
         }
@@ -457,7 +471,8 @@ impl Linker {
             pipeline::map(self.threads, &all, |knows| search.grade(*knows, HintColumns::All))
         };
         grades(&search).into_iter().flatten().for_each(|grade| measurement.add(grade));
-        if let Some(search) = search.knowing_unconfirmed() {
+        if let Some(search) = search.knowing_unconfirmed().filter(|_| !self.guide.is_for_breakdown)
+        {
             measurement.upper_grades.extend(grades(&search).into_iter().flatten());
         }
         measurement.has_dates |= population.has_dates();
@@ -534,7 +549,7 @@ impl Linker {
 
 fn describe_columns(layout: &Layout, marks: &[ColumnMarks]) -> Vec<ColumnInfo> {
     let info = |(at, column): (usize, &Column)| ColumnInfo {
-        is_text: matches!(column.role, Role::FreeText | Role::RelativeTime | Role::Charge),
+        is_text: column.role.gives_facts_away(),
         is_named: column.is_named,
         is_named_date: column.is_named && column.is_shifted,
         is_detail: layout.grain == Grain::Detail,

@@ -15,6 +15,11 @@ impl<T> Lists<T> {
         self.offsets.push(self.items.len() as u32);
     }
 
+    /// Whether any list has an item.
+    pub(crate) fn has_items(&self) -> bool {
+        !self.items.is_empty()
+    }
+
     #[inline]
     pub(crate) fn get(&self, index: usize) -> &[T] {
         match self.offsets.get(index..index + 2) {

@@ -92,6 +92,10 @@ impl<'a> GroupMatcher<'a> {
         }));
         self.targets.sort_unstable();
         self.fits.resize(searches.len(), 0.0);
+        if let Some(hints) = self.hints.as_ref().filter(|_| searches[0].weighs_hints) {
+            hints.preload(group.iter().map(|view| view.person));
+            hints.preload(group.iter().filter_map(|view| view.visit));
+        }
 
         for own in by_patient(group) {
             let (mut first, mut end) = (searches.len(), 0);

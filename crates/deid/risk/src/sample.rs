@@ -12,7 +12,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 
-use crate::event::{Event, EventPart, least};
+use crate::event::{Event, EventPart, least, preload};
 
 /// The size of a full sample, in bytes. It is fixed, so that `--memory` changes no release.
 const SIZE: usize = if cfg!(test) { 4 << 20 } else { 48 << 20 };
@@ -24,6 +24,10 @@ const GROUPS: usize = 200;
 
 /// The bits of a rank that come from the patient, and not from the demographics.
 const OWN_BITS: u32 = 40;
+
+/// So many patients are [preloaded](preload) together, each with at most so many events.
+pub(crate) const PRELOADED_PATIENTS: usize = 16;
+pub(crate) const PRELOADED_EVENTS: usize = 32;
 
 /// The rank of a patient with this fingerprint of demographics.
 pub(crate) fn rank(seed: u64, demographics: u64, patient: u64) -> u64 {
@@ -77,6 +81,17 @@ impl EventSample {
         self.patients
             .values_mut()
             .filter_map(|own| take(&mut own.is_changed).then(|| &own.events[0]))
+    }
+
+    /// Prepares for adding to the patients of the first of these persons.
+    pub(crate) fn preload(&self, persons: &[Event], touch: impl Fn(&Event) -> u32) {
+        let mut known: [&[Event]; PRELOADED_PATIENTS] = Default::default();
+        for (events, person) in known.iter_mut().zip(persons) {
+            if let Some(own) = self.patients.get(&(person.rank, person.patient)) {
+                *events = &own.events[..own.sorted.min(PRELOADED_EVENTS)];
+            }
+        }
+        preload(known.into_iter().flatten(), touch);
     }
 
     /// Adds parts of the events with this rank and patient. The first part is of the person.
@@ -196,7 +211,10 @@ impl PatientEvents {
         if self.sorted == self.events.len() {
             return;
         }
-        self.events.sort_unstable_by_key(|event| event.key);
+        // Events are too large to be moved more than once.
+        if !self.events.is_sorted_by_key(|event| event.key) {
+            self.events.sort_by_cached_key(|event| event.key);
+        }
         self.events.dedup_by(|later, kept| {
             let is_same = later.key == kept.key;
             if is_same {

@@ -8,6 +8,9 @@ use crate::lists::Lists;
 const OWN_BITS: u32 = 448;
 const OWN_WORDS: usize = OWN_BITS as usize / 64;
 
+/// More sets would push each other out of the cache.
+const MOST_PRELOADED: usize = 4096;
+
 /// A set of terms in one cache line. The rare terms share the bits of its last word.
 #[derive(Clone, Copy, Default)]
 #[repr(align(64))]
@@ -112,6 +115,13 @@ impl TermSets {
     pub(crate) fn has(&self, event: usize, term: u32) -> bool {
         self.bits[event].0[word_of(term)] >> (term % 64) & 1 == 1
             && (term < OWN_BITS || self.rare.get(event).binary_search(&term).is_ok())
+    }
+
+    /// Brings the sets of these events into the cache, like [`preload`](crate::event::preload).
+    #[inline]
+    pub(crate) fn preload(&self, events: impl Iterator<Item = u32>) {
+        let first = events.take(MOST_PRELOADED);
+        std::hint::black_box(first.fold(0, |all, event| all ^ self.bits[event as usize].0[0]));
     }
 
     /// If it is false, the event has none of these terms.

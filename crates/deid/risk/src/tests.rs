@@ -339,3 +339,21 @@ fn rows_that_share_a_code_each_have_their_own_outcome() {
     assert_eq!((entry.all.values(), entry.all.compared), (4, 2));
     assert_eq!((entry.newcomers.values(), entry.newcomers.mean_error()), (1, Some(2.0)));
 }
+
+#[test]
+fn a_sample_for_a_breakdown_gives_the_same_breakdown() {
+    let drug = column(None, Role::Content);
+    let columns = [place(), admission(), diagnosis(), drug, column(None, Role::Charge)];
+    let row = |visit: u64| {
+        let (patient, code) = (visit / 3, spread(visit) % 20);
+        let charge = if visit.is_multiple_of(7) { kept(visit) } else { kept("") };
+        let date = shifted(patient, visit % 90);
+        (patient, vec![kept(patient / 10), date, hidden(code), kept(code / 2), charge])
+    };
+    let rows = Vec::from_iter((0..900).map(row));
+    let [whole, narrow] = [linker(), linker().for_breakdown()].map(|mut linker| {
+        add_table(&mut linker, &columns, [(0, &rows[..])].into_iter());
+        format!("{:?}", linker.breakdown(0.0).unwrap())
+    });
+    assert_eq!(whole, narrow);
+}

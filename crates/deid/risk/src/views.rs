@@ -240,14 +240,12 @@ fn known_day(date: Option<EventDay>) -> Option<EventDay> {
 /// By event: the fingerprint of its released labels; 0 if it has none.
 pub(crate) fn fingerprints(population: &Population<'_>) -> Vec<u64> {
     let mut set = LabelSet::default();
-    let all = population.events.iter().map(|event| {
-        if event.is_person() {
-            set.demographics(event, |_| true)
-        } else {
-            set.visit(population, event)
-        }
-    });
-    all.collect()
+    let mut all = Vec::with_capacity(population.events.len());
+    for history in population.preloaded(Event::touch_facts) {
+        all.push(set.demographics(history.person, |_| true));
+        all.extend(history.events.iter().map(|event| set.visit(population, event)));
+    }
+    all
 }
 
 /// Collects the labels of one event after the other. It has few, so lists are quick to search.

@@ -22,7 +22,7 @@ impl SampledBlock<'_> {
         let mut chart = self.links();
         let (mut named, mut unconfirmed) = (RecordPrints::default(), RecordPrints::default());
         for column in &self.columns {
-            let cells = Vec::from_iter((0..column.cells.len()).map(|it| column.fingerprint(it)));
+            let cells = column.fingerprints();
             if cells.iter().all(|cell| *cell == BLANK) {
                 continue;
             }
@@ -49,6 +49,19 @@ impl SampledBlock<'_> {
         }
     }
 
+    /// Notes only which events have a chart, and adds their texts and charges.
+    pub(super) fn mark_charts(&self, events: &mut [Event]) {
+        for (event, span) in events.iter_mut().zip(&self.spans) {
+            let shows_any = |column: &SampledColumn<'_>| {
+                span.clone().any(|record| column.fingerprint(column.code(record)) != BLANK)
+            };
+            event.chart = self.columns.iter().any(shows_any).into();
+        }
+        for column in self.columns.iter().filter(|column| column.layout.role.gives_facts_away()) {
+            self.add_texts_and_charges(column, &column.fingerprints(), events);
+        }
+    }
+
     /// The other patients whom each record names.
     fn links(&self) -> RecordPrints {
         let mut links = vec![SEED; self.selection.rows.len()];
@@ -63,7 +76,7 @@ impl SampledBlock<'_> {
 
     fn add_texts_and_charges(&self, column: &SampledColumn<'_>, cells: &[u64], all: &mut [Event]) {
         let role = column.layout.role;
-        if !matches!(role, Role::FreeText | Role::RelativeTime | Role::Charge) {
+        if !role.gives_facts_away() {
             return;
         }
         for (event, span) in all.iter_mut().zip(&self.spans) {
@@ -90,6 +103,11 @@ impl SampledColumn<'_> {
             None => "",
         };
         push(SEED ^ u64::from(self.id), text)
+    }
+
+    /// The same for each code.
+    fn fingerprints(&self) -> Vec<u64> {
+        (0..self.cells.len()).map(|code| self.fingerprint(code)).collect()
     }
 
     /// Adds the shifted days of each span to its event.

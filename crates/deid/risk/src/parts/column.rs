@@ -65,7 +65,10 @@ impl<'a> SampledColumn<'a> {
         if is_date {
             let placeholders = marks.map_or(&[][..], |marks| &marks.placeholders);
             let read = |text| read_date(layout, placeholders, text);
-            let dates = column.cells.iter().map(|cell| [read(cell.raw), read(cell.released)]);
+            let dates = column.cells.iter().map(|cell| {
+                let raw = read(cell.raw);
+                [raw, if std::ptr::eq(cell.raw, cell.released) { raw } else { read(cell.released) }]
+            });
             column.dates = dates.collect();
         }
         let dates_event = matches!(layout.role, Role::Start | Role::End | Role::OtherDate);

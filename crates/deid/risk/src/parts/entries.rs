@@ -43,8 +43,11 @@ impl SampledBlock<'_> {
     fn entry_column<'c>(&'c self, column: &'c SampledColumn<'_>) -> Option<EntryColumn<'c>> {
         let topic = column.layout.topic?;
         let subject = |test: &str| push(SEED ^ u64::from(column.id), test) as u32;
+        let unnamed = subject("");
+        // A breakdown reads no entries. It needs their subjects only for the size of the sample.
+        let is_unread = self.source.guide.is_for_breakdown;
         let by_code = column.cells.iter().map(|&SampledCell { raw, released, .. }| match topic {
-            Topic::Result { .. } => result(subject(""), [raw, released]),
+            Topic::Result { .. } => result(unnamed, [raw, if is_unread { raw } else { released }]),
             _ if is_missing(raw) => None,
             Topic::Diagnosis => Some(named(EntryTopic::Diagnosis, [raw, released].map(category))),
             Topic::Drug => Some(named(EntryTopic::Drug, [raw, released])),

@@ -20,7 +20,7 @@ use crate::event::{ClinicalEntry, Event, EventPart, Fact, PERSON, Term, VisitLik
 use crate::labels::salts;
 use crate::layout::{Grain, Role};
 use crate::lists::Lists;
-use crate::sample::EventSample;
+use crate::sample::{EventSample, PRELOADED_PATIENTS};
 use crate::selection::{BlockSource, Selection};
 
 /// What one block adds to the events of its patients. The events' own lists stay empty.
@@ -65,7 +65,11 @@ impl BlockParts {
         if source.guide.has_derived {
             block.add_derived(&mut persons);
         }
-        block.add_chart(&mut persons, &mut events);
+        if source.guide.ignores_charts {
+            block.mark_charts(&mut events);
+        } else {
+            block.add_chart(&mut persons, &mut events);
+        }
         BlockParts {
             persons,
             demographics: block.demographics(),
@@ -81,6 +85,9 @@ impl BlockParts {
     pub(crate) fn add_to(&self, sample: &mut EventSample) {
         let mut parts = Vec::new();
         for (index, person) in self.persons.iter().enumerate() {
+            if index.is_multiple_of(PRELOADED_PATIENTS) {
+                sample.preload(&self.persons[index..], |event| self.touch_growing_lists(event));
+            }
             parts.clear();
             parts.push(EventPart { facts: self.demographics.get(index), ..person.as_part() });
             parts.extend(self.events_of_persons[index].clone().map(|at| EventPart {
@@ -92,6 +99,14 @@ impl BlockParts {
             parts.extend(self.other_dates.get(index).iter().map(Event::as_part));
             sample.add((person.rank, person.patient), &mut parts);
         }
+    }
+
+    /// Reads those lists of an event to which the block may add.
+    #[inline]
+    fn touch_growing_lists(&self, event: &Event) -> u32 {
+        let facts = if self.facts.has_items() { event.touch_facts() } else { 0 };
+        let terms = if self.terms.has_items() { event.touch_terms() } else { 0 };
+        facts ^ terms ^ if self.entries.has_items() { event.touch_entries() } else { 0 }
     }
 }
 

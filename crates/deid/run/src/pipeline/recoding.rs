@@ -4,6 +4,7 @@
 //! measured risk, the recoding is rehearsed, and tightened until the measure is within the limit.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
 use std::sync::Arc;
 
 use medveil_deid_core::assess::Knowledge;
@@ -163,7 +164,8 @@ impl<'a> Recoding<'a> {
             }
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
             let limit = target(&tightening, &local, most);
-            let found = self.rehearse(&local)?.breakdown_while(limit, &needs_echo);
+            let found =
+                self.rehearse(&local, Linker::for_breakdown)?.breakdown_while(limit, &needs_echo);
             let is_within_limit = found.as_ref().is_some_and(|found| !found.grade.exceeds(most));
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
@@ -181,7 +183,7 @@ impl<'a> Recoding<'a> {
         let restored = tightening.restoring(|place| self.succession.was_delivered(place, columns));
         if let Some(restored) = restored.filter(|_| local.refusals().is_empty()) {
             let trial = self.recode(&mut recoder, &restored)?;
-            let found = self.rehearse(&trial)?.measure();
+            let found = self.rehearse(&trial, identity)?.measure();
             let finds_any = found.assumed_risk().is_some_and(|risk| risk > 0.0);
             self.succession.risk_with_earlier_columns = finds_any.then_some(found);
             local = self.recode(&mut recoder.for_last_try(), &tightening)?;
@@ -289,14 +291,19 @@ impl<'a> Recoding<'a> {
             .map_err(|error| fault_of_all(sources, error))
     }
 
-    /// Collects what the release would be under this recoding, ready to be searched.
-    fn rehearse(&mut self, local: &LocalRecoding) -> Result<Linker, DatasetError> {
+    /// Collects what the release would be under this recoding, ready to be searched. `narrow` may
+    /// restrict the linker to what those searches read.
+    fn rehearse(
+        &mut self,
+        local: &LocalRecoding,
+        narrow: fn(Linker) -> Linker,
+    ) -> Result<Linker, DatasetError> {
         let (schema, tables) = (self.bound.schema, &mut self.bound.tables);
         let (request, sources) = (&schema.request(), &schema.sources.files);
         let job = &Job { progress: &|_| (), ..*schema.job };
-        tables
-            .shared
-            .replace_linker(Some(Linker::new(request.plan, request.study).on_threads(job.threads)));
+        tables.shared.replace_linker(Some(
+            narrow(Linker::new(request.plan, request.study)).on_threads(job.threads),
+        ));
         for at in tables.order().into_iter().filter(|at| sources[*at].format.table().is_some()) {
             let source = &sources[at];
             read(request, source, tables.beside(at, source), job, |table, file, terms, job| {
