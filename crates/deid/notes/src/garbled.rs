@@ -12,23 +12,23 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use encoding_rs::{GBK, WINDOWS_1252};
+use medveil_identifiers::char_set::{CharSet, bytes_until, bytes_while};
 use medveil_identifiers::name::is_han;
 
 use crate::{Finding, Kind, Reason};
 
 /// The lines with garbled Chinese. Their numbers go too, because the labels are unreadable.
 pub(crate) fn find(text: &str) -> Vec<Finding> {
-    let mut found = Vec::new();
-    if text.is_ascii() {
-        return found;
-    }
-    let mut start = 0;
-    for line in text.split('\n') {
-        if line.split(|letter: char| letter.is_ascii()).any(is_garbled) {
-            let end = start + line.trim_end_matches('\r').len();
+    let (mut found, bytes, mut end) = (Vec::new(), text.as_bytes(), 0);
+    while end < text.len() {
+        let run = end + bytes_until(&bytes[end..], [0x80..=0xff]);
+        end = run + bytes_while(&bytes[run..], [0x80..=0xff]);
+        if is_garbled(&text[run..end]) {
+            let start = text[..run].rfind('\n').map_or(0, |at| at + 1);
+            let line = text[start..].split('\n').next().unwrap_or_default();
+            end = start + line.trim_end_matches('\r').len();
             found.push(Finding { kind: Kind::FreeText, start, end, reason: Reason::Form });
         }
-        start += line.len() + 1;
     }
     found
 }
@@ -41,7 +41,7 @@ fn is_garbled(run: &str) -> bool {
         let bytes = Vec::from_iter(run.chars().map(western_byte));
         return has_chinese_in_utf8(&bytes) || bytes.windows(4).any(is_chinese_in_gbk);
     }
-    if UTF8_STARTS_AS_GBK.binary_search(&first).is_err() {
+    if !UTF8_STARTS_AS_GBK.contains(first) {
         return false;
     }
     let (bytes, ..) = GBK.encode(&run[..run.floor_char_boundary(24)]);
@@ -71,15 +71,13 @@ fn is_chinese_in_gbk(bytes: &[u8]) -> bool {
         && BTreeSet::from_iter(bytes).len() > 2
 }
 
-/// How GBK decodes the first two bytes that Chinese characters and marks have in UTF-8, sorted.
+/// How GBK decodes the first two bytes that Chinese characters and marks have in UTF-8.
 /// These characters are rare, so real text is seldom examined further.
-static UTF8_STARTS_AS_GBK: LazyLock<Vec<char>> = LazyLock::new(|| {
+static UTF8_STARTS_AS_GBK: LazyLock<CharSet> = LazyLock::new(|| {
     let leads = (0xe2..=0xe9).chain([0xef]);
     let pairs = leads.flat_map(|lead| (0x80..=0xbf).flat_map(move |next| [lead, next]));
     let bytes = Vec::from_iter(pairs);
-    let mut starts = Vec::from_iter(GBK.decode_without_bom_handling(&bytes).0.chars());
-    starts.sort_unstable();
-    starts
+    CharSet::of(&GBK.decode_without_bom_handling(&bytes).0)
 });
 
 #[cfg(test)]

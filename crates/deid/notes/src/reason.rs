@@ -67,8 +67,14 @@ impl Reason {
         let compact = || -> Vec<u8> { piece.bytes().filter(u8::is_ascii_alphanumeric).collect() };
         let is_checked = match kind {
             // The old numbers of 15 digits have no check digit.
-            Kind::CnResidentId => compact().len() == 18 && ResidentId::parse(&compact()).is_ok(),
-            Kind::BankCard => pattern::bank_card(&compact()) || pattern::iban(&compact()),
+            Kind::CnResidentId => {
+                let number = compact();
+                number.len() == 18 && ResidentId::parse(&number).is_ok()
+            }
+            Kind::BankCard => {
+                let number = compact();
+                pattern::bank_card(&number) || pattern::iban(&number)
+            }
             _ => false,
         };
         match is_checked {

@@ -110,9 +110,7 @@ impl<'a> Search<'a> {
             }
             Kind::PersonName if self.has_latin => false,
             _ if !self.has_rare_ideograph && value.starts_with(is_han) => {
-                !has_traditional_or(value, |code| {
-                    self.characters[code / 64 % 64] >> (code % 64) & 1 == 1
-                })
+                !has_traditional_or(value, |code| self.may_have_ideograph(code))
             }
             Kind::Address | Kind::Geography | Kind::Employer => !self.has_latin && value.is_ascii(),
             _ => false,
@@ -285,11 +283,16 @@ impl<'a> Search<'a> {
     /// The runs of three or more characters that the text shares with a value.
     fn shared_runs(&mut self, kind: Kind, value: &str) {
         let value = squeeze(value);
-        for (at, _) in value.char_indices() {
-            let (before, seed) = (&value[..at], leading(&value[at..], 3, is_han));
-            if !self.may_have(seed) || seed.chars().nth(2).is_none() {
+        let (mut last, mut shared_pairs) = (' ', 0);
+        for (offset, c) in value.char_indices() {
+            let is_shared = is_han(last) && is_han(c) && self.has_pair(pair_bit(last, c));
+            (last, shared_pairs) = (c, if is_shared { shared_pairs + 1 } else { 0 });
+            if shared_pairs < 2 {
                 continue;
             }
+            let seed = trailing(&value[..offset + c.len_utf8()], 3, is_han);
+            let at = offset + c.len_utf8() - seed.len();
+            let before = &value[..at];
             let runs = occurrences(&self.squeezed.text, seed).filter_map(|start| {
                 let previous = trailing(before, 1, is_han);
                 let is_new =
@@ -384,7 +387,9 @@ impl<'a> Search<'a> {
         spelling: &str,
         accept: impl Fn(Phrase<'a>) -> Option<Phrase<'a>>,
     ) {
-        if !spelling.is_empty() && self.may_have(spelling) {
+        // A single ideograph, such as a surname, has no pair to rule it out.
+        let may_begin = |c| !matches!(c, '一'..='\u{9fff}') || self.may_have_ideograph(c as usize);
+        if spelling.starts_with(may_begin) && self.may_have(spelling) {
             self.add_occurrences(kind, spelling, &accept);
         }
     }
@@ -405,6 +410,11 @@ impl<'a> Search<'a> {
 
     fn phrase(&self, squeezed: Range<usize>) -> Phrase<'a> {
         Phrase::new(self.text, self.squeezed.original(squeezed))
+    }
+
+    #[inline]
+    fn may_have_ideograph(&self, code: usize) -> bool {
+        self.characters[code / 64 % 64] >> (code % 64) & 1 == 1
     }
 
     fn may_have(&self, spelling: &str) -> bool {

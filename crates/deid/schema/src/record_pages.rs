@@ -57,7 +57,10 @@ impl Pages {
         let range = start..start + length as usize;
         match self.full.get(page as usize).filter(|_| length > 0).map(|page| page.read()) {
             None => self.last.get(range).unwrap_or_default().into(),
-            Some(Ok(bytes)) => String::from_utf8_lossy(&bytes[range]).into_owned().into(),
+            Some(Ok(bytes)) => match simdutf8::basic::from_utf8(&bytes[range.clone()]) {
+                Ok(text) => text.to_owned().into(),
+                Err(_) => String::from_utf8_lossy(&bytes[range]).into_owned().into(),
+            },
             Some(Err(error)) => {
                 self.failure.get_or_init(|| error.kind());
                 Cow::default()

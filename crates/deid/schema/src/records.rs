@@ -8,6 +8,7 @@ use std::io;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::cell::is_missing;
+use medveil_identifiers::char_set::bytes_until;
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
 use medveil_notes::Days;
@@ -186,7 +187,7 @@ impl PatientRecord<'_> {
 fn decode(mut stored: &str) -> impl Iterator<Item = (Kind, &str)> {
     std::iter::from_fn(move || {
         let (code, rest) = stored.as_bytes().split_first()?;
-        let end = 1 + rest.iter().take_while(|byte| !is_code(char::from(**byte))).count();
+        let end = 1 + bytes_until(rest, [0..=KINDS.len() as u8 - 1]);
         let entry = (*KINDS.get(usize::from(*code))?, &stored[1..end]);
         stored = &stored[end..];
         Some(entry)

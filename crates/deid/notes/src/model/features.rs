@@ -39,6 +39,23 @@ pub(super) struct Attribute {
     cues: Classes,
 }
 
+/// The hashes of a token's features.
+#[derive(Clone, Copy)]
+pub(super) struct Features {
+    pub(super) all: [u32; LANES],
+    /// How many of them apply to the token.
+    pub(super) count: usize,
+}
+
+impl Features {
+    pub(super) const NONE: Features = Features { all: [0; LANES], count: 0 };
+
+    #[inline(always)]
+    pub(super) fn hashes(&self) -> &[u32] {
+        &self.all[..self.count]
+    }
+}
+
 /// Bits of [`Attribute::listed`].
 pub(super) mod bit {
     pub(crate) const SURNAME: u32 = 1;
@@ -147,13 +164,13 @@ impl Attributes {
 
     /// The features of a token.
     pub(super) fn features(&self, at: usize) -> impl Iterator<Item = u32> {
-        let (all, count) = self.feature_array(at);
+        let Features { all, count } = self.feature_array(at);
         all.into_iter().take(count)
     }
 
-    /// All features, and how many of them apply to the token.
+    /// The same, for scoring.
     #[inline(always)]
-    pub(super) fn feature_array(&self, at: usize) -> ([u32; LANES], usize) {
+    pub(super) fn feature_array(&self, at: usize) -> Features {
         let get = |by: isize| self.all.get(at.wrapping_add_signed(by)).unwrap_or(&EDGE);
         let [c, d, e, this, f, g, h] = [get(-3), get(-2), get(-1), get(0), get(1), get(2), get(3)];
         let Reading { odds, piece, beside, sorts } = this.reading;
@@ -210,7 +227,7 @@ impl Attributes {
                 [43, h.cues, f.shape, g.shape],
             ]);
         }
-        (hashes(&all), if is_han { FEATURES } else { self.features })
+        Features { all: hashes(&all), count: if is_han { FEATURES } else { self.features } }
     }
 }
 
@@ -281,7 +298,7 @@ const INSIDE: u32 = 13;
 /// How many features an ideograph has.
 const FEATURES: usize = 37;
 /// The same, padded to whole vectors.
-const LANES: usize = FEATURES.next_multiple_of(8);
+pub(super) const LANES: usize = FEATURES.next_multiple_of(8);
 /// How many features every token has.
 const OF_ANY_TOKEN: usize = 28;
 /// How many more features model 2 gives to other tokens than ideographs.

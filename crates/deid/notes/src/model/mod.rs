@@ -24,6 +24,8 @@ use crate::Finding;
 use crate::context::Context;
 use crate::token::{Sort, Token};
 pub(crate) use features::Attributes;
+use features::Features;
+use weights::BATCH;
 pub use weights::Model;
 
 /// The kinds of identifiers that the model tells apart.
@@ -192,10 +194,13 @@ fn vectors() -> Level {
 /// The score of each label for each token.
 #[inline(always)]
 fn scores(attributes: &Attributes, tokens: Range<usize>, weights: &Model) -> Vec<Scores> {
-    let mut all = Vec::with_capacity(tokens.len());
-    for at in tokens.clone() {
-        let (features, count) = attributes.feature_array(at);
-        all.push(weights.scores(&features[..count]));
+    let (mut all, mut batch) = (vec![[0; 16]; tokens.len()], [Features::NONE; BATCH]);
+    for (first, scores) in tokens.clone().step_by(BATCH).zip(all.chunks_mut(BATCH)) {
+        let batch = &mut batch[..scores.len()];
+        for (at, features) in (first..).zip(&mut *batch) {
+            *features = attributes.feature_array(at);
+        }
+        weights.score(batch, scores);
     }
     // In the loop above, touching single labels would split the vectors.
     for (at, scores) in tokens.zip(&mut all) {

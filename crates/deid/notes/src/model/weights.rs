@@ -7,11 +7,12 @@
 //! for each label that has a weight, and those weights, a byte each.
 
 use std::collections::HashMap;
-use std::hint::select_unpredictable;
+use std::hint::{black_box, select_unpredictable};
 use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
 
+use super::features::{Features, LANES};
 use super::{LABELS, Scores, may_follow};
 
 /// The learnt weights of a model.
@@ -25,7 +26,8 @@ pub struct Model {
     /// For each 32 [prefixes](prefix): a bit for those in use, and the row of the first. Most
     /// features have no weight, and this small table says so.
     index: Vec<(u32, u32)>,
-    /// The first feature with each prefix, in order. Without gaps, more of them stay in the cache.
+    /// A row of zeros for unused prefixes, then the first feature with each other prefix, in order.
+    /// Without gaps, more of them stay in the cache.
     rows: Vec<Row>,
     /// The few further features.
     others: HashMap<u32, Row, FixedState>,
@@ -35,6 +37,9 @@ pub struct Model {
 type Row = [i8; 16];
 
 const PREFIX_BITS: u32 = 20;
+
+/// The tokens that are scored together.
+pub(super) const BATCH: usize = 4;
 
 /// The place of the high bits of a hash in [`Model::index`]: the entry, and the bit in it.
 #[inline(always)]
@@ -90,12 +95,14 @@ impl Model {
         let preceding = std::array::from_fn(|label| {
             std::array::from_fn(|before| pairs.get(before).map_or(i16::MIN, |it| it[label]))
         });
+        let mut rows = Vec::with_capacity(1 + features);
+        rows.push([0; 16]);
         Model {
             version,
             pairs,
             preceding,
             index: vec![(0, 0); (1 << PREFIX_BITS) / 32],
-            rows: Vec::with_capacity(features),
+            rows,
             others: HashMap::default(),
         }
     }
@@ -130,37 +137,46 @@ impl Model {
         &self.preceding[label]
     }
 
-    /// The score of each label for the features of a token, which are at most 64. The padding
-    /// is arbitrary.
+    /// The score of each label for up to [`BATCH`] tokens. The padding is arbitrary.
     #[inline(always)]
-    pub(super) fn scores(&self, features: &[u32]) -> Scores {
-        // The first two passes have no branch that depends on the data. Such branches cannot be
-        // predicted, and would keep the cache misses from overlapping.
+    pub(super) fn score(&self, tokens: &[Features], scores: &mut [Scores]) {
+        // Most of the time goes to cache misses. They overlap only in short loops where no branch
+        // and no address of a store depends on what is loaded.
         let index = &self.index[..(1 << PREFIX_BITS) / 32];
-        let (mut candidates, mut kept) = ([0; 64], 0_usize);
-        for &feature in features {
-            let (entry, bit) = prefix(feature);
-            candidates[kept % 64] = feature;
-            kept = kept.wrapping_add((index[entry].0 >> bit & 1) as usize);
+        let mut places = [[0; LANES]; BATCH];
+        for (token, places) in tokens.iter().zip(&mut places) {
+            for (&feature, place) in token.hashes().iter().zip(places) {
+                let (entry, bit) = prefix(feature);
+                let (bits, first) = index[entry];
+                let own = first.wrapping_add((bits & !(u32::MAX << bit)).count_ones());
+                *place = select_unpredictable(bits >> bit & 1 == 1, own, 0);
+            }
         }
-        let (mut scores, mut others) = ([0; 16], 0_u64);
-        for (at, &feature) in candidates[..kept].iter().enumerate() {
-            let (entry, bit) = prefix(feature);
-            let (bits, first) = index[entry];
-            let row =
-                &self.rows[first as usize + (bits & !(u32::MAX << bit)).count_ones() as usize];
-            let is_own = row[LABELS + 1..] == suffix(feature);
-            add(&mut scores, select_unpredictable(is_own, row, &[0; 16]));
-            others |= u64::from(!is_own & (row[LABELS] != 0)) << at;
+        let mut rows = [[[0; 16]; LANES]; BATCH];
+        let used = &places.as_flattened()[..tokens.len() * LANES];
+        for (row, place) in rows.as_flattened_mut().iter_mut().zip(used) {
+            *row = self.rows[*place as usize];
         }
-        while others != 0 {
-            add(
-                &mut scores,
-                self.others.get(&candidates[others.trailing_zeros() as usize]).unwrap_or(&[0; 16]),
-            );
-            others &= others - 1;
+
+        let mut others = [0_u64; BATCH];
+        for (((token, rows), scores), others) in
+            tokens.iter().zip(&rows).zip(&mut *scores).zip(&mut others)
+        {
+            *scores = [0; 16];
+            for (&feature, row) in token.hashes().iter().zip(rows).rev() {
+                let is_own = row[LABELS + 1..] == suffix(feature);
+                // With the sums in registers, the compiler would split the vectors.
+                add(black_box(&mut *scores), select_unpredictable(is_own, row, &[0; 16]));
+                *others = *others << 1 | u64::from(!is_own & (row[LABELS] != 0));
+            }
         }
-        scores
+        for ((token, scores), mut others) in tokens.iter().zip(scores).zip(others) {
+            while others != 0 {
+                let feature = token.hashes()[others.trailing_zeros() as usize];
+                add(scores, self.others.get(&feature).unwrap_or(&[0; 16]));
+                others &= others - 1;
+            }
+        }
     }
 
     /// Reads a file that [`train`](super::train::train) gave; `None` where it is none of this
@@ -245,6 +261,14 @@ fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Option<&'a [u8; N]> {
 mod tests {
     use super::*;
 
+    fn scores(model: &Model, hashes: &[u32]) -> Scores {
+        let mut token = Features { all: [0; LANES], count: hashes.len() };
+        token.all[..hashes.len()].copy_from_slice(hashes);
+        let mut scores = [[0; 16]; 2];
+        model.score(&[Features::NONE, token], &mut scores);
+        scores[1]
+    }
+
     #[test]
     fn weights_are_read_as_they_were_written() {
         let mut pairs = [[0; LABELS]; LABELS];
@@ -256,9 +280,10 @@ mod tests {
         let read = Model::read(&file).unwrap();
         assert_eq!(read.pairs[2][..5], [0, -300, 0, 0, i16::MIN]);
         for (feature, row) in features {
-            assert_eq!(read.scores(&[feature])[..LABELS], row.map(i16::from)[..LABELS]);
+            assert_eq!(scores(&read, &[feature])[..LABELS], row.map(i16::from)[..LABELS]);
         }
-        assert_eq!(read.scores(&[7, 9_000, 700_001]), [0; 16]);
+        assert_eq!(scores(&read, &[7, 9_000, 700_001]), [0; 16]);
+        assert_eq!(scores(&read, &[6, 7, 700_000, 9_000, 6])[..LABELS], [5; LABELS]);
         assert!(Model::read(&file[..file.len() - 1]).is_none());
         assert!(Model::read(&[b"MVN3", &file[4..]].concat()).is_none());
     }
