@@ -78,35 +78,51 @@ impl TransformedBlock {
         column: usize,
         cells: impl Iterator<Item = (usize, Cow<'a, str>)>,
     ) {
-        let cells: Vec<_> = cells.collect();
-        let (old, counts) = (self.columns[column].as_ref(), &mut self.counts[column]);
-        let mut were_removed = 0;
-        for (row, _) in &cells {
-            match old.map_or(NewValue::Kept, |old| old.get(*row)) {
-                NewValue::Kept if counts.empty > 0 && rows.text(*row, column).is_empty() => {
-                    (counts.empty, counts.kept) = (counts.empty - 1, counts.kept + 1);
+        let (changed, texts): (Vec<usize>, Vec<Cow<'a, str>>) = cells.unzip();
+        self.overwrite_by_code(rows, column, changed.into_iter().zip(0..), |code| &texts[code]);
+    }
+
+    /// The same for cells that share their texts. `cells` has each row with the code of its text.
+    pub(super) fn overwrite_by_code<'a>(
+        &mut self,
+        rows: &ColumnBlock,
+        column: usize,
+        cells: impl Iterator<Item = (usize, usize)>,
+        text: impl Fn(usize) -> &'a str,
+    ) {
+        // A typed format builds a recoded column again in every block, even without `cells`.
+        let new = self.columns[column].get_or_insert_with(|| NewColumn::unchanged(rows.rows()));
+        let raw = rows.columns[column].codes();
+        let (mut were_kept, mut were_empty, mut were_removed) = (0, 0, 0);
+        cells.for_each(|(row, code)| {
+            match new.get(row) {
+                NewValue::Kept => {
+                    were_kept += 1;
+                    were_empty += u64::from(raw[row] == medveil_columns::EMPTY_CODE);
                 }
-                NewValue::Removed => {
-                    were_removed += 1;
-                    if counts.invalid > 0 {
-                        (counts.invalid, counts.removed) = (counts.invalid - 1, counts.removed + 1);
-                    }
-                }
-                _ => {}
+                NewValue::Removed => were_removed += 1,
+                NewValue::New(_) => {}
             }
-        }
-        // A cell that an earlier call has emptied counts as changed.
-        counts.changed -= u64::saturating_sub(were_removed, counts.removed);
-        counts.removed = counts.removed.max(were_removed);
-        let cells =
-            cells.iter().map(|(row, text)| (*row, Some(&**text).filter(|text| !text.is_empty())));
-        let emptied = cells.clone().filter(|(_, text)| text.is_none()).count() as u64;
-        self.amend(column, &cells.collect::<Vec<_>>());
-        // In a kept column, `removed` counts identifiers that were found.
-        self.counts[column].removed -= emptied;
-        self.counts[column].changed += emptied;
-        // A typed format builds a recoded column again in every block.
-        self.columns[column].get_or_insert_with(|| NewColumn::unchanged(rows.rows()));
+            new.set(
+                row,
+                match text(code) {
+                    "" => NewValue::Removed,
+                    text => NewValue::New(text),
+                },
+            );
+        });
+
+        // An emptied cell counts as changed, also after an earlier call. In a kept column,
+        // `removed` counts identifiers that were found.
+        let counts = &mut self.counts[column];
+        let empty = counts.empty.min(were_empty);
+        let invalid = counts.invalid.min(were_removed);
+        let removed = counts.removed.min(were_removed - invalid);
+        counts.empty -= empty;
+        counts.kept -= were_kept - empty;
+        counts.invalid -= invalid;
+        counts.removed -= removed;
+        counts.changed += were_kept + invalid + removed;
     }
 
     /// Whether a cell has a mark for a missing value, such as `NA`, and leaves empty. Nothing is

@@ -25,12 +25,10 @@ pub(super) struct Cohort {
     pub(super) keys: Vec<u64>,
 }
 
-/// Consecutive records of one event, with the keys by which they are grouped.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct CohortEntry {
+/// Consecutive released records of one patient.
+struct PatientRun {
     /// Its highest bit is set unless the patient cell is empty.
     patient: u64,
-    event: u64,
     table: u32,
     start: u32,
     end: u32,
@@ -39,45 +37,50 @@ struct CohortEntry {
 impl Cohort {
     /// Takes the fingerprints out of the tables.
     pub(super) fn new(tables: &mut [Observations]) -> Cohort {
-        let mut cohort = Cohort::default();
-        let mut entries =
-            Vec::<CohortEntry>::with_capacity(tables.iter().map(|t| t.released.len()).sum());
-        for (at, table) in (0_u32..).zip(tables) {
+        let (mut cohort, mut runs) = (Cohort::default(), Vec::<PatientRun>::new());
+        for (at, table) in (0_u32..).zip(&mut *tables) {
             for row in table.rows() {
-                let own = spread(u64::from(at) << 32 | row as u64);
-                let visit = table.visits.get(row).copied().filter(|visit| *visit != 0);
-                let event = visit.unwrap_or(own);
                 let patient = match table.patient(row) {
                     Some(patient) => patient_key(patient),
-                    None if table.patients.is_empty() => event | IS_PERSON,
-                    None => event & !IS_PERSON,
+                    None if table.patients.is_empty() => event_key(table, at, row) | IS_PERSON,
+                    None => event_key(table, at, row) & !IS_PERSON,
                 };
                 let (start, end) = (row as u32, row as u32 + 1);
-                match entries.last_mut().filter(|last| (last.table, last.end) == (at, start)) {
-                    Some(last) if (last.patient, last.event) == (patient, event) => last.end = end,
-                    _ => entries.push(CohortEntry { patient, event, table: at, start, end }),
+                match runs.last_mut() {
+                    Some(last) if (last.patient, last.table, last.end) == (patient, at, start) => {
+                        last.end = end
+                    }
+                    _ => runs.push(PatientRun { patient, table: at, start, end }),
                 }
             }
-            table.drop_fingerprints();
+            table.patients = Vec::new();
             cohort.events.push(vec![NONE; table.released.len()]);
             cohort.records.push(Vec::with_capacity(table.released.len()));
         }
-        entries.sort_unstable_by_key(|entry| entry.patient);
-        for (patient, own) in (0..).zip(entries.chunk_by_mut(|a, b| a.patient == b.patient)) {
-            own.sort_unstable();
+
+        runs.sort_unstable_by_key(|run| run.patient);
+        let mut records = Vec::new();
+        for (patient, own) in (0..).zip(runs.chunk_by(|a, b| a.patient == b.patient)) {
             cohort.starts.push(cohort.patients.len() as u32);
             cohort.keys.push(own[0].patient);
             cohort.persons.push(if own[0].patient & IS_PERSON == 0 { 0 } else { patient });
-            for event in own.chunk_by(|a, b| a.event == b.event) {
+            records.clear();
+            for &PatientRun { table, start, end, .. } in own {
+                let event = |row: u32| event_key(&tables[table as usize], table, row as usize);
+                records.extend((start..end).map(|row| (event(row), table, row)));
+            }
+            records.sort_unstable();
+            for event in records.chunk_by(|a, b| a.0 == b.0) {
                 let number = cohort.patients.len() as u32;
-                for &CohortEntry { table, start, end, .. } in event {
-                    cohort.events[table as usize][start as usize..end as usize].fill(number);
-                    cohort.records[table as usize].extend((start..end).map(|row| (number, row)));
+                for &(_, table, row) in event {
+                    cohort.events[table as usize][row as usize] = number;
+                    cohort.records[table as usize].push((number, row));
                 }
                 cohort.patients.push(patient);
             }
         }
         cohort.starts.push(cohort.patients.len() as u32);
+        tables.iter_mut().for_each(Observations::drop_fingerprints);
         cohort
     }
 
@@ -103,4 +106,10 @@ impl Cohort {
     pub(super) fn events_of(&self, patient: u32) -> std::ops::Range<u32> {
         self.starts[patient as usize]..self.starts[patient as usize + 1]
     }
+}
+
+/// The fingerprint of a record's visit, or else of the record itself.
+fn event_key(table: &Observations, at: u32, row: usize) -> u64 {
+    let visit = table.visits.get(row).copied().filter(|visit| *visit != 0);
+    visit.unwrap_or_else(|| spread(u64::from(at) << 32 | row as u64))
 }

@@ -108,9 +108,10 @@ impl<'a> RecodedColumn<'a> {
     pub(super) fn figures(&self, table: &Observations) -> SearchedColumn {
         // Receipts state the loss of an empty column as -0, the sum of nothing.
         let (mut filled, mut loss, mut used) = (0_usize, -0.0, vec![false; self.texts.len()]);
+        let is_filled = Vec::from_iter(self.observed.values.iter().map(|text| !text.is_empty()));
         for row in table.rows() {
             used[self.cells[row].0 as usize] = true;
-            if !self.observed.text(row).is_empty() {
+            if is_filled[self.observed.codes[row] as usize] {
                 filled += 1;
                 loss += f64::from(self.cells[row].1);
             }

@@ -172,13 +172,13 @@ fn finish(draft: Draft<'_>, solution: &RecodingSolution) -> LabelledTable {
     let Draft { table, mut columns, omitted } = draft;
     let TableLabeller { problem, at, observed, .. } = table;
     let frozen = problem.settings.frozen();
+    let persons = table.persons();
     let classes = match frozen {
         Some(_) => table.enforce_among_newcomers(&mut columns),
-        None => table.enforce(&mut columns),
+        None => table.enforce(&mut columns, persons.clone()),
     };
     // Patients who have left still count.
     let least = frozen.map_or(0, |_| problem.settings.least_class());
-    let persons = table.persons();
     let same_person = |a: &u32, b: &u32| persons[*a as usize] == persons[*b as usize];
     let sizes: Vec<usize> =
         classes.iter().map(|class| class.chunk_by(same_person).count().max(least)).collect();
@@ -295,26 +295,28 @@ impl<'a> TableLabeller<'a> {
         let observed = &self.observed.columns[attribute.columns[number].1];
         let (mut column, nodes) =
             (RecodedColumn::new(observed, Some(attribute)), attribute.scale.nodes(observed));
-        let mut texts = vec![NONE; recoded.labels.len()];
+        let missing = Vec::from_iter(nodes.iter().map(|node| attribute.scale.is_missing(*node)));
+        let (cohort, entries) = (&self.problem.cohort, attribute.entries.cells.get(number));
+        let events = &cohort.events[self.at];
+        // By label: its cell, once a record has it.
+        let mut cells = vec![(NONE, 0.0); recoded.labels.len()];
         for row in self.observed.rows() {
-            let item = match attribute.entries.cells.get(number) {
-                Some(entries) => entries[row] as usize,
-                None => self.problem.cohort.patient(self.at, row),
-            };
-            let label = recoded.items.get(item).map_or(0, |label| *label as usize);
+            let event = events[row];
+            let item = entries.map_or_else(|| cohort.patients[event as usize], |all| all[row]);
+            let label = recoded.items.get(item as usize).map_or(0, |label| *label as usize);
             let is_further =
-                || !attribute.of_patient && item != attribute.items_of(self.event(row)).start;
-            if label == 0 && is_further() || recoded.emptied.contains(&self.event(row)) {
+                || !attribute.of_patient && item as usize != attribute.items_of(event).start;
+            if label == 0 && is_further() || recoded.emptied.contains(&event) {
                 column.omitted.push(row as u32);
             }
-            if label == 0 && attribute.scale.is_missing(nodes[observed.codes[row] as usize]) {
+            if label == 0 && missing[observed.codes[row] as usize] {
                 continue;
             }
-            let (text, loss) = &recoded.labels[label];
-            if texts[label] == NONE {
-                texts[label] = column.code(text);
+            if cells[label].0 == NONE {
+                let (text, loss) = &recoded.labels[label];
+                cells[label] = (column.code(text), *loss as f32);
             }
-            column.cells[row] = (texts[label], *loss as f32);
+            column.cells[row] = cells[label];
         }
         column
     }
@@ -372,11 +374,17 @@ impl<'a> TableLabeller<'a> {
     fn enforce_among_newcomers(&self, columns: &mut [RecodedColumn<'a>]) -> Vec<Vec<u32>> {
         let RecodingProblem { cohort, returning, .. } = self.problem;
         let patient = |row: &u32| cohort.patient(self.at, *row as usize);
-        let (known, rows): (Vec<u32>, Vec<u32>) =
-            self.rows.iter().partition(|row| returning.class(patient(row)).is_some());
+        let (known, rows): (Vec<u32>, Vec<u32>) = match returning.count() {
+            0 => (Vec::new(), self.rows.clone()),
+            _ => self.rows.iter().partition(|row| returning.class(patient(row)).is_some()),
+        };
         let keys: Vec<bool> = columns.iter().map(|column| column.is_key).collect();
         if !self.problem.lets_join {
-            TableLabeller { rows, ..*self }.enforce(columns);
+            let newcomers = TableLabeller { rows, ..*self };
+            let classes = newcomers.enforce(columns, newcomers.persons());
+            if known.is_empty() {
+                return classes;
+            }
         }
         for (column, is_key) in columns.iter_mut().zip(keys) {
             column.is_key |= is_key && !known.is_empty();
@@ -391,14 +399,14 @@ impl<'a> TableLabeller<'a> {
     }
 
     /// Suppresses cells until every class of the table is acceptable: first those of events, then
-    /// those of patients. Returns the classes.
-    fn enforce(&self, columns: &mut [RecodedColumn<'_>]) -> Vec<Vec<u32>> {
+    /// those of patients. `persons` has the person of each row. Returns the classes.
+    fn enforce(&self, columns: &mut [RecodedColumn<'_>], persons: Vec<u32>) -> Vec<Vec<u32>> {
         let sensitive = self.problem.protected.iter().map(|column| {
             let is_here = column.table == self.at;
             let code = |row: &u32| if is_here { column.codes[*row as usize] } else { NONE };
             self.rows.iter().map(code).collect()
         });
-        let units = Units::new(self.persons(), sensitive.collect());
+        let units = Units::new(persons, sensitive.collect());
         let accepts = |class: &Vec<u32>| self.requirement.accepts(&units, class);
         let mut classes = self.classes(columns);
         for with_patients in [false, true] {
@@ -455,17 +463,36 @@ impl<'a> TableLabeller<'a> {
     /// The records with equal labels, as indices of `rows`.
     fn classes(&self, columns: &[RecodedColumn<'_>]) -> Vec<Vec<u32>> {
         let keys: Vec<&RecodedColumn<'_>> = columns.iter().filter(|column| column.is_key).collect();
-        let mut fingerprints = vec![1; self.observed.released.len()];
+        if keys.is_empty() {
+            return Vec::new();
+        }
+
+        // Most records have the labels of the one before, and need no fingerprint.
+        let mut repeats = vec![true; self.observed.released.len()];
         for column in &keys {
-            for (own, cell) in fingerprints.iter_mut().zip(&column.cells) {
-                *own = both(*own, u64::from(cell.0) + 1);
+            for (repeats, pair) in repeats.iter_mut().skip(1).zip(column.cells.windows(2)) {
+                *repeats &= pair[0].0 == pair[1].0;
             }
         }
-        let (mut numbers, mut classes) = (HashMap::default(), Vec::<Vec<u32>>::new());
-        for (at, row) in (0..).zip(&self.rows).filter(|_| !keys.is_empty()) {
-            let number = *numbers.entry(fingerprints[*row as usize]).or_insert(classes.len());
-            classes.resize_with(classes.len().max(number + 1), Vec::new);
-            classes[number].push(at);
+        let (mut ids, mut id) = (HashMap::default(), 0);
+        let mut by_record = Vec::with_capacity(repeats.len());
+        for (row, repeats) in repeats.into_iter().enumerate() {
+            if row == 0 || !repeats {
+                let labels = keys.iter().map(|column| u64::from(column.cells[row].0) + 1);
+                let next = ids.len() as u32;
+                id = *ids.entry(labels.fold(1, both)).or_insert(next);
+            }
+            by_record.push(id);
+        }
+
+        let (mut numbers, mut classes) = (vec![NONE; ids.len()], Vec::<Vec<u32>>::new());
+        for (at, row) in (0..).zip(&self.rows) {
+            let number = &mut numbers[by_record[*row as usize] as usize];
+            if *number == NONE {
+                *number = classes.len() as u32;
+                classes.push(Vec::new());
+            }
+            classes[*number as usize].push(at);
         }
         classes
     }

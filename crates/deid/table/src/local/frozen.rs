@@ -10,13 +10,14 @@ use std::fmt;
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::{HashMap, HashSet};
 use medveil_anonymity::fingerprint::{SEED, both, push, spread};
-use medveil_anonymity::partition::Domain;
+use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::kind::Kind;
 
 use super::RecodingSettings;
 use super::attributes::{Attribute, is_demographic};
 use super::bands::later_ages::frozen_origin;
 use super::finish::LabelledTable;
+use super::labels::{TableLabels, UNCHANGED};
 use super::observe::{Observations, ObservedColumn};
 use super::scale::LabelForm;
 use super::solve::{RecodingProblem, RecodingSolution};
@@ -93,50 +94,45 @@ impl Labelling {
         let (cohort, columns) = (&problem.cohort, self.frozen_columns(problem));
         let intake = problem.settings.frozen().map_or(0, FrozenLabels::next_intake);
         self.waiting.extend(solution.waiting.iter().map(|own| cohort.keys[*own as usize]));
-        let mut rows = Vec::new();
-        for (at, records) in
-            cohort.records.iter().enumerate().filter(|(at, _)| !columns[*at].is_empty())
-        {
-            let patient = |record: &(u32, u32)| cohort.patients[record.0 as usize] as usize;
-            for own in records.chunk_by(|a, b| patient(a) == patient(b)) {
-                let first = own.iter().map(|(_, row)| *row as usize).min();
-                rows.extend(first.map(|row| (patient(&own[0]), at, row)));
-            }
+        let mut shown = Vec::new();
+        for (at, columns) in columns.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
+            let given = finished.get(&problem.tables[at].file).map(|table| &table.labels);
+            shown.push(FirstLabels::new(problem, at, columns, given));
         }
-        rows.retain(|(patient, ..)| cohort.is_named(*patient));
-        rows.sort_by_key(|(patient, ..)| *patient);
         self.labels.to_mut().members.reserve_exact(cohort.keys.len());
-        let given = Vec::from_iter(problem.tables.iter().map(|table| finished.get(&table.file)));
-        let mut classes = HashMap::default();
-        for own in rows.chunk_by(|a, b| a.0 == b.0) {
-            let patient = own[0].0;
-            let earlier = problem.returning.class(patient);
-            let known = earlier.into_iter().flat_map(|class| &class.labels);
-            let mut labels = Vec::with_capacity(own.iter().map(|own| columns[own.1].len()).sum());
-            labels.extend(known.map(|(at, text)| (*at, text.as_str())));
-            for &(_, table, row) in own {
-                labels.extend(columns[table].iter().map(|(position, column)| {
-                    let label = given[table].and_then(|given| given.labels.get(row, column.at));
-                    (*position, label.unwrap_or_else(|| column.text(row)))
-                }));
+
+        // Patients with the same labels in each table have the same class.
+        let (mut classes, mut key) = (HashMap::<Vec<u64>, u32>::default(), Vec::new());
+        for patient in (0..cohort.keys.len()).filter(|patient| cohort.is_named(*patient)) {
+            if shown.iter().all(|table| table.by_patient[patient] == NONE) {
+                continue;
             }
+            let earlier = problem.returning.entry(patient);
+            let (intake, group) = match earlier {
+                Some((_, class)) => (class.intake, class.group),
+                None => (intake, new_group(problem, solution, patient, intake)),
+            };
+            key.clear();
+            key.extend([group, earlier.map_or(NONE, |(member, _)| member.class).into()]);
+            key.extend(shown.iter().map(|table| u64::from(table.by_patient[patient])));
+            let member = self.compare(problem, patient);
+            let frozen = self.labels.to_mut();
+            if let Some(class) = classes.get(&key) {
+                frozen.members.push(ClassMember { class: *class, ..member });
+                continue;
+            }
+
+            let mut labels = earlier.map(|(_, class)| class.labels.clone()).unwrap_or_default();
+            let own = shown.iter().flat_map(|table| table.of_patient(patient));
+            labels.extend(own.map(|(position, text)| (*position, (*text).to_owned())));
             // The sort is stable, so an earlier label stays.
             labels.sort_by_key(|(position, _)| *position);
             labels.dedup_by_key(|(position, _)| *position);
-            let (intake, group) = match earlier {
-                Some(class) => (class.intake, class.group),
-                None => (intake, new_group(problem, solution, patient, intake)),
-            };
-            let member = self.compare(problem, patient);
-            let frozen = self.labels.to_mut();
-            let class =
-                classes.entry((intake, group, labels)).or_insert_with_key(|(.., labels)| {
-                    let labels =
-                        labels.iter().map(|(at, text)| (*at, (*text).to_owned())).collect();
-                    frozen.classes.push(LabelClass { intake, group, labels });
-                    frozen.classes.len() as u32 - 1
-                });
-            frozen.members.push(ClassMember { class: *class, ..member });
+            labels.shrink_to_fit();
+            let class = frozen.classes.len() as u32;
+            classes.insert(key.clone(), class);
+            frozen.classes.push(LabelClass { intake, group, labels });
+            frozen.members.push(ClassMember { class, ..member });
         }
     }
 
@@ -161,7 +157,7 @@ impl Labelling {
     /// Adds the patients who have left. The recipient has had them, so they still hide the others.
     pub(super) fn complete(mut self, earlier: &FrozenLabels) -> Labelling {
         let labels = self.labels.to_mut();
-        labels.members.sort_by_key(|member| member.patient);
+        labels.members.sort_unstable_by_key(|member| (member.patient, member.class));
         let absent = earlier.members.iter().filter(|own| labels.member(own.patient).is_none());
         let absent =
             Vec::from_iter(absent.map(|member| ClassMember { is_present: false, ..*member }));
@@ -240,6 +236,52 @@ impl Labelling {
         };
         self.is_refined |= problem.attributes.iter().any(is_new);
         ClassMember { is_corrected: before.is_corrected || changes > 0, ..member }
+    }
+}
+
+/// The frozen labels in the first record that each patient has in one table.
+struct FirstLabels<'a> {
+    /// The distinct sets of labels, each label with its position in the register.
+    sets: Vec<Vec<(u32, &'a str)>>,
+    /// The number of the set, or `NONE` without a record.
+    by_patient: Vec<u32>,
+}
+
+impl<'a> FirstLabels<'a> {
+    fn new(
+        problem: &RecodingProblem<'_>,
+        table: usize,
+        columns: &[(u32, &'a ObservedColumn)],
+        given: Option<&'a TableLabels>,
+    ) -> Self {
+        let given = Vec::from_iter(columns.iter().map(|(_, column)| given?.column(column.at)));
+        let (mut sets, mut by_patient) = (Vec::new(), vec![NONE; problem.cohort.keys.len()]);
+        let (mut numbers, mut codes) = (HashMap::<Vec<u32>, u32>::default(), Vec::new());
+        for row in problem.tables[table].rows() {
+            let number = &mut by_patient[problem.cohort.patient(table, row)];
+            if *number != NONE {
+                continue;
+            }
+            // The texts of labels begin with the observed values, so both share their codes.
+            codes.clear();
+            codes.extend(columns.iter().zip(&given).map(|((_, column), given)| {
+                let label = given.map(|given| given.codes[row]);
+                label.filter(|code| *code != UNCHANGED).unwrap_or(column.codes[row])
+            }));
+            *number = numbers.get(&codes).copied().unwrap_or_else(|| {
+                let labels = columns.iter().zip(&given).map(|((position, column), given)| {
+                    (*position, given.and_then(|given| given.get(row)).unwrap_or(column.text(row)))
+                });
+                numbers.insert(codes.clone(), sets.len() as u32);
+                sets.push(labels.collect());
+                sets.len() as u32 - 1
+            });
+        }
+        FirstLabels { sets, by_patient }
+    }
+
+    fn of_patient(&self, patient: usize) -> &[(u32, &'a str)] {
+        self.sets.get(self.by_patient[patient] as usize).map_or(&[], Vec::as_slice)
     }
 }
 

@@ -1,6 +1,5 @@
 //! The second pass: writes the labels into the records.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
@@ -11,6 +10,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_schema::ValueType;
 
 use super::dates;
+use super::runs::{RunTexts, runs};
 use super::spill::StoredCodes;
 use super::stay::StayColumns;
 use super::timeline::Timelines;
@@ -127,10 +127,14 @@ impl TableLabels {
         self.left_out.contains(&column)
     }
 
+    /// The labels of a column; `None` if all of it is unchanged.
+    pub(super) fn column(&self, column: usize) -> Option<&ColumnLabels> {
+        self.columns.iter().find(|labels| labels.at == column)
+    }
+
     /// The new text of a cell; `None` if it is unchanged.
     pub(crate) fn get(&self, record: usize, column: usize) -> Option<&str> {
-        let column = self.columns.iter().find(|labels| labels.at == column)?;
-        column.texts.get(*column.codes.get(record)? as usize).map(String::as_str)
+        self.column(column)?.get(record)
     }
 
     /// Recodes a block after its actions. `first` is the number of its first record, from 0.
@@ -142,7 +146,7 @@ impl TableLabels {
         first: u64,
     ) -> Result<(), TableError> {
         let start = (first - self.first) as usize;
-        let skipped = done.skipped.clone();
+        let wanted = Vec::from_iter((0..rows.rows()).filter(|row| !done.skipped[*row]));
         for column in &self.columns {
             let read = |all: &StoredCodes| all.read(column.at, first..first + rows.rows() as u64);
             let stored = self.stored.as_ref().map(read).transpose()?;
@@ -152,33 +156,15 @@ impl TableLabels {
                 let ages = codes.iter().map(|code| column.first_ages.get(code).cloned());
                 done.first_ages.push((column.at, ages.collect()));
             }
-            let labels = codes.iter().enumerate();
-            let labels = labels.filter(|(row, code)| **code != UNCHANGED && !skipped[*row]);
-            let labels = labels.map(|(row, code)| (row, column.texts[*code as usize].as_str()));
-            let Some(stay) = StayColumns::find(binding).filter(|_| column.is_stay) else {
-                done.overwrite(rows, column.at, labels.map(|(row, text)| (row, Cow::from(text))));
+            if let Some(stay) = StayColumns::find(binding).filter(|_| column.is_stay) {
+                let stays =
+                    self.recoded_stays(&stay, (codes, &column.texts), (binding, rows, done));
+                self.write_stays(&stay, &stays, binding, rows, done);
                 continue;
-            };
-            if self.timelines.is_some() {
-                let hidden = labels.clone().filter(|(_, days)| days.parse::<i32>().is_err());
-                self.empty_within(&stay, hidden.map(|(row, _)| row), binding, rows, done);
             }
-            for &at in &self.echoes {
-                let cell = |(row, days): (usize, &str)| {
-                    let released = |at| done.released(binding, rows, row, at);
-                    Some((row, Cow::from(stay.echo(at, days.parse().ok(), released)?)))
-                };
-                let cells: Vec<_> = labels.clone().filter_map(cell).collect();
-                done.overwrite(rows, at, cells.into_iter());
-            }
-            for at in stay.columns() {
-                let cell = |(row, days): (usize, &str)| {
-                    let released = |at| done.released(binding, rows, row, at);
-                    (row, Cow::from(stay.write(at, days.parse().ok(), released)))
-                };
-                let cells: Vec<_> = labels.clone().map(cell).collect();
-                done.overwrite(rows, at, cells.into_iter());
-            }
+            let labelled = wanted.iter().filter(|row| codes[**row] != UNCHANGED);
+            let cells = labelled.map(|row| (*row, codes[*row] as usize));
+            done.overwrite_by_code(rows, column.at, cells, |code| &column.texts[code]);
         }
         let from = self.omitted.partition_point(|record| u64::from(*record) < first);
         let omitted = self.omitted[from..].iter().map(|record| *record as usize - first as usize);
@@ -187,38 +173,120 @@ impl TableLabels {
             timelines.apply(binding, rows, done, &self.echoes);
         }
         for &at in &self.left_out {
-            let filled = (0..rows.rows()).filter(|row| {
-                !done.dropped[*row]
-                    && !skipped[*row]
-                    && !done.released(binding, rows, *row, at).is_empty()
-            });
-            let text = filler(binding, at);
-            let cells: Vec<_> = filled.map(|row| (row, Cow::from(text))).collect();
-            done.overwrite(rows, at, cells.into_iter());
+            let is_filled = |row: &usize| {
+                !done.dropped[*row] && !done.released(binding, rows, *row, at).is_empty()
+            };
+            let filled = Vec::from_iter(wanted.iter().copied().filter(is_filled));
+            empty(filled.into_iter(), at, binding, rows, done);
         }
         Ok(())
     }
 
-    /// Empties the dates that these records have within their stays.
-    fn empty_within(
+    /// The runs of records that have the same dates and the same label for their stay.
+    fn recoded_stays(
         &self,
         stay: &StayColumns,
-        records: impl Iterator<Item = usize>,
+        (codes, texts): (&[u32], &[String]),
+        (binding, rows, done): (&Binding, &ColumnBlock, &TransformedBlock),
+    ) -> Vec<StayRun> {
+        let mut columns = Vec::from_iter(dates::columns(binding).chain(stay.columns()));
+        columns.extend(&self.echoes);
+        columns.sort_unstable();
+        columns.dedup();
+        let is_labelled = |row: usize| codes[row] != UNCHANGED && !done.skipped[row];
+        let mut stays = Vec::new();
+        for run in runs((binding, rows, done), &columns, is_labelled) {
+            let mut start = run.start;
+            for alike in codes[run].chunk_by(u32::eq) {
+                let days = texts[alike[0] as usize].parse().ok();
+                stays.push(StayRun { rows: start..start + alike.len(), days });
+                start += alike.len();
+            }
+        }
+        stays
+    }
+
+    /// Writes the new lengths into all columns that tell them.
+    fn write_stays(
+        &self,
+        stay: &StayColumns,
+        stays: &[StayRun],
+        binding: &Binding,
+        rows: &ColumnBlock,
+        done: &mut TransformedBlock,
+    ) {
+        if self.timelines.is_some() {
+            let hidden = stays.iter().filter(|run| run.days.is_none());
+            self.empty_within(stay, hidden, binding, rows, done);
+        }
+        for &at in &self.echoes {
+            let mut texts = RunTexts::default();
+            for run in stays {
+                let released = |at| done.released(binding, rows, run.rows.start, at);
+                let echo = stay.echo(at, run.days, released);
+                texts.push(&run.rows, |text| echo.map(|echo| text.push_str(&echo)));
+            }
+            texts.overwrite(rows, at, done);
+        }
+        for at in stay.columns() {
+            let mut texts = RunTexts::default();
+            for run in stays {
+                let released = |at| done.released(binding, rows, run.rows.start, at);
+                texts.push(&run.rows, |text| {
+                    text.push_str(&stay.write(at, run.days, released));
+                    Some(())
+                });
+            }
+            texts.overwrite(rows, at, done);
+        }
+    }
+
+    /// Empties the dates that these records have within their stays.
+    fn empty_within<'a>(
+        &self,
+        stay: &StayColumns,
+        hidden: impl Iterator<Item = &'a StayRun>,
         binding: &Binding,
         rows: &ColumnBlock,
         done: &mut TransformedBlock,
     ) {
         let mut by_column: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        for row in records {
-            for at in stay.dates_within(binding, |at| done.released(binding, rows, row, at)) {
-                by_column.entry(at).or_default().push(row);
+        for run in hidden {
+            let released = |at| done.released(binding, rows, run.rows.start, at);
+            for at in stay.dates_within(binding, released) {
+                by_column.entry(at).or_default().extend(run.rows.clone());
             }
         }
         for (at, own) in by_column.into_iter().filter(|(at, _)| !self.echoes.contains(at)) {
-            let text = filler(binding, at);
-            done.overwrite(rows, at, own.into_iter().map(|row| (row, Cow::from(text))));
+            empty(own.into_iter(), at, binding, rows, done);
         }
     }
+}
+
+impl ColumnLabels {
+    /// The new text of a record; `None` if it is unchanged.
+    pub(super) fn get(&self, record: usize) -> Option<&str> {
+        self.texts.get(*self.codes.get(record)? as usize).map(String::as_str)
+    }
+}
+
+/// Neighbouring records with one recoded stay.
+struct StayRun {
+    rows: Range<usize>,
+    /// The new length; `None` if it is hidden.
+    days: Option<i32>,
+}
+
+/// Empties the cells of these records in one column.
+fn empty(
+    records: impl Iterator<Item = usize>,
+    at: usize,
+    binding: &Binding,
+    rows: &ColumnBlock,
+    done: &mut TransformedBlock,
+) {
+    let text = filler(binding, at);
+    done.overwrite_by_code(rows, at, records.map(|row| (row, 0)), |_| text);
 }
 
 /// What an emptied cell holds. A column that the source's types require cannot be empty.

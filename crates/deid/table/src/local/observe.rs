@@ -1,6 +1,7 @@
 //! The first pass: collects what the rules release in a table's quasi-identifiers.
 
 use std::fmt;
+use std::ops::Range;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
@@ -20,6 +21,7 @@ use super::companions::family_of_kind;
 use super::dates::{self, KnownDates};
 use super::echoes::StayCopies;
 use super::lists::may_omit_rows;
+use super::runs::runs;
 use super::spill::SpilledRecords;
 use super::stay::StayColumns;
 use crate::bind::{Binding, visit};
@@ -592,19 +594,35 @@ impl BlockObserver<'_> {
                 && binding.columns[column.at].change() == Change::Coarser;
             let excess =
                 may_be_pooled.then(|| MEAN_EXCESS * i32::from(terms.plan.averages_oldest()));
-            for row in 0..rows.rows() {
-                let released = text(row, column.at);
-                let pooled = excess.and_then(|excess| {
-                    births::with_bound(rows.text(row, column.at), released, excess)
-                });
-                column.push(pooled.as_deref().unwrap_or(released));
+            let (raw, new) = (&rows.columns[column.at], done.columns[column.at].as_ref());
+            // By raw value: its last result, and the code of that. Most values have only one.
+            let mut known = vec![None; raw.value_count()];
+            column.codes.reserve_exact(rows.rows());
+            for (row, value) in raw.codes().iter().enumerate() {
+                let result = (part.released[row], new.and_then(|new| new.place(row)));
+                let code = match &mut known[*value as usize] {
+                    Some((last, code)) if *last == result => *code,
+                    known => {
+                        let released = text(row, column.at);
+                        let pooled = excess
+                            .and_then(|excess| births::with_bound(raw.text(row), released, excess));
+                        known.insert((result, column.code(pooled.as_deref().unwrap_or(released)))).1
+                    }
+                };
+                column.codes.push(code);
             }
         }
-        let order = |at: usize| binding.date_orders.get(at).copied();
         if let Some((at, shift)) = date {
+            let order = binding.date_orders.get(at).copied();
+            let day = |text: &str| dates::first_day(text, order).unwrap_or(dates::NO_DAY);
             part.dates.shift = shift;
-            (0..rows.rows())
-                .for_each(|row| part.dates.push(rows.text(row, at), text(row, at), order(at)));
+            let raw = rows.columns[at].map(day);
+            let hidden = day("");
+            part.dates.days = raw.into_iter().map(|raw| [raw, hidden]).collect();
+            for run in runs((binding, rows, &done), &[at], |row| part.released[row]) {
+                let shown = day(text(run.start, at));
+                part.dates.days[run].iter_mut().for_each(|days| days[1] = shown);
+            }
         }
         if !after_birth.is_empty() {
             part.dates.firsts = vec![dates::NO_DAY; rows.rows()];
@@ -617,11 +635,18 @@ impl BlockObserver<'_> {
             let name = &binding.columns[stay.end()].finding.name;
             let mut column = ObservedColumn::new(stay.end(), name, None, Role::Stay);
             column.roles.clone_from(&binding.roles[stay.end()]);
-            for row in 0..rows.rows() {
-                let days = stay.days(|at| text(row, at));
-                column.push(&days.map(|days| days.to_string()).unwrap_or_default());
+            let alike = runs((binding, rows, &done), &[stay.start(), stay.end()], |row| {
+                part.released[row]
+            });
+            let mut by_days = HashMap::default();
+            for run in with_gaps(alike, rows.rows()) {
+                let (admission, days) = stay.span(|at| text(run.start, at)).unzip();
+                let code = *by_days.entry(days).or_insert_with(|| {
+                    column.code(&days.map(|days| days.to_string()).unwrap_or_default())
+                });
+                column.codes.resize(run.end, code);
                 if self.is_measured {
-                    part.dates.admissions.push(stay.admission(|at| text(row, at)));
+                    part.dates.admissions.resize(run.end, admission);
                 }
             }
             columns.push(column);
@@ -635,6 +660,13 @@ impl BlockObserver<'_> {
         }
         Ok(Observations { columns, patients, visits, ..part })
     }
+}
+
+/// The `runs` and the stretches between them, which together cover so many `rows`.
+fn with_gaps(runs: Vec<Range<usize>>, rows: usize) -> impl Iterator<Item = Range<usize>> {
+    let bounds = runs.into_iter().flat_map(|run| [run.start, run.end]).chain([rows]);
+    let stretches = bounds.scan(0, |start, end| Some(std::mem::replace(start, end)..end));
+    stretches.filter(|stretch| !stretch.is_empty())
 }
 
 fn headers(binding: &Binding) -> Vec<ColumnHeader> {

@@ -31,3 +31,32 @@ pub(super) fn runs(
     }
     runs
 }
+
+/// New texts for runs of records in one column.
+#[derive(Default)]
+pub(super) struct RunTexts {
+    text: String,
+    /// The records of each run, and the place of its text.
+    runs: Vec<(Range<usize>, Range<usize>)>,
+}
+
+impl RunTexts {
+    /// Gives a run the text that `write` appends, unless it returns `None`.
+    pub(super) fn push(
+        &mut self,
+        run: &Range<usize>,
+        write: impl FnOnce(&mut String) -> Option<()>,
+    ) {
+        let start = self.text.len();
+        match write(&mut self.text) {
+            Some(()) => self.runs.push((run.clone(), start..self.text.len())),
+            None => self.text.truncate(start),
+        }
+    }
+
+    pub(super) fn overwrite(&self, rows: &ColumnBlock, column: usize, done: &mut TransformedBlock) {
+        let runs = self.runs.iter().enumerate();
+        let cells = runs.flat_map(|(code, (run, _))| run.clone().map(move |row| (row, code)));
+        done.overwrite_by_code(rows, column, cells, |code| &self.text[self.runs[code].1.clone()]);
+    }
+}

@@ -254,7 +254,7 @@ impl<'a> RecodingProblem<'a> {
         let sensitive = self.protected.iter().map(|column| {
             column.by_owner(cohort.events[column.table].iter().copied(), all_events.len())
         });
-        let owners = all_events.clone().map(|event| cohort.person_of_event(event));
+        let owners = cohort.patients.iter().map(|patient| cohort.persons[*patient as usize]);
         let mut events = Units::new(owners.collect(), sensitive.collect());
         let (mut of_patients, mut of_events) = (Vec::new(), Vec::new());
         for (at, attribute) in wanted {

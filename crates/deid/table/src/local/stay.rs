@@ -55,10 +55,10 @@ impl StayColumns {
         self.ends.iter().chain(&self.lengths).copied()
     }
 
-    /// The day of admission of a record that has a whole stay.
-    pub(super) fn admission<'a>(&self, cell: impl Fn(usize) -> &'a str) -> Option<i32> {
+    /// The day of admission and the length of a record that has a whole stay.
+    pub(super) fn span<'a>(&self, cell: impl Fn(usize) -> &'a str) -> Option<(i32, i32)> {
         let (days, end) = read(self.order, cell(self.start), cell(self.end()))?;
-        Some(end.date.day_number() - days)
+        Some((end.date.day_number() - days, days))
     }
 
     /// The length of a record's stay.

@@ -4,19 +4,19 @@
 //! events keep their order, the days between stays remain exact, and no result shows the true day
 //! of discharge.
 
-use std::borrow::Cow;
-
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid_core::code::calendar::{Date, Local, Order};
+use medveil_deid_core::assess::person;
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::code::calendar::{Date, Local, Order, Parsed};
 use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, decimal_year, is_placeholder, ticks_per_day};
 
-use super::runs::runs;
+use super::runs::{RunTexts, runs};
 use super::stay::StayColumns;
 use super::{dates, labels};
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
-use crate::fingerprints::{patient_key, people};
+use crate::fingerprints::patient_key;
 use crate::transformed::TransformedBlock;
 
 /// A date that would move by more days is removed. An audit of one record relies on this bound.
@@ -71,56 +71,65 @@ impl Timelines {
         done: &mut TransformedBlock,
         echoes: &[usize],
     ) {
-        let patients = if self.is_empty() { Vec::new() } else { people(binding, rows) };
-        if patients.is_empty() {
-            return;
-        }
+        let Some(patients) = binding.patient.filter(|_| !self.is_empty()) else { return };
+        let patients = &rows.columns[patients];
         let columns = Vec::from_iter(dates::columns(binding));
-        let all = runs((binding, rows, done), &columns, |row| !done.skipped[row]);
         let mut own = Vec::new();
-        for runs in all.chunk_by(|a, b| patients[a.start] == patients[b.start]) {
-            let stays = self.of_patient(patient_key(patients[runs[0].start]));
-            own.extend(runs.iter().filter(|_| !stays.is_empty()).map(|run| (run, stays)));
+        let mut by_code = vec![None; patients.value_count()];
+        for run in runs((binding, rows, done), &columns, |row| !done.skipped[row]) {
+            let stays = *by_code[patients.codes()[run.start] as usize].get_or_insert_with(|| {
+                let patient = person(&identity(&binding.patient_of(patients.text(run.start))));
+                self.of_patient(patient_key(patient))
+            });
+            own.extend((!stays.is_empty()).then_some((run, stays)));
         }
 
         let stay = StayColumns::find(binding);
-        let mut changes = Vec::new();
+        let (mut changes, mut moved) = (Vec::new(), String::new());
         for at in columns.into_iter().filter(|_| !own.is_empty()) {
             // A discharge already has its new distance from the admission.
             let is_discharge =
                 |stay: &&StayColumns| stay.columns().any(|end| end == at) || echoes.contains(&at);
-            let anchor = stay.as_ref().filter(is_discharge).map_or(at, StayColumns::start);
-            let texts = |row: usize| [anchor, at].map(|at| done.released(binding, rows, row, at));
-            let new_text = |[anchor_text, text]: [&str; 2], stays| {
-                let day = read(binding, anchor, anchor_text).or_else(|| read(binding, at, text))?;
-                match drift(stays, day) {
-                    0 => None,
-                    days if days.abs() > MOST_DRIFT => Some(labels::filler(binding, at).to_owned()),
-                    days => moved(binding, at, text, days),
+            let anchor = stay.as_ref().filter(is_discharge).map(StayColumns::start);
+            let (own_form, filler) = (form(binding, at), labels::filler(binding, at));
+            let mut texts = RunTexts::default();
+            for (run, stays) in &own {
+                let text = |at: usize| done.released(binding, rows, run.start, at);
+                let date = DateCell::read(own_form, text(at));
+                let admission = anchor.and_then(|at| DateCell::read(form(binding, at), text(at)));
+                let Some(anchor) = admission.as_ref().or(date.as_ref()) else { continue };
+                match drift(stays, anchor.day) {
+                    0 => {}
+                    days if days.abs() > MOST_DRIFT => texts.push(run, |new| {
+                        new.push_str(filler);
+                        Some(())
+                    }),
+                    days => texts.push(run, |new| {
+                        moved.clear();
+                        date?.write_moved(days, &mut moved)?;
+                        new.push_str(&moved);
+                        Some(())
+                    }),
                 }
-            };
-            let runs = own.iter().filter_map(|&(run, stays)| {
-                Some((run.clone(), new_text(texts(run.start), stays)?))
-            });
-            changes.push((at, runs.collect::<Vec<_>>()));
+            }
+            changes.push((at, texts));
         }
-        for (at, runs) in changes {
-            let cells = runs
-                .iter()
-                .flat_map(|(run, text)| run.clone().map(move |row| (row, Cow::from(text))));
-            done.overwrite(rows, at, cells);
-        }
+        changes.into_iter().for_each(|(at, texts)| texts.overwrite(rows, at, done));
     }
 }
 
-/// The days by which a day moves.
+/// The days by which a day moves. The stays must be in order.
 fn drift(stays: &[RecodedStay], day: i32) -> i32 {
     let change = |stay: &RecodedStay| {
-        let within = i64::from((day - stay.start).clamp(0, stay.days));
+        let within = i64::from(day - stay.start);
         let (days, new_days) = (i64::from(stay.days), i64::from(stay.new_days));
+        if within >= days {
+            // The formula below for the whole stay, without its slow division.
+            return ((2 * new_days + 1) / 2 - days) as i32;
+        }
         ((2 * within * new_days + days) / (2 * days) - within) as i32
     };
-    stays.iter().map(change).sum()
+    stays.iter().take_while(|stay| stay.start < day).map(change).sum()
 }
 
 fn form(binding: &Binding, at: usize) -> (ValueType, Order) {
@@ -131,45 +140,63 @@ fn form(binding: &Binding, at: usize) -> (ValueType, Order) {
 /// The latest year that two digits mean.
 const NEWEST: i32 = 2049;
 
-fn read(binding: &Binding, at: usize, text: &str) -> Option<i32> {
-    let date = match form(binding, at) {
-        (ValueType::Month | ValueType::Year, _) => None,
-        (ValueType::DecimalYear, _) => day_of(ValueType::DecimalYear, text),
-        (form @ (ValueType::UnixTime | ValueType::DayNumber | ValueType::ShortDate), _) => {
-            day_of(form, text)
-        }
-        (_, order) => Date::parse_as(text, order)
-            .map(|parsed| parsed.date)
-            .or_else(|| Some(Date::parse(Local::read(text, order, NEWEST)?.plain())?.date)),
-    };
-    date.filter(|date| !is_placeholder(*date)).map(Date::day_number)
+/// A cell with a date that can move.
+struct DateCell<'a> {
+    text: &'a str,
+    form: (ValueType, Order),
+    day: i32,
+    /// `None` unless it has one of the common spellings.
+    parsed: Option<Parsed<'a>>,
 }
 
-/// The cell for a date so many days later, in the same spelling.
-fn moved(binding: &Binding, at: usize, text: &str, days: i32) -> Option<String> {
-    let day = read(binding, at, text)?;
-    let mut new = String::new();
-    match form(binding, at) {
-        (ValueType::DecimalYear, _) => return Date::from_day_number(day + days).map(decimal_year),
-        (ValueType::ShortDate, _) => {
-            return Some(Date::from_day_number(day + days)?.to_iso()[2..].replace('-', ""));
-        }
-        (form @ (ValueType::UnixTime | ValueType::DayNumber), _) => {
-            let (whole, fraction) = text.split_at(text.find('.').unwrap_or(text.len()));
-            let whole: i64 = whole.parse().ok()?;
-            let per_day = if form == ValueType::UnixTime { ticks_per_day(whole) } else { 1 };
-            return Some(format!("{}{fraction}", whole + i64::from(days) * per_day));
-        }
-        (_, order) => match Date::parse_as(text, order) {
-            Some(parsed) => parsed.write_shifted(days, &mut new),
-            None => {
-                let (local, mut plain) = (Local::read(text, order, NEWEST)?, String::new());
-                Date::parse(local.plain())?.write_shifted(days, &mut plain)
-                    && local.write(&plain, &mut new)
+impl<'a> DateCell<'a> {
+    fn read(form: (ValueType, Order), text: &'a str) -> Option<DateCell<'a>> {
+        let mut parsed = None;
+        let date = match form {
+            (ValueType::Month | ValueType::Year, _) => None,
+            (
+                form @ (ValueType::DecimalYear
+                | ValueType::UnixTime
+                | ValueType::DayNumber
+                | ValueType::ShortDate),
+                _,
+            ) => day_of(form, text),
+            (_, order) => {
+                parsed = Date::parse_as(text, order);
+                let local = || Some(Date::parse(Local::read(text, order, NEWEST)?.plain())?.date);
+                parsed.as_ref().map(|parsed| parsed.date).or_else(local)
             }
-        },
+        };
+        let day = date.filter(|date| !is_placeholder(*date))?.day_number();
+        Some(DateCell { text, form, day, parsed })
     }
-    .then_some(new)
+
+    /// Writes the date so many days later into an empty string, in the same spelling.
+    fn write_moved(self, days: i32, new: &mut String) -> Option<()> {
+        let DateCell { text, form, day, parsed } = self;
+        if let Some(parsed) = parsed {
+            return parsed.write_shifted(days, new).then_some(());
+        }
+        *new = match form {
+            (ValueType::DecimalYear, _) => decimal_year(Date::from_day_number(day + days)?),
+            (ValueType::ShortDate, _) => {
+                Date::from_day_number(day + days)?.to_iso()[2..].replace('-', "")
+            }
+            (form @ (ValueType::UnixTime | ValueType::DayNumber), _) => {
+                let (whole, fraction) = text.split_at(text.find('.').unwrap_or(text.len()));
+                let whole: i64 = whole.parse().ok()?;
+                let per_day = if form == ValueType::UnixTime { ticks_per_day(whole) } else { 1 };
+                format!("{}{fraction}", whole + i64::from(days) * per_day)
+            }
+            (_, order) => {
+                let (local, mut plain) = (Local::read(text, order, NEWEST)?, String::new());
+                let is_written = Date::parse(local.plain())?.write_shifted(days, &mut plain)
+                    && local.write(&plain, new);
+                return is_written.then_some(());
+            }
+        };
+        Some(())
+    }
 }
 
 #[cfg(test)]

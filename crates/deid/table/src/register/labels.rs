@@ -42,7 +42,7 @@ pub struct LabelColumn {
 }
 
 /// The labels that some patients share.
-#[derive(Clone, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub(crate) struct LabelClass {
     /// Numbers the deliveries that have added patients, from 0.
     pub(crate) intake: u32,
@@ -131,19 +131,23 @@ impl FrozenLabels {
 
     /// Sorts the patients, keeps the first entry of each, and stores each class once.
     pub(crate) fn tidy(&mut self) {
-        self.members.sort_by_key(|member| member.patient);
+        // A stable sort would take room for a copy, even if nothing moves.
+        if !self.members.is_sorted_by_key(|member| member.patient) {
+            self.members.sort_by_key(|member| member.patient);
+        }
         self.members.dedup_by_key(|member| member.patient);
-        let all = std::mem::take(&mut self.classes);
-        let (mut renumbered, mut numbers) = (vec![None; all.len()], HashMap::default());
+        let (mut renumbered, mut numbers) = (vec![None; self.classes.len()], HashMap::default());
+        let mut kept = Vec::new();
         for member in &mut self.members {
-            let class = &all[member.class as usize];
-            member.class = *renumbered[member.class as usize].get_or_insert_with(|| {
-                *numbers.entry(class).or_insert_with(|| {
-                    self.classes.push(class.clone());
-                    self.classes.len() as u32 - 1
+            let old = member.class as usize;
+            member.class = *renumbered[old].get_or_insert_with(|| {
+                *numbers.entry(&self.classes[old]).or_insert_with(|| {
+                    kept.push(old);
+                    kept.len() as u32 - 1
                 })
             });
         }
+        self.classes = kept.into_iter().map(|old| std::mem::take(&mut self.classes[old])).collect();
     }
 }
 

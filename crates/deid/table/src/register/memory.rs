@@ -45,11 +45,11 @@ impl StudyMemory {
     /// Adds the patients of a delivery, and compares them with the earlier ones.
     pub fn admit(&mut self, roll: &Roll, intake: u32) -> Attendance {
         let before = self.intakes.len() as u64;
-        let mut present = 0;
-        for patient in roll.patients() {
-            self.intakes.entry(patient).or_insert(intake);
-            present += 1;
-        }
+        let present = roll.patients().count() as u64;
+        // Inserting them in order would leave each node of the tree half empty.
+        let newcomers = roll.patients().filter(|patient| !self.intakes.contains_key(patient));
+        let mut newcomers = newcomers.map(|patient| (patient, intake)).collect();
+        self.intakes.append(&mut newcomers);
         let absent = self.intakes.len() as u64 - present;
         Attendance { present, returning: before - absent, absent, ..Attendance::default() }
     }

@@ -31,6 +31,7 @@ impl Roll {
     pub(super) fn new(mut pairs: Vec<(u64, Box<str>)>) -> Roll {
         pairs.sort_unstable();
         pairs.dedup();
+        pairs.shrink_to_fit();
         Roll(pairs)
     }
 
@@ -116,9 +117,21 @@ impl RollCall {
             let pseudonym = column.map_or("", |at| done.released(binding, rows, row, at));
             (people[row], pseudonym)
         };
-        let released =
-            (0..people.len()).filter(|row| people[*row] != NOBODY && !done.dropped[*row]);
-        let mut pairs: Vec<(u64, &str)> = released.map(pair).collect();
+        let is_released = |row: usize| people[row] != NOBODY && !done.dropped[row];
+        let mut pairs = Vec::new();
+        let mut last = None;
+        for row in (0..people.len()).filter(|row| is_released(*row)) {
+            // Most records repeat the cell before, which shows without reading its text.
+            let cell = column.map(|at| {
+                let new = done.columns[at].as_ref().and_then(|new| new.place(row));
+                (rows.columns[at].codes()[row], new)
+            });
+            let own = Some((people[row], cell));
+            if last != own {
+                last = own;
+                pairs.push(pair(row));
+            }
+        }
         pairs.dedup();
         let (roll, seen) = &mut *self.released.lock().unwrap_or_else(PoisonError::into_inner);
         for (patient, pseudonym) in pairs {
@@ -137,7 +150,8 @@ impl RollCall {
 
     /// The roll; empty if it would be too long.
     pub fn finish(self) -> Roll {
-        let (roll, _) = self.released.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let (roll, seen) = self.released.into_inner().unwrap_or_else(PoisonError::into_inner);
+        drop(seen);
         if roll.0.len() > LONGEST_ROLL { Roll::default() } else { Roll::new(roll.0) }
     }
 }

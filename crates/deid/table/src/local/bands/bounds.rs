@@ -15,6 +15,7 @@ use super::life::ADULT_REACH;
 use super::ruler::Ruler;
 use crate::local::attributes::Attribute;
 use crate::local::finish::LabelledTable;
+use crate::local::labels::UNCHANGED;
 use crate::local::observe::Role;
 use crate::local::scale::band;
 use crate::local::solve::RecodingProblem;
@@ -56,22 +57,30 @@ pub(in crate::local) fn of_tables(
             let table = &problem.tables[*at];
             let Some(labelled) = finished.get(&table.file) else { continue };
             let column = &table.columns[*column];
-            let labels = table.rows().filter_map(|row| match labelled.labels.get(row, column.at) {
-                Some(label) if Some(label) == column.filler.as_deref() => None,
-                label => Some((row, label.unwrap_or(column.text(row)))),
+            // The texts of labels begin with the observed values, so both share their codes.
+            let given = labelled.labels.column(column.at);
+            let texts = given.map_or(&column.values, |given| &given.texts);
+            let is_filler =
+                Vec::from_iter(texts.iter().map(|text| Some(text) == column.filler.as_ref()));
+            let labels = table.rows().filter_map(|row| {
+                match given.map_or(UNCHANGED, |given| given.codes[row]) {
+                    UNCHANGED => Some((row, column.codes[row] as usize)),
+                    code => (!is_filler[code as usize]).then_some((row, code as usize)),
+                }
             });
-            // A patient's further rows with the same label add nothing.
-            let mut last = None;
+            // Further rows with the same item and label add nothing.
+            let (mut last, entries) = (None, attribute.entries.cells.get(number));
             let labels = labels.filter(|(row, label)| {
-                let own = attribute.of_patient.then(|| (problem.cohort.patient(*at, *row), *label));
-                own.is_none() || std::mem::replace(&mut last, own) != own
+                let item = entries
+                    .map_or_else(|| problem.cohort.patient(*at, *row), |all| all[*row] as usize);
+                last.replace((item, *label)) != Some((item, *label))
             });
             let bands = match &attribute.banding {
-                Some(banding) => of_numbers(labels, banding, |row, label| {
+                Some(banding) => of_numbers(labels, texts, banding, |row, label| {
                     value_behind(problem, attribute, (number, row), label)
                 }),
                 None if attribute.has_age_ranges && table.headers[column.at].is_of_format => {
-                    labels.filter_map(|(_, label)| Band::of_range(label)).collect()
+                    labels.filter_map(|(_, label)| Band::of_range(&texts[label])).collect()
                 }
                 None => continue,
             };
@@ -91,14 +100,16 @@ pub(in crate::local) fn of_tables(
 }
 
 /// One band for each of the `labels`, which contains the values behind it in all of its rows.
-fn of_numbers<'a>(
-    labels: impl Iterator<Item = (usize, &'a str)>,
+fn of_numbers(
+    labels: impl Iterator<Item = (usize, usize)>,
+    texts: &[String],
     banding: &Banding,
     behind: impl Fn(usize, Mark) -> Option<BandedValue>,
 ) -> Vec<Band> {
-    let mut bounds = HashMap::<&str, Option<[Mark; 3]>>::default();
+    let mut bounds: Vec<Option<Option<[Mark; 3]>>> = vec![None; texts.len()];
     for (row, label) in labels {
-        let steps = bounds.entry(label).or_insert_with(|| Some([banding.ruler.read(label)?; 3]));
+        let steps =
+            bounds[label].get_or_insert_with(|| Some([banding.ruler.read(&texts[label])?; 3]));
         if let Some([label, low, high]) = steps
             && let Some(value) = behind(row, *label)
         {
@@ -106,10 +117,8 @@ fn of_numbers<'a>(
             (*low, *high) = (first.min(*low), last.max(*high));
         }
     }
-    bounds
-        .into_iter()
-        .filter_map(|(value, steps)| Some(Band::new(value, steps?, &banding.ruler)))
-        .collect()
+    let bounds = texts.iter().zip(bounds);
+    bounds.filter_map(|(value, steps)| Some(Band::new(value, steps??, &banding.ruler))).collect()
 }
 
 /// Adds the bands of another shard.
