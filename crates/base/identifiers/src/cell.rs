@@ -87,10 +87,20 @@ pub fn same_header(a: &str, b: &str) -> bool {
 /// - Resident identity numbers have no gaps.
 /// - UUIDs are in lower case.
 /// - Chinese names are joined.
+#[inline]
 pub fn identity(cell: &str) -> Cow<'_, str> {
+    // Most keys have only digits and letters. This range has none of the signs that matter below.
+    let is_code = is_between::<b'0', b'w'>(cell.as_bytes()) && !cell.starts_with(['=', '`']);
+    if is_code { Cow::Borrowed(cell) } else { read_identity(cell) }
+}
+
+#[inline(never)]
+fn read_identity(cell: &str) -> Cow<'_, str> {
     let text = text(cell);
     let bytes = text.as_bytes();
-    if !bytes.iter().any(|b| matches!(b, b'.' | b',' | b' ' | b'-' | b'x')) {
+    let signs =
+        |word| bytes_in(word, b',', b'.') | bytes_in(word, b' ', b' ') | bytes_in(word, b'x', b'x');
+    if merge_words(bytes, signs) == 0 {
         return text;
     }
     if let Some(number) = whole_number(&text) {
@@ -133,6 +143,7 @@ pub fn meaning(cell: &str) -> Cow<'_, str> {
 }
 
 /// Whether a value says that nothing was recorded, or is the error of a spreadsheet formula.
+#[inline]
 pub fn is_missing(value: &str) -> bool {
     const MISSING: &[&str] = &[
         "",
@@ -190,25 +201,34 @@ pub fn is_missing(value: &str) -> bool {
         "ditto",
         "無",
     ];
-    /// For each first byte, a bit for each length that a word with it has.
-    static LENGTHS: [u16; 256] = {
-        let (mut lengths, mut at) = ([0; 256], 0);
+    /// For each first byte and for each last byte, a bit for each length that a word with it has.
+    /// Many ideographs share their first byte.
+    static LENGTHS: [[u16; 2]; 256] = {
+        let (mut lengths, mut at) = ([[0; 2]; 256], 0);
         while at < MISSING.len() {
-            if let [first, ..] = MISSING[at].as_bytes() {
-                lengths[*first as usize] |= 1 << MISSING[at].len();
+            let word = MISSING[at].as_bytes();
+            if let (Some(first), Some(last)) = (word.first(), word.last()) {
+                lengths[*first as usize][0] |= 1 << word.len();
+                lengths[first.to_ascii_uppercase() as usize][0] |= 1 << word.len();
+                lengths[*last as usize][1] |= 1 << word.len();
+                lengths[last.to_ascii_uppercase() as usize][1] |= 1 << word.len();
             }
             at += 1;
         }
         lengths
     };
+    #[inline(never)]
+    fn is_listed(value: &str) -> bool {
+        MISSING.iter().any(|word| word.eq_ignore_ascii_case(value))
+    }
     match value.as_bytes() {
         [] => true,
         // Examples are `#REF!`, `#NAME?` and `####`.
         [b'#', rest @ .., b'!' | b'?' | b'#'] if !rest.contains(&b' ') => true,
-        [first, ..] => {
-            value.len() <= 12
-                && LENGTHS[usize::from(first.to_ascii_lowercase())] >> value.len() & 1 == 1
-                && MISSING.iter().any(|word| word.eq_ignore_ascii_case(value))
+        bytes @ [first, ..] => {
+            let last = bytes[bytes.len() - 1];
+            let lengths = LENGTHS[usize::from(*first)][0] & LENGTHS[usize::from(last)][1];
+            lengths >> bytes.len().min(15) & 1 == 1 && is_listed(value)
         }
     }
 }
@@ -271,42 +291,68 @@ fn is_plain(bytes: &[u8]) -> bool {
     if matches!(first, b' ' | b'\'' | b'"' | b'=' | b'`') || *last == b' ' {
         return false;
     }
-    is_visible_ascii(bytes) || is_common(bytes)
+    is_between::<b'!', b'~'>(bytes) || is_common(bytes)
 }
 
 /// Whether all bytes belong to printable ASCII or common ideographs, without two spaces together.
 #[inline(never)]
 fn is_common(bytes: &[u8]) -> bool {
-    let odd = bytes
-        .iter()
-        .fold(false, |odd, b| odd | !matches!(b, 0x20..=0x7e | 0x80..=0xbf | 0xe4..=0xe9));
-    let gap = bytes
-        .iter()
-        .zip(&bytes[1..])
-        .fold(false, |gap, (a, b)| gap | ((*a == b' ') & (*b == b' ')));
-    !odd & !gap
+    // Spaces are marked in the lowest bit of their byte, and other characters in the highest.
+    let marks = merge_words(bytes, |word| {
+        let high = word ^ HIGH_BITS;
+        let ideographs = bytes_in(high, 0, 0x3f) | bytes_in(high, 0x64, 0x69);
+        let common = bytes_in(word, b' ', b'~') | ideographs;
+        (common ^ HIGH_BITS) | bytes_in(word, b' ', b' ') >> 7
+    });
+    let has_gap = || {
+        let pairs = bytes.iter().zip(&bytes[1..]);
+        pairs.fold(false, |gap, (a, b)| gap | ((*a == b' ') & (*b == b' ')))
+    };
+    marks == 0 || marks & HIGH_BITS == 0 && !has_gap()
 }
 
-/// Whether all bytes are from `!` to `~`. They are checked in words, because most cells are codes,
-/// dates and numbers.
+/// Whether all bytes are in a range of ASCII that has `0`.
 #[inline]
-fn is_visible_ascii(bytes: &[u8]) -> bool {
-    // Sets the highest bit of each byte that is below or above this range, or not ASCII. Borrows
+fn is_between<const LOW: u8, const HIGH: u8>(bytes: &[u8]) -> bool {
+    // Sets the highest bit of each byte that is below or above the range, or not ASCII. Borrows
     // and carries only come from such bytes.
     let odd = |word: u64| {
-        word | word.wrapping_sub(0x2121_2121_2121_2121) | word.wrapping_add(0x0101_0101_0101_0101)
+        word | word.wrapping_sub(repeated(LOW)) | word.wrapping_add(repeated(0x7f - HIGH))
     };
-    let half = |part: &[u8; 4]| u64::from(u32::from_le_bytes(*part));
-    let odd = match (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {
-        (Some(first), Some(last)) if bytes.len() <= 8 => odd(half(first) << 32 | half(last)),
-        (Some(_), Some(_)) => {
-            let words = bytes.as_chunks::<8>().0.iter().chain(bytes.last_chunk::<8>());
-            words.fold(0, |all, word| all | odd(u64::from_le_bytes(*word)))
-        }
-        _ => odd(bytes.iter().fold(0x2121_2121_2121_2121, |word, b| word << 8 | u64::from(*b))),
-    };
-    odd & 0x8080_8080_8080_8080 == 0
+    merge_words(bytes, odd) & HIGH_BITS == 0
 }
+
+/// The union of the marks of some words that together have all bytes, and perhaps the digit `0`.
+/// Cells are short, so the end of a loop over their bytes could not be predicted.
+#[inline(always)]
+fn merge_words(bytes: &[u8], marks: impl Fn(u64) -> u64) -> u64 {
+    if let Some((first, last)) = bytes.first_chunk::<8>().zip(bytes.last_chunk::<8>()) {
+        let marks = |word: &[u8; 8]| marks(u64::from_le_bytes(*word));
+        let middle = bytes[8..].split_last().map_or(&[][..], |(_, rest)| rest.as_chunks().0);
+        return middle.iter().fold(marks(first) | marks(last), |all, word| all | marks(word));
+    }
+    if let Some((first, last)) = bytes.first_chunk::<4>().zip(bytes.last_chunk::<4>()) {
+        let half = |part: &[u8; 4]| u64::from(u32::from_le_bytes(*part));
+        return marks(half(first) << 32 | half(last));
+    }
+    let Some(last) = bytes.last() else { return 0 };
+    let three = [bytes[0], bytes[bytes.len() / 2], *last];
+    marks(three.into_iter().fold(repeated(b'0'), |word, byte| word << 8 | u64::from(byte)))
+}
+
+/// The highest bit of each byte of a word that is in a range of ASCII.
+#[inline(always)]
+fn bytes_in(word: u64, low: u8, high: u8) -> u64 {
+    // Seven bits and what is added to them never carry into the next byte.
+    let at_least = |least: u8| (word & !HIGH_BITS).wrapping_add(repeated(0x80 - least));
+    at_least(low) & !at_least(high + 1) & !word & HIGH_BITS
+}
+
+const fn repeated(byte: u8) -> u64 {
+    u64::from_le_bytes([byte; 8])
+}
+
+const HIGH_BITS: u64 = repeated(0x80);
 
 /// Whether normalising would change nothing.
 fn is_normal(text: &str) -> bool {
@@ -562,8 +608,21 @@ mod tests {
             cell in "[!-~]{0,20}[\\x00-\u{ff}]?[!-~]{0,20}"
         ) {
             prop_assert_eq!(
-                is_visible_ascii(cell.as_bytes()), cell.bytes().all(|b| b.is_ascii_graphic())
+                is_between::<b'!', b'~'>(cell.as_bytes()),
+                cell.bytes().all(|b| b.is_ascii_graphic())
             );
+        }
+
+        #[test]
+        fn words_of_bytes_find_the_common_characters(cell in "[ a张]{0,12}\\PC[ a张]{0,12}") {
+            let is_usual = |b| matches!(b, 0x20..=0x7e | 0x80..=0xbf | 0xe4..=0xe9);
+            let expected = cell.bytes().all(is_usual) && !cell.contains("  ");
+            prop_assert_eq!(is_common(cell.as_bytes()), expected);
+        }
+
+        #[test]
+        fn a_code_is_its_own_identity(cell in "[0-w]{0,24}") {
+            prop_assert_eq!(identity(&cell), read_identity(&cell));
         }
 
         #[test]

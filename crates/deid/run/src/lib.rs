@@ -98,6 +98,7 @@ mod tables;
 #[doc(hidden)]
 pub mod temporary;
 mod terms;
+mod variable_reader;
 mod verify;
 mod visits;
 mod withhold;

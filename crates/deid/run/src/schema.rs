@@ -22,6 +22,7 @@ use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::{Source, open};
 use crate::terms::FileTerms;
+use crate::variable_reader::VariableReader;
 
 /// The tables of an input, sorted by name, each with the way to read it.
 pub(super) struct InputTables<'a> {
@@ -30,6 +31,8 @@ pub(super) struct InputTables<'a> {
     has_other_formats: bool,
     /// The latest year of birth that the plan would pool today, if it pools by the last date.
     born_by: Option<i32>,
+    /// Whether identifiers may wait on the disk while the index is built.
+    spills_identifiers: bool,
 }
 
 impl<'a> InputTables<'a> {
@@ -39,7 +42,13 @@ impl<'a> InputTables<'a> {
             tables.map(|source| (source, Job { progress: &|_| (), ..job(source) })).collect();
         tables.sort_by_key(|(source, _)| &source.name);
         let has_other_formats = tables.len() < sources.len();
-        InputTables { tables, limits_size: false, has_other_formats, born_by: None }
+        InputTables {
+            tables,
+            limits_size: false,
+            has_other_formats,
+            born_by: None,
+            spills_identifiers: false,
+        }
     }
 
     /// The tables as a run reads them.
@@ -50,6 +59,11 @@ impl<'a> InputTables<'a> {
         let top = request.plan.top_age_at_last_date().filter(|_| !tables.has_other_formats);
         let born_by = top.map(|top| request.study.day().year() - top);
         InputTables { limits_size: request.rules().tables.limits_size, born_by, ..tables }
+    }
+
+    /// For a caller that will [spill](crate::record_store::complete) the identifiers of the index.
+    pub(super) fn spilling_identifiers(self, spills_identifiers: bool) -> Self {
+        InputTables { spills_identifiers, ..self }
     }
 
     pub(super) fn infer(
@@ -162,6 +176,9 @@ impl<'a> InputTables<'a> {
             .with_rounds(schema, plan.and_then(shift_for_rounds));
         if let Some((_, job)) = self.tables.first() {
             crate::record_store::limit(indexer.identifiers(), job)?;
+            if self.spills_identifiers {
+                indexer.identifiers().limit_while_adding(job.memory / 8);
+            }
         }
         self.fill_index(&mut indexer, schema, plan)?;
         Ok(indexer)
@@ -321,8 +338,9 @@ pub(super) fn read_whole(
     each: &mut (dyn FnMut(&dyn Cells) + Send),
 ) -> Result<bool, DatasetError> {
     let (table, file) = (source.table()?, open(source)?);
-    let each = &mut |block: &dyn Cells| match &source.shape {
-        Some(shape) => each(&shape.read(block)),
+    let mut variables = source.shape.as_deref().map(VariableReader::new);
+    let each = &mut |block: &dyn Cells| match &mut variables {
+        Some(variables) => each(&variables.read(block)),
         None => each(block),
     };
     let result = match &source.stored {

@@ -3,7 +3,7 @@
 //! A patient has about sixteen. A hash table would take up to six times the memory while it grows.
 //! So the first bits of a hash choose a small sorted list, which holds the other bits and the kind.
 //! Once the set is complete, a Bloom filter answers most look-ups, and the lists may go to the
-//! disk.
+//! disk. Until then, they may wait there in batches.
 
 use std::io;
 use std::sync::OnceLock;
@@ -19,7 +19,19 @@ pub(crate) struct IdentifierSet {
     /// If it is empty, it lets everything through.
     filter: Vec<u64>,
     stored: Option<(SpillStore, Vec<StoredBytes>)>,
+    batches: Option<Batches>,
     failure: OnceLock<io::ErrorKind>,
+}
+
+/// The earlier entries of a set that is still growing. Look-ups do not see them.
+struct Batches {
+    store: SpillStore,
+    /// By list, the oldest first.
+    stored: Vec<Vec<StoredBytes>>,
+    entries: usize,
+    /// The number of entries that make a batch, and the number inserted since the last one.
+    size: usize,
+    inserted: usize,
 }
 
 #[derive(Clone, Default)]
@@ -44,11 +56,34 @@ impl IdentifierSet {
         self.filter.clear();
         let list = &mut self.lists[list_of(hash)];
         if list.entries.len() == list.entries.capacity() {
-            list.sort();
             // Short lists double, and long ones waste little.
-            list.entries.reserve_exact(list.sorted.clamp(8, 128).max(list.sorted / 8));
+            if list.entries.len() >= 128 {
+                list.sort();
+            }
+            let length = list.entries.len();
+            list.entries.reserve_exact(length.clamp(16, 128).max(length / 8));
         }
         list.entries.push((hash << LIST_BITS | kind as u64).to_le_bytes());
+
+        if let Some(batches) = &mut self.batches {
+            batches.inserted += 1;
+            if batches.inserted == batches.size
+                && let Err(error) = batches.take(&mut self.lists)
+            {
+                self.failure.get_or_init(|| error.kind());
+            }
+        }
+    }
+
+    /// Keeps about `budget` bytes in memory until the set is [spilled](Self::spill).
+    pub(crate) fn limit(&mut self, budget: usize) {
+        self.batches.get_or_insert_with(|| Batches {
+            store: SpillStore::temporary(0),
+            stored: Vec::new(),
+            entries: 0,
+            size: (budget / size_of::<Entry>()).max(SMALLEST_BATCH),
+            inserted: 0,
+        });
     }
 
     pub(crate) fn get(&self, hash: u64) -> Option<Kind> {
@@ -76,26 +111,40 @@ impl IdentifierSet {
         if self.stored.is_some() {
             return;
         }
-        self.lists.iter_mut().for_each(List::sort);
-        let words = self.lists.iter().map(|list| list.sorted).sum::<usize>().div_ceil(PER_WORD);
-        let mut filter = vec![0; words];
-        for (hash, _) in self.sorted() {
-            filter[word_of(hash, words)] |= bits_of(hash);
+        self.clear_filter(0);
+        for (number, list) in self.lists.iter().enumerate() {
+            list.mark(number, &mut self.filter);
         }
-        self.filter = filter;
     }
 
     /// Packs the set, and moves what exceeds `budget` bytes to an encrypted temporary file.
     pub(crate) fn spill(&mut self, budget: usize) -> io::Result<()> {
-        self.pack();
-        if self.stored.is_none() {
-            let store = SpillStore::temporary(budget);
-            let lists = self.lists.iter_mut().map(std::mem::take);
-            let stored = lists.map(|list| store.put(list.entries.into_flattened()));
-            let stored = stored.collect::<io::Result<_>>()?;
-            self.stored = Some((store, stored));
+        if self.stored.is_some() {
+            return Ok(());
         }
+        if let Some(failure) = self.failure() {
+            return Err(failure.into());
+        }
+        let batches = self.batches.take();
+        self.clear_filter(batches.as_ref().map_or(0, |batches| batches.entries));
+        let (store, mut stored) = (SpillStore::temporary(budget), Vec::new());
+        for (number, list) in self.lists.iter_mut().map(std::mem::take).enumerate() {
+            let list = match &batches {
+                Some(batches) => batches.complete(number, list)?,
+                None => list,
+            };
+            list.mark(number, &mut self.filter);
+            stored.push(store.put(list.entries.into_flattened())?);
+        }
+        self.stored = Some((store, stored));
         Ok(())
+    }
+
+    /// Sorts the lists, and makes an empty filter for their entries and so many others.
+    fn clear_filter(&mut self, others: usize) {
+        self.lists.iter_mut().for_each(List::sort);
+        let entries = others + self.lists.iter().map(|list| list.sorted).sum::<usize>();
+        self.filter = vec![0; entries.div_ceil(PER_WORD)];
     }
 
     /// Why that file could not be read. Look-ups may then have missed values.
@@ -123,7 +172,45 @@ impl Extend<(u64, Kind)> for IdentifierSet {
     }
 }
 
+impl Batches {
+    /// Empties the lists into a new batch. They keep their room for the next one.
+    fn take(&mut self, lists: &mut [List]) -> io::Result<()> {
+        self.stored.resize_with(lists.len(), Vec::new);
+        for (list, stored) in lists.iter_mut().zip(&mut self.stored) {
+            list.sort();
+            if !list.entries.is_empty() {
+                stored.push(self.store.put(list.entries.as_flattened().to_vec())?);
+                self.entries += std::mem::take(&mut list.sorted);
+                list.entries.clear();
+            }
+        }
+        self.inserted = 0;
+        Ok(())
+    }
+
+    /// A sorted list together with its earlier entries.
+    fn complete(&self, number: usize, latest: List) -> io::Result<List> {
+        let Some(stored) = self.stored.get(number) else { return Ok(latest) };
+        let mut list = List::default();
+        for bytes in stored {
+            list.entries.extend_from_slice(self.store.get(bytes)?.as_chunks().0);
+        }
+        list.entries.extend(latest.entries);
+        list.sort();
+        list.entries.shrink_to_fit();
+        Ok(list)
+    }
+}
+
 impl List {
+    /// Adds the entries to a filter. `number` is that of the list.
+    fn mark(&self, number: usize, filter: &mut [u64]) {
+        for entry in &self.entries {
+            let hash = (number as u64) << (64 - LIST_BITS) | rest_of(*entry);
+            filter[word_of(hash, filter.len())] |= bits_of(hash);
+        }
+    }
+
     fn sort(&mut self) {
         if self.sorted < self.entries.len() {
             self.entries.sort_by_key(|entry| rest_of(*entry));
@@ -159,6 +246,8 @@ fn bits_of(hash: u64) -> u64 {
 }
 
 const LIST_BITS: u32 = 12;
+/// In entries. Each list of a batch is written and read on its own.
+const SMALLEST_BATCH: usize = 64 << LIST_BITS;
 /// The values for each word of the filter. About one absent value in a hundred passes it.
 const PER_WORD: usize = 5;
 
@@ -184,5 +273,19 @@ mod tests {
         assert!(agrees(&set) && set.sorted().eq(model.clone()));
         set.spill(3000).unwrap();
         assert!(agrees(&set) && set.sorted().next().is_none());
+    }
+
+    #[test]
+    fn the_first_kind_counts_across_batches() {
+        let mut set = IdentifierSet::default();
+        set.limit(0);
+        let (first, later) = (0..SMALLEST_BATCH as u64 + 99, 0..2 * SMALLEST_BATCH as u64);
+        set.extend(first.clone().map(|number| (mix(SEED, number), Kind::Phone)));
+        set.extend(later.clone().map(|number| (mix(SEED, number), Kind::Address)));
+        set.spill(usize::MAX).unwrap();
+        for number in later.step_by(7) {
+            let kind = if first.contains(&number) { Kind::Phone } else { Kind::Address };
+            assert_eq!(set.get(mix(SEED, number)), Some(kind));
+        }
     }
 }

@@ -6,6 +6,7 @@
 //!
 //! Values are held as 64-bit hashes. An automaton over a large hospital's would take gigabytes.
 
+use std::borrow::Cow;
 use std::io;
 use std::ops::Range;
 
@@ -13,6 +14,7 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, name};
 
+use crate::block_patients::BlockPatients;
 use crate::identifier_set::IdentifierSet;
 use crate::journal::{Journal, Lookups};
 use crate::parts::Packed;
@@ -60,6 +62,22 @@ pub struct Hit {
     pub kind: Kind,
 }
 
+/// The identifiers in one column of a block.
+pub(crate) struct SecretColumn<'a> {
+    kind: Kind,
+    /// The text of each code, and its hash.
+    texts: Vec<&'a str>,
+    hashes: Vec<u64>,
+    /// The code of each row.
+    codes: Cow<'a, [u32]>,
+}
+
+impl<'a> SecretColumn<'a> {
+    pub(crate) fn new(kind: Kind, (texts, codes): (Vec<&'a str>, Cow<'a, [u32]>)) -> Self {
+        SecretColumn { kind, hashes: texts.iter().map(|text| hash(text)).collect(), texts, codes }
+    }
+}
+
 impl Identifiers {
     /// Records the hits from now on.
     #[doc(hidden)]
@@ -81,12 +99,45 @@ impl Identifiers {
 
     /// Adds the identifiers of one record. `patient` is empty if it is unknown.
     pub fn add(&mut self, patient: &str, values: &[(Kind, &str)]) {
-        self.add_deferred(patient, values);
+        let owner = owner(patient);
+        let cells = values.iter().map(|(kind, value)| cell_id(*kind, hash(value), owner));
+        self.add_deferred(owner, &Vec::from_iter(cells), |at| values[at]);
+        self.flush();
+    }
+
+    /// Like [`add`](Self::add) for each row of a block. There must be a column.
+    pub(crate) fn add_block(&mut self, columns: &[SecretColumn<'_>], patients: &BlockPatients<'_>) {
+        /// Their places in `recent_cells` must stay in the fastest caches.
+        const CELLS_AT_ONCE: usize = 512;
+
+        let changes = patients.changes(&Vec::from_iter(columns.iter().map(|it| &*it.codes)));
+        let owner = |row: usize| patients.hashes[patients.codes[row] as usize];
+        let mut cells = Vec::new();
+        for rows in changes.chunks(CELLS_AT_ONCE.div_ceil(columns.len())) {
+            cells.clear();
+            for &row in rows {
+                cells.extend(columns.iter().map(|column| {
+                    cell_id(column.kind, column.hashes[column.codes[row] as usize], owner(row))
+                }));
+            }
+
+            // These reads miss the processor's cache side by side, and not one after the other.
+            let places = cells.iter().map(|cell| *cell as usize % RECENT_CELLS);
+            let recent = places.filter_map(|place| self.recent_cells.get(place));
+            std::hint::black_box(recent.fold(0, |all, cell| all ^ cell));
+
+            for (&row, cells) in rows.iter().zip(cells.chunks(columns.len())) {
+                self.add_deferred(owner(row), cells, |at| {
+                    let column = &columns[at];
+                    (column.kind, column.texts[column.codes[row] as usize])
+                });
+            }
+        }
         self.flush();
     }
 
     /// Makes the deferred identifiers searchable.
-    pub(crate) fn flush(&mut self) {
+    fn flush(&mut self) {
         if !self.new_values.is_empty() {
             self.prefixes.resize(FILTER_WORDS, 0);
         }
@@ -103,8 +154,15 @@ impl Identifiers {
         self.values.pack();
     }
 
-    /// The same, but what exceeds `budget` bytes waits in an encrypted temporary file. The caller
-    /// must ask for a [`failure`](Self::failure) after its searches.
+    /// From now on, values that exceed `budget` bytes wait in an encrypted temporary file. The
+    /// caller must [`spill`](Self::spill) before any search.
+    #[doc(hidden)]
+    pub fn limit_while_adding(&mut self, budget: usize) {
+        self.values.limit(budget);
+    }
+
+    /// Like [`pack`](Self::pack), but what exceeds `budget` bytes waits in an encrypted temporary
+    /// file. The caller must ask for a [`failure`](Self::failure) after its searches.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -120,22 +178,27 @@ impl Identifiers {
         self.values.failure().or_else(|| self.records.as_ref()?.failure())
     }
 
-    /// Like [`add`](Self::add), but they are found only after a [`flush`](Self::flush).
-    pub(crate) fn add_deferred(&mut self, patient: &str, values: &[(Kind, &str)]) {
-        let owner = owner(patient);
-        self.last.resize(values.len(), 0);
+    /// Adds a record, whose identifiers are found only after a [`flush`](Self::flush). `cells` has
+    /// the [`cell_id`] of each value, and `value_at` gives the value itself.
+    fn add_deferred<'a>(
+        &mut self,
+        owner: Option<u64>,
+        cells: &[u64],
+        value_at: impl Fn(usize) -> (Kind, &'a str),
+    ) {
+        self.last.resize(cells.len(), 0);
         if self.recent_cells.is_empty() {
             self.recent_cells = vec![0; RECENT_CELLS];
         }
         let mut has_new_name = false;
-        for (at, (kind, value)) in values.iter().enumerate() {
-            let seen = mix(hash(value) ^ *kind as u64, owner.unwrap_or(0));
+        for (at, &seen) in cells.iter().enumerate() {
             if std::mem::replace(&mut self.last[at], seen) == seen {
                 continue;
             }
+            let (kind, value) = value_at(at);
             let slot = &mut self.recent_cells[seen as usize % RECENT_CELLS];
             if *slot == seen {
-                has_new_name |= *kind == Kind::PersonName;
+                has_new_name |= kind == Kind::PersonName;
                 continue;
             }
             let value = cell::identity(value);
@@ -149,26 +212,32 @@ impl Identifiers {
                     self.add_name(&value, owner);
                 }
                 Kind::Address => self.add_address(&value, owner),
-                _ => self.add_number(*kind, &value, owner),
+                _ => self.add_number(kind, &value, owner),
             }
         }
         if has_new_name {
-            self.add_joined_names(values, owner);
+            self.add_joined_names((0..cells.len()).map(value_at), owner);
         }
     }
 
     /// Given name and surname often have a column each.
-    fn add_joined_names(&mut self, values: &[(Kind, &str)], owner: Option<u64>) {
-        let is_part = |(kind, value): &&(Kind, &str)| {
+    fn add_joined_names<'a>(
+        &mut self,
+        values: impl Iterator<Item = (Kind, &'a str)>,
+        owner: Option<u64>,
+    ) {
+        let is_part = |(kind, value): &(Kind, &str)| {
             *kind == Kind::PersonName
                 && value.len() >= 2
                 && !value.trim().contains(|c| c == ' ' || name::is_han(c))
                 && !name::is_title(value)
                 && !cell::is_missing(value)
         };
-        let parts = || values.iter().filter(is_part).map(|(_, value)| *value).take(4);
-        for (at, first) in parts().enumerate() {
-            parts().skip(at + 1).for_each(|last| self.add_name(&format!("{first} {last}"), owner));
+        let parts = Vec::from_iter(values.filter(is_part).map(|(_, value)| value).take(4));
+        for (at, first) in parts.iter().enumerate() {
+            for last in &parts[at + 1..] {
+                self.add_name(&format!("{first} {last}"), owner);
+            }
         }
     }
 
@@ -315,7 +384,7 @@ impl Identifiers {
             Some(at) => &line[..at + '号'.len_utf8()],
             None => line.match_indices(' ').nth(2).map_or(line, |(at, _)| &line[..at]),
         };
-        for part in [line, house] {
+        for part in [line, house].into_iter().take(1 + usize::from(house.len() < line.len())) {
             if part.len() >= 9 && text::count_digits(part) > 0 && part.contains(char::is_alphabetic)
             {
                 self.insert(Kind::Address, part, true, owner);
@@ -351,15 +420,22 @@ impl Identifiers {
             return;
         }
         self.openings.resize(OPENING_WORDS, 0);
-        let mut state = SEED;
-        for (length, c) in (1..).zip(value.chars().filter(|c| Sort::new(*c) != Sort::Gap)) {
-            state = mix(state, folded(c));
+        let (mut state, mut length) = (SEED, 0);
+        let mut add = |letter: u64| {
+            (state, length) = (mix(state, letter), length + 1);
             if is_checkpoint(length) {
                 self.new_prefixes.push(state);
                 if length <= OPENING_LENGTH {
                     self.openings[(state >> 32) as usize % OPENING_WORDS] |= filter_bits(state);
                 }
             }
+        };
+        if value.is_ascii() {
+            // Digits already have the bit of lower case.
+            let letters = value.bytes().filter(|byte| ALPHANUMERIC_BITS[usize::from(*byte)] != 0);
+            letters.for_each(|byte| add(u64::from(byte | 0x20)));
+        } else {
+            value.chars().filter(|c| Sort::new(*c) != Sort::Gap).for_each(|c| add(folded(c)));
         }
         // The complement marks a whole value.
         self.new_prefixes.push(!state);
@@ -427,6 +503,11 @@ fn folded(c: char) -> u64 {
 #[inline]
 fn filter_bits(state: u64) -> u64 {
     1 << (state % 64) | 1 << (state / 64 % 64)
+}
+
+/// Tells a cell that has been added from a new one. `value` is the hash of its text.
+fn cell_id(kind: Kind, value: u64, owner: Option<u64>) -> u64 {
+    mix(value ^ kind as u64, owner.unwrap_or(0))
 }
 
 fn owner(patient: &str) -> Option<u64> {

@@ -9,15 +9,16 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::{Class, Kind};
 
 use crate::block_dates::BlockDates;
+use crate::block_keys::BlockKeys;
 use crate::block_patients::BlockPatients;
 use crate::common_dates::{DayCounts, has_days, may_have_rounds};
-use crate::identifiers::Identifiers;
+use crate::identifiers::{Identifiers, SecretColumn};
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
 use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::model::{Column, Schema, Table};
 use crate::period::Period;
-use crate::profile::{Cells, count_codes};
+use crate::profile::Cells;
 use crate::sample::{Map, hash};
 
 /// Facts from all rows of an extract. It holds patient data.
@@ -317,12 +318,13 @@ impl Indexer {
     pub fn add_facts(&mut self, table: &Table, block: &dyn Cells) {
         let Some(patients) = self.patients(table, block) else { return };
         self.add_dates(table, block, &patients);
+        let keys = BlockKeys::new(table, block);
         if let Some(survey) = &mut self.index.survey {
-            survey.add(table, block, &patients);
+            survey.add(table, block, &keys, &patients);
             self.links.add(table, block, &patients);
         }
         for at in (0..table.columns.len()).filter(|at| table.columns[*at].key.is_some()) {
-            self.add_keys(table, block, at, &patients);
+            self.add_keys(table, &keys, at, &patients);
         }
     }
 
@@ -335,24 +337,12 @@ impl Indexer {
         }
         let mut secrets = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
-            secrets.extend(secret(table, column).filter(|_| !kept[at]).map(|kind| (at, kind)));
+            let kind = secret(table, column).filter(|_| !kept[at]);
+            secrets.extend(kind.map(|kind| SecretColumn::new(kind, block.dictionary(at))));
         }
-        if secrets.is_empty() {
-            return;
+        if !secrets.is_empty() {
+            self.index.identifiers.add_block(&secrets, &patients);
         }
-        let columns: Vec<_> = secrets.iter().map(|(at, _)| block.dictionary(*at)).collect();
-        let mut values = Vec::with_capacity(secrets.len());
-        for row in 0..block.rows() {
-            let repeats = |codes: &[u32]| row > 0 && codes[row] == codes[row - 1];
-            if repeats(&patients.codes) && columns.iter().all(|(_, codes)| repeats(codes)) {
-                continue;
-            }
-            let cells = columns.iter().map(|(texts, codes)| texts[codes[row] as usize]);
-            values.clear();
-            values.extend(secrets.iter().map(|(_, kind)| *kind).zip(cells));
-            self.index.identifiers.add_deferred(patients.in_row(row), &values);
-        }
-        self.index.identifiers.flush();
     }
 
     /// Completes the index.
@@ -437,7 +427,7 @@ impl Indexer {
     fn add_keys(
         &mut self,
         table: &Table,
-        block: &dyn Cells,
+        keys: &BlockKeys<'_>,
         at: usize,
         patients: &BlockPatients<'_>,
     ) {
@@ -452,22 +442,17 @@ impl Indexer {
             return;
         }
 
-        let (cells, codes) = block.dictionary(at);
-        let identities = cells.iter().map(|cell| column.identity(cell));
-        let values = Vec::from_iter(identities.map(|it| (!it.is_empty()).then(|| hash(&it))));
+        let Some(keys) = keys.column(at) else { return };
         if let Some(counter) = counter {
-            for (code, rows) in count_codes(&codes, cells.len()) {
-                // Many databases write 0 for "no such row".
-                if let Some(value) = values[code].filter(|_| cells[code] != "0") {
-                    counter.add(value, || 0, |count| *count += rows);
-                }
-            }
+            // Many databases write 0 for "no such row".
+            let counted = keys.counted().filter(|(code, ..)| keys.texts[*code] != "0");
+            counted.for_each(|(_, value, rows)| counter.add(value, rows));
         }
 
         let Some(owners) = owners else { return };
-        for (code, patient) in patients.pairs(&codes) {
+        for (code, patient) in patients.pairs(&keys.codes) {
             let patient = &patients.ids[patient];
-            if let Some(value) = values[code].filter(|_| !patient.is_empty()) {
+            if let Some(value) = keys.hashes[code].filter(|_| !patient.is_empty()) {
                 let owner = owners.entry(value).or_insert_with(|| Some(Arc::clone(patient)));
                 owner.take_if(|owner| owner != patient);
             }

@@ -50,6 +50,7 @@
 //! | `journal` | results from other records, for an auditor of single ones |
 
 mod block_dates;
+mod block_keys;
 mod block_patients;
 mod classifier;
 #[doc(hidden)]

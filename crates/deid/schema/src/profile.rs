@@ -131,16 +131,7 @@ impl Profile {
         let columns = self.columns.iter_mut().enumerate().take(block.columns());
         for (at, column) in columns.filter(|(at, _)| !self.adopted.contains(at)) {
             let (texts, codes) = block.dictionary(at);
-            for (code, times) in count_codes(&codes, texts.len()) {
-                let text = texts[code];
-                if !text.is_empty() {
-                    column.values.add(
-                        loose_hash(text),
-                        || (excerpt(text), 0),
-                        |(_, n)| *n += times,
-                    );
-                }
-            }
+            column.add_values(&texts, &codes);
             if stride > self.stride {
                 column.cells = column.cells.drain(..).step_by(stride / self.stride).collect();
             }
@@ -170,6 +161,28 @@ impl Profile {
 }
 
 impl ColumnProfile {
+    /// Adds the [dictionary](Cells::dictionary) of a block.
+    fn add_values(&mut self, texts: &[&str], codes: &[u32]) {
+        /// So many searches of the codes are faster than counting all of them.
+        const MOST_SEARCHES: usize = 4;
+
+        let filled = texts.iter().enumerate().filter(|(_, text)| !text.is_empty());
+        let hashes = filled.map(|(code, text)| (code, loose_hash(text)));
+        let admitted = Vec::from_iter(hashes.filter(|(_, hash)| self.values.admits(*hash)));
+
+        let counts = (admitted.len() > MOST_SEARCHES).then(|| rows_by_code(codes, texts.len()));
+        let search = |code: u32| {
+            codes.iter().fold(0_u32, |rows, own| rows.wrapping_add(u32::from(*own == code)))
+        };
+        for (code, hash) in admitted {
+            let rows = counts.as_ref().map_or_else(|| search(code as u32), |counts| counts[code]);
+            if rows > 0 {
+                let new = || (excerpt(texts[code]), 0);
+                self.values.add(hash, new, |(_, count)| *count += u64::from(rows));
+            }
+        }
+    }
+
     /// The sampled distinct values, in no order.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
         self.values.entries.values().map(|(text, _)| text.as_str())
@@ -210,20 +223,27 @@ impl ColumnProfile {
     }
 }
 
-/// The codes of a [dictionary](Cells::dictionary) that occur, each with the number of its rows.
-pub(crate) fn count_codes(codes: &[u32], texts: usize) -> impl Iterator<Item = (usize, u64)> {
-    const FEW: usize = 256;
-
+/// The number of rows with each code of a [dictionary](Cells::dictionary). It may be 0.
+pub(crate) fn rows_by_code(codes: &[u32], texts: usize) -> Vec<u32> {
     // With few texts, neighbouring rows often agree and would each wait for the same counter.
-    let (fours, rest) = if texts <= FEW { codes.as_chunks::<4>() } else { (&[][..], codes) };
-    let mut lanes = [[0_u32; 4]; FEW];
-    for four in fours {
-        four.iter().enumerate().for_each(|(lane, code)| lanes[*code as usize % FEW][lane] += 1);
+    let has_few = texts <= codes.len() / 4;
+    let (groups, rest) = if has_few { codes.as_chunks::<16>() } else { (&[][..], codes) };
+    let mut lanes = vec![[0_u32; 4]; if has_few { texts } else { 0 }];
+    for group in groups {
+        // A variable of a long table is empty in most rows.
+        if group.iter().fold(0, |odd, code| odd | (code ^ group[0])) == 0 {
+            lanes[group[0] as usize][0] += 16;
+            continue;
+        }
+        for (at, code) in group.iter().enumerate() {
+            let count = &mut lanes[*code as usize][at % 4];
+            *count = count.wrapping_add(1);
+        }
     }
-    let mut counts: Vec<u32> = lanes.iter().take(texts).map(|it| it.iter().sum()).collect();
+    let mut counts: Vec<u32> = lanes.iter().map(|lane| lane.iter().sum()).collect();
     counts.resize(texts, 0);
     rest.iter().for_each(|code| counts[*code as usize] += 1);
-    counts.into_iter().map(u64::from).enumerate().filter(|(_, rows)| *rows > 0)
+    counts
 }
 
 /// The header by which a variable is judged. A JSON field has one of its own.
@@ -276,6 +296,15 @@ mod tests {
 
     fn empty_profile() -> Profile {
         Profile::new("t.csv", TableScanner::new(&["a", "b"], Options::default()).finish())
+    }
+
+    #[test]
+    fn codes_are_counted_in_runs_and_outside_them() {
+        for (rows, run) in [(0, 1), (9, 1), (100, 1), (100, 7), (100, 40)] {
+            let codes = Vec::from_iter((0..rows).map(|row| row / run % 5));
+            let expected = (0..6).map(|code| codes.iter().filter(|it| **it == code).count() as u32);
+            assert_eq!(rows_by_code(&codes, 6), Vec::from_iter(expected));
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Distinguishes numbers, codes, common words and names.
 
+use std::borrow::Cow;
 use std::collections::HashSet;
 use std::sync::LazyLock;
 
@@ -27,8 +28,8 @@ pub(crate) fn integer(text: &str) -> Option<&str> {
 }
 
 pub(crate) fn number(text: &str) -> Option<f64> {
-    let parsed = text.parse::<f64>().or_else(|_| text.replacen(',', ".", 1).parse());
-    parsed.ok().filter(|number| number.is_finite())
+    let with_comma = || text.contains(',').then(|| text.replacen(',', ".", 1).parse().ok())?;
+    text.parse::<f64>().ok().or_else(with_comma).filter(|number| number.is_finite())
 }
 
 /// Whether a text is a short number with signs or a unit: `<0.1`, `120/80`, `[70-80)`, `5 mg`.
@@ -79,12 +80,14 @@ pub(crate) fn is_prose(text: &str) -> bool {
 pub(crate) fn is_common(word: &str) -> bool {
     static WORDS: LazyLock<HashSet<&str, FixedState>> =
         LazyLock::new(|| COMMON_WORDS.iter().flat_map(|list| list.split_whitespace()).collect());
-    let lower = word.to_lowercase();
+    let is_lower = |c: char| c.is_ascii_lowercase() || name::is_han(c);
+    let lower: Cow<'_, str> =
+        if word.chars().all(is_lower) { word.into() } else { word.to_lowercase().into() };
     let is_inflected = || {
         let mut stems = ["s", "d", "ed", "ing"].iter().filter_map(|end| lower.strip_suffix(end));
         stems.any(|stem| stem.len() >= 3 && WORDS.contains(stem)) && !name::is_western_name(word)
     };
-    WORDS.contains(lower.as_str()) || is_inflected() || is_term(word)
+    WORDS.contains(&*lower) || is_inflected() || is_term(word)
 }
 
 /// Whether a text is a listed drug, test, ethnic group or the like.

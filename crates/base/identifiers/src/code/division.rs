@@ -453,7 +453,11 @@ impl Spelling {
 
     /// The length of the text, if `rest` begins with it.
     fn prefix_of(self, rest: &str) -> Option<usize> {
-        rest.strip_prefix(self.stem)?.strip_prefix(self.suffix)?;
+        let rest = crate::affix::strip_prefix(rest, self.stem)?;
+        // Most suffixes are empty, and `memcmp` is slow on their dangling pointer.
+        if !self.suffix.is_empty() {
+            rest.strip_prefix(self.suffix)?;
+        }
         Some(self.stem.len() + self.suffix.len())
     }
 }

@@ -1,10 +1,12 @@
 //! Stage 4: binds the plan to each format, and collects the facts that tables need of each other.
 
 use std::fs::File;
+use std::num::NonZeroUsize;
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::pipeline as parallel;
 use medveil_errors::phrase;
 use medveil_table::{
     Grain, SharedFacts, TableContext, TableFormat, TableSummary, Terms, WantedFacts,
@@ -58,8 +60,10 @@ impl BoundTables {
                 table.look(file, terms, job)
             })
         };
+        // A cluster takes one request at a time.
+        let threads = if cluster::of(sources).is_some() { NonZeroUsize::MIN } else { job.threads };
         let mut looks: Vec<TableSummary> =
-            sources.iter().map(|source| look(source).unwrap_or_default()).collect();
+            parallel::map(threads, sources, |source| look(source).unwrap_or_default());
         if request.is_partial() && request.rules().describes_variables {
             let grains = crate::meaning::grains(request, schema.extract.schema(), sources, job)?;
             looks.iter_mut().zip(grains).for_each(|(look, grain)| look.grain = grain);

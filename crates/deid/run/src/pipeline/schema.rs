@@ -162,7 +162,8 @@ fn extract(
     findings: &CheckFindings,
 ) -> Result<(Extract, Vec<Warning>), DatasetError> {
     let (request, sources) = (inputs.request, &inputs.sources.files);
-    let tables = InputTables::of_run(request, sources, inputs.job);
+    let is_local = cluster::of(sources).is_none();
+    let tables = InputTables::of_run(request, sources, inputs.job).spilling_identifiers(is_local);
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
     let questions = findings.open_questions().filter(|_| request.rules().checks_release);

@@ -2,12 +2,13 @@
 //!
 //! The result depends neither on the order of the rows, nor on blocks or partitions.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::cell;
 
-use crate::profile::Cells;
+use crate::profile::{Cells, rows_by_code};
 use crate::sample::hash;
 use crate::variables::{json, without_zero_fraction};
 
@@ -37,6 +38,15 @@ pub(super) struct ItemSample(BTreeMap<usize, Texts>);
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 struct Texts(BTreeMap<u64, String>);
 
+/// A column of a block.
+struct RankedColumn<'a> {
+    at: usize,
+    texts: Vec<&'a str>,
+    /// For each text, its rank and the last item to which it was offered.
+    ranks: Vec<(u64, usize)>,
+    codes: Cow<'a, [u32]>,
+}
+
 impl Survey {
     pub(super) fn new(
         long: Option<LongColumns>,
@@ -61,21 +71,16 @@ impl Survey {
             return;
         };
         let (items, item_of_row) = block.dictionary(long.item);
-        let mut rows = vec![Vec::new(); items.len()];
+        let counts = rows_by_code(&item_of_row, items.len()).into_iter();
+        let mut rows = Vec::from_iter(counts.map(|rows| Vec::with_capacity(rows as usize)));
         item_of_row.iter().enumerate().for_each(|(row, item)| rows[*item as usize].push(row));
-        for at in long.values.iter().chain(&long.labels).chain([&long.item]) {
-            let (texts, text_of_row) = block.dictionary(*at);
-            let mut last_item = vec![usize::MAX; texts.len()];
-            for (item, rows) in rows.iter().enumerate().filter(|(_, rows)| !rows.is_empty()) {
-                let sample =
-                    self.items.entry(cell::identity(items[item]).into_owned()).or_default();
-                let sample = sample.0.entry(*at).or_default();
-                for row in rows {
-                    let text = text_of_row[*row] as usize;
-                    if std::mem::replace(&mut last_item[text], item) != item {
-                        sample.add(hash(texts[text]), texts[text]);
-                    }
-                }
+
+        let positions = long.values.iter().chain(&long.labels).chain([&long.item]);
+        let mut columns = Vec::from_iter(positions.map(|at| RankedColumn::new(block, *at)));
+        for (item, rows) in rows.iter().enumerate().filter(|(_, rows)| !rows.is_empty()) {
+            let sample = self.items.entry(cell::identity(items[item]).into_owned()).or_default();
+            for column in &mut columns {
+                column.offer(item, rows, sample.0.entry(column.at).or_default());
             }
         }
     }
@@ -102,10 +107,34 @@ impl ItemSample {
     }
 }
 
+impl<'a> RankedColumn<'a> {
+    fn new(block: &'a dyn Cells, at: usize) -> Self {
+        let (texts, codes) = block.dictionary(at);
+        let ranks = texts.iter().map(|text| (hash(text), usize::MAX)).collect();
+        RankedColumn { at, texts, ranks, codes }
+    }
+
+    /// Offers the texts in the rows of an item to its sample.
+    fn offer(&mut self, item: usize, rows: &[usize], sample: &mut Texts) {
+        let bound = sample.bound().unwrap_or(u64::MAX);
+        for code in rows.iter().map(|row| self.codes[*row] as usize) {
+            let (rank, last_item) = &mut self.ranks[code];
+            if *rank <= bound && std::mem::replace(last_item, item) != item {
+                sample.add(*rank, self.texts[code]);
+            }
+        }
+    }
+}
+
 impl Texts {
+    /// The rank from which on no text enters any more.
+    fn bound(&self) -> Option<u64> {
+        self.0.last_key_value().filter(|_| self.0.len() == TEXTS).map(|(rank, _)| *rank)
+    }
+
     fn add(&mut self, rank: u64, text: &str) {
         let is_full = self.0.len() == TEXTS;
-        if is_full && self.0.last_key_value().is_some_and(|(last, _)| rank >= *last) {
+        if self.0.contains_key(&rank) || self.bound().is_some_and(|bound| rank >= bound) {
             return;
         }
         let text = cell::text(&text[..text.floor_char_boundary(256)]);

@@ -269,32 +269,39 @@ impl FormulaSearch {
         let ages = self.term(set[0], &cases, |own| own.age);
         let (middle, spread) = middle_and_spread(&ages);
         let tolerance = LARGEST_ERROR.min(spread / LEAST_GAIN);
-        if self.unseen_error(set, &cases, &ages) < tolerance {
+        let hinges = Vec::from_iter(set.iter().flat_map(|at| self.hinges(*at, &cases)));
+        if self.unseen_error(set, &cases, &hinges, &ages) < tolerance {
             return true;
         }
 
         // Other formulas have a power of the age.
         let logs = Vec::from_iter(ages.iter().map(|age| age.max(1.0).portable_ln()));
-        middle - spread > 1.0 && middle * self.unseen_error(set, &cases, &logs) < tolerance
+        middle - spread > 1.0 && middle * self.unseen_error(set, &cases, &hinges, &logs) < tolerance
     }
 
     /// The median error for every third case, of a fit to the others.
-    fn unseen_error(&self, set: &[usize], cases: &[usize], target: &[f64]) -> f64 {
+    fn unseen_error(
+        &self,
+        set: &[usize],
+        cases: &[usize],
+        hinges: &[Hinges],
+        target: &[f64],
+    ) -> f64 {
         let mut terms = Vec::from_iter(set.iter().map(|at| self.term(*at, cases, |own| own.log)));
         terms.push(self.sex_term(cases));
         let values = Vec::from_iter(set.iter().map(|at| self.term(*at, cases, |own| own.value)));
-        let hinges = Vec::from_iter(set.iter().flat_map(|at| self.hinges(*at, cases)));
 
         let mut errors = vec![0.0; cases.len()];
-        for round in 0..=2 * (cases.len() / 12).min(MOST_BENDS) + 1 {
+        let last_round = 2 * (cases.len() / 12).min(MOST_BENDS) + 1;
+        for round in 0..=last_round {
             // Capped results, and pairs from different days, must not bend the fit.
             let seen = (0..errors.len()).filter(|at| is_seen(*at));
             let usual = percentile(seen.map(|at| errors[at]), 50);
             let mut fit = LinearFit::new(target, |at| is_seen(at) && errors[at] <= 4.0 * usual);
             terms.iter().for_each(|term| fit.add(term));
             errors = fit.residuals.iter().map(|error| error.abs()).collect();
-            if round % 2 == 1 {
-                terms.push(best_bend(&fit, &values, &hinges));
+            if round % 2 == 1 && round < last_round {
+                terms.push(best_bend(&fit, &values, hinges));
             }
         }
         percentile(errors.into_iter().step_by(3), 50)
@@ -304,8 +311,9 @@ impl FormulaSearch {
     fn hinges(&self, at: usize, cases: &[usize]) -> [Hinges; 4] {
         let logs = self.term(at, cases, |own| own.log);
         let sexes = self.sex_term(cases);
-        let knots =
-            Vec::from_iter((0..100).step_by(5).map(|it| percentile(logs.iter().copied(), it)));
+        let mut sorted = logs.clone();
+        sorted.sort_unstable_by(f64::total_cmp);
+        let knots = Vec::from_iter((0..100).step_by(5).map(|it| sorted[sorted.len() * it / 100]));
         [(0.0, 1.0), (0.0, -1.0), (1.0, 1.0), (1.0, -1.0)].map(|(sex, side): (f64, f64)| {
             let points = logs.iter().map(|log| side * log).enumerate();
             let points = points.filter(|(case, _)| sexes[*case] == sex);

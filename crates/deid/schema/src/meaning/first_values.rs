@@ -65,22 +65,29 @@ impl FirstValues {
         let items = item_columns(table);
 
         // The sample is thinned first, so that few rows are parsed in vain.
-        let runs = patients.codes.chunk_by(|a, b| a == b);
-        for id in runs.filter_map(|run| patients.hashes[run[0] as usize]) {
+        let starts = patients.changes(&[]);
+        let patient_in = |row: usize| patients.hashes[patients.codes[row] as usize];
+        for id in starts.iter().filter_map(|row| patient_in(*row)) {
             self.sample.add(id, PatientValues::default, |_| ());
         }
-        let ids = Vec::from_iter(
-            patients.hashes.iter().map(|id| id.filter(|id| self.sample.admits(*id))),
-        );
+        let ends = starts.iter().copied().skip(1).chain([patients.codes.len()]);
+        let mut rows = Vec::new();
+        for (start, end) in starts.iter().copied().zip(ends) {
+            if let Some(id) = patient_in(start).filter(|id| self.sample.admits(*id)) {
+                rows.extend((start..end).map(|row| (row, id)));
+            }
+        }
 
         let mut filled: Vec<(usize, Variable, &str)> = Vec::new();
-        for (row, code) in patients.codes.iter().enumerate() {
-            let Some(patient) = ids[*code as usize].and_then(|id| self.sample.entries.get_mut(&id))
-            else {
-                continue;
-            };
+        let (mut last_date, mut day) = (None, None);
+        for (row, id) in rows {
+            let Some(patient) = self.sample.entries.get_mut(&id) else { continue };
             let cell = |at: usize| block.text(row, at).trim();
-            let day = dates.and_then(|at| read_day(&table.columns[at], cell(at)));
+            if let Some(at) = dates
+                && last_date.replace(cell(at)) != last_date
+            {
+                day = read_day(&table.columns[at], cell(at));
+            }
             let cells = variables.iter().map(|&(at, variable)| (at, variable, cell(at)));
             filled.clear();
             filled.extend(cells.filter(|(.., text)| !text.is_empty()));
@@ -89,7 +96,11 @@ impl FirstValues {
                 filled.iter().map(|(.., text)| hash(text)).fold(SEED, mix),
             ];
             for &(at, variable, text) in &filled {
-                let Some(value) = variable.read(&table.columns[at], text) else { continue };
+                let value = match dates == Some(at) {
+                    true => day.map(f64::from),
+                    false => variable.read(&table.columns[at], text),
+                };
+                let Some(value) = value else { continue };
                 let day = match variable {
                     Variable::Date(_) => value as i32,
                     _ => day.unwrap_or(UNDATED),

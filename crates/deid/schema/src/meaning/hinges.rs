@@ -28,8 +28,16 @@ impl Hinges {
         term
     }
 
-    pub(super) fn squared_lengths(&self) -> impl Iterator<Item = f64> {
-        self.knots.iter().map(|knot| self.heights(*knot).map(|(_, it)| it * it).sum())
+    pub(super) fn squared_lengths(&self) -> Vec<f64> {
+        // The sums of different knots need not wait for each other.
+        let mut sums = vec![0.0; self.knots.len()];
+        for (_, x) in &self.points {
+            for (sum, knot) in sums.iter_mut().zip(&self.knots) {
+                let height = if x > knot { x - knot } else { 0.0 };
+                *sum += height * height;
+            }
+        }
+        sums
     }
 
     /// The dot product of each hinge with the values of all cases.

@@ -39,7 +39,7 @@ impl LinearFit {
         let fitted = hinges.among(|case| self.weights[case] > 0.0);
 
         // The basis is orthonormal, so the length of a new direction follows from Pythagoras.
-        let wholes = Vec::from_iter(fitted.squared_lengths());
+        let wholes = fitted.squared_lengths();
         let mut rests = wholes.clone();
         for direction in &self.basis {
             rests.iter_mut().zip(fitted.dots(direction)).for_each(|(rest, dot)| *rest -= dot * dot);
@@ -70,7 +70,8 @@ impl LinearFit {
         }
         let length = self.dot(&rest, &rest).sqrt();
         let is_new = length > 1e-7 * self.dot(term, term).sqrt();
-        is_new.then(|| rest.iter().map(|value| value / length).collect())
+        rest.iter_mut().for_each(|value| *value /= length);
+        is_new.then_some(rest)
     }
 
     fn dot(&self, a: &[f64], b: &[f64]) -> f64 {

@@ -6,9 +6,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::kind::Kind;
 
 use super::{RowUnit, layout_id};
+use crate::block_keys::BlockKeys;
 use crate::model::{Schema, Table};
-use crate::profile::{Cells, count_codes};
-use crate::sample::{Sample, hash};
+use crate::profile::Cells;
+use crate::sample::Sample;
 
 /// How often the patients or visits of each table occur. The order of rows changes nothing.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
@@ -32,16 +33,15 @@ impl RowCounts {
     }
 
     pub fn add(&mut self, table: &Table, block: &dyn Cells) {
-        for (at, _) in self.keys(table).into_iter().filter(|(at, _)| *at < block.columns()) {
-            let (texts, codes) = block.dictionary(at);
+        self.add_keys(table, &BlockKeys::new(table, block));
+    }
+
+    pub(super) fn add_keys(&mut self, table: &Table, keys: &BlockKeys<'_>) {
+        for (at, _) in self.keys(table) {
+            let Some(column) = keys.column(at) else { continue };
             let place = (layout_id(table), at);
             let counts = self.counts.entry(place).or_insert_with(|| Sample::new(CAPACITY));
-            for (code, rows) in count_codes(&codes, texts.len()) {
-                let identity = table.columns[at].identity(texts[code]);
-                if !identity.is_empty() {
-                    count(counts, hash(&identity), rows.min(2) as u8);
-                }
-            }
+            column.counted().for_each(|(_, key, rows)| count(counts, key, rows.min(2) as u8));
         }
     }
 
@@ -117,6 +117,7 @@ const CAPACITY: usize = 100_000;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sample::hash;
 
     #[test]
     fn narrowing_the_sample_never_changes_whether_a_key_recurs() {

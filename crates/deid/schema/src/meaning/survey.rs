@@ -10,6 +10,7 @@ use medveil_identifiers::kind::Kind;
 
 use super::first_values::{FirstValues, PatientValues, Variable, item_columns};
 use super::{RowCounts, derivation, layout_id};
+use crate::block_keys::BlockKeys;
 use crate::block_patients::BlockPatients;
 use crate::model::{Column, Schema, Table};
 use crate::profile::Cells;
@@ -57,8 +58,14 @@ impl Survey {
         }
     }
 
-    pub(crate) fn add(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
-        self.rows.add(table, block);
+    pub(crate) fn add(
+        &mut self,
+        table: &Table,
+        block: &dyn Cells,
+        keys: &BlockKeys<'_>,
+        patients: &BlockPatients<'_>,
+    ) {
+        self.rows.add_keys(table, keys);
         if let Some(values) = &mut self.values {
             values.add(table, block, patients);
         }
