@@ -4,13 +4,14 @@
 # PROGRAM is a release build. The script prints each command with its output and cost, and ends with
 # a list of those that failed. The comparisons with other tools have their own scripts, which the
 # page names. Needs Linux, GNU time, 20 GB in TMPDIR, and free ports from 7510 to 7551.
-# `idle` and `ageing` need Python 3.9, and `ageing` needs libfaketime. `enclave` needs bubblewrap.
+# `speed`, `idle` and `ageing` need Python 3.9, and `ageing` needs libfaketime. `enclave` needs
+# bubblewrap. `speed` also measures the program in MEDVEIL_BESIDE, which is an absolute path.
 set -euo pipefail
 
 # These report CPU time, so other work on the machine disturbs them little.
 by_cpu_time=(extracts pooling formats quality adult computation delivery)
 # These report waiting times and rates, and need an idle machine.
-by_wall_time=(tables ledger faults consents release referral enclave custody backups streams
+by_wall_time=(speed tables ledger faults consents release referral enclave custody backups streams
   drills soak idle ageing)
 
 section_extracts() {
@@ -72,6 +73,11 @@ section_delivery() {
   measure_nodes medveil contract publish --label research --template clinical-research \
     --dataset hospital-1/records --plan research-cohort --controls medium --committee hospital-2
   measure_nodes deliver
+}
+
+section_speed() {
+  python3 -B "$scripts/speed.py" "$program" --data "$MEDVEIL_TEST_DATA" \
+    ${MEDVEIL_BESIDE:+--beside "$MEDVEIL_BESIDE"}
 }
 
 section_tables() {

@@ -48,4 +48,4 @@ scripts=(../../../packaging ../../../.ci ../../testing/released)
 "$bin/ruff" format --check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/ruff" check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches \
-  build_backend.py ../../../packaging ../../../.ci/{check.py,ageing} ../../testing/released
+  build_backend.py ../../../packaging ../../../.ci/{check.py,speed.py,ageing} ../../testing/released

@@ -5,7 +5,6 @@
 //! waits for it, passes signals on, and removes the folders that it leaves.
 
 use std::env;
-use std::io::{IsTerminal as _, stderr};
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
 use std::process::{Child, ExitCode, ExitStatus};
@@ -15,7 +14,8 @@ use medveil_errors::message;
 use medveil_run::temporary;
 use rustix::process::{self, Pid, Resource, Rlimit, Signal};
 use signal_hook::consts::{SIGABRT, SIGCHLD, SIGHUP, SIGINT, SIGKILL, SIGSEGV, SIGTERM};
-use signal_hook::iterator::Signals;
+use signal_hook::iterator::SignalsInfo;
+use signal_hook::iterator::exfiltrator::WithRawSiginfo;
 use signal_hook::low_level::emulate_default_handler;
 
 use super::overwrite::OUTPUTS;
@@ -27,6 +27,9 @@ const SUPERVISED: &str = "MEDVEIL_SUPERVISED";
 
 /// The exit code of a panic. The standard library panics if a thread gets no stack.
 const PANIC: i32 = 101;
+
+/// The origin of a signal that comes from a terminal, and not from a process (sigaction(2)).
+const SI_KERNEL: i32 = 0x80;
 
 /// Under a limit, runs the command in a second process. `None` if this process is to run it.
 pub(super) fn run(matches: &ArgMatches) -> Option<Result<ExitCode, Failure>> {
@@ -47,17 +50,18 @@ pub(super) fn run(matches: &ArgMatches) -> Option<Result<ExitCode, Failure>> {
 }
 
 fn wait(mut child: Child) -> std::io::Result<ExitStatus> {
-    let mut signals = Signals::new([SIGCHLD, SIGHUP, SIGINT, SIGTERM])?;
+    let mut signals = SignalsInfo::<WithRawSiginfo>::new([SIGCHLD, SIGHUP, SIGINT, SIGTERM])?;
     loop {
         if let Some(status) = child.try_wait()? {
             return Ok(status);
         }
-        for signal in signals.wait() {
-            let signal = match signal {
+        for received in signals.wait() {
+            let signal = match received.si_signo {
                 SIGHUP => Signal::HUP,
                 SIGTERM => Signal::TERM,
-                // A terminal sends Ctrl-C to both processes.
-                SIGINT if !stderr().is_terminal() => Signal::INT,
+                // A terminal sends Ctrl-C to both processes, and a second one would end the run
+                // without a message.
+                SIGINT if received.si_code != SI_KERNEL => Signal::INT,
                 _ => continue,
             };
             let _ = process::kill_process(Pid::from_child(&child), signal);
