@@ -18,6 +18,8 @@ const DEFAULT_PLAN: &str = "research-cohort";
 
 /// The default of `--memory`.
 pub(crate) const AUTO_MEMORY: &str = "auto";
+/// The bytes of data in flight under that setting.
+pub(crate) const DEFAULT_MEMORY: usize = 128_000_000;
 
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]
@@ -72,7 +74,7 @@ impl RunArgs {
 
 /// The size also limits single images and bundles, so it must not depend on the machine.
 fn parse_memory(text: &str) -> Result<usize, String> {
-    parse_size(if text == AUTO_MEMORY { "128MB" } else { text })
+    if text == AUTO_MEMORY { Ok(DEFAULT_MEMORY) } else { parse_size(text) }
 }
 
 /// What is read from the inputs: the formats of files, and the tables of a database.

@@ -1,6 +1,7 @@
 //! Gives equal cells the same code.
 
-use std::hash::BuildHasher;
+use std::array;
+use std::hash::{BuildHasher, Hasher};
 
 use arrow_array::StringArray;
 use arrow_buffer::{Buffer, OffsetBuffer};
@@ -17,17 +18,24 @@ pub struct ColumnEncoder {
     hasher: RandomState,
     /// A hash table with linear probing. Each slot has a code, or is [`FREE`].
     slots: Vec<u32>,
-    /// By code.
-    known: Vec<KnownCell>,
 }
 
-/// The first bytes of a cell, filled up with zeros. Most cells are no longer than this.
-type Prefix = [u128; 2];
+/// The first bytes of a cell in `N` words, filled up with zeros.
+type Prefix<const N: usize> = [u128; N];
 
-struct KnownCell {
-    prefix: Prefix,
-    length: usize,
-    first_row: usize,
+/// The distinct cells of one column, while it is encoded.
+struct Dictionary<'a, C, const N: usize> {
+    cells: &'a [C],
+    hasher: &'a RandomState,
+    slots: &'a mut [u32],
+    /// By code.
+    known: Vec<KnownCell<N>>,
+}
+
+struct KnownCell<const N: usize> {
+    prefix: Prefix<N>,
+    length: u32,
+    first_row: u32,
 }
 
 impl ColumnEncoder {
@@ -55,72 +63,89 @@ impl ColumnEncoder {
     fn encode_cells(&mut self, cells: &[impl AsRef<[u8]>], buffer: &[u8]) -> EncodedColumn {
         self.slots.clear();
         self.slots.resize((2 * cells.len() + 2).next_power_of_two(), FREE);
-        self.known.clear();
-        // The empty cell gets the first code.
-        self.code(cells, 0, &[], Prefix::default());
-
-        let mut codes = vec![0; cells.len()];
-        for (row, (code, cell)) in codes.iter_mut().zip(cells).enumerate() {
-            let cell = cell.as_ref();
-            *code = self.code(cells, row, cell, prefix(cell, buffer));
+        let (hasher, slots) = (&self.hasher, &mut self.slots[..]);
+        // Codes, numbers and dates fit into one word, and most other cells into two.
+        if cells.iter().fold(0, |bits, cell| bits | cell.as_ref().len()) < WORD {
+            Dictionary::<_, 1> { cells, hasher, slots, known: Vec::new() }.encode(buffer)
+        } else {
+            Dictionary::<_, 2> { cells, hasher, slots, known: Vec::new() }.encode(buffer)
         }
-        EncodedColumn { values: self.values(cells), codes: codes.into() }
+    }
+}
+
+impl<C: AsRef<[u8]>, const N: usize> Dictionary<'_, C, N> {
+    /// The length of a [`Prefix`] in bytes.
+    const PREFIX: usize = N * WORD;
+
+    fn encode(mut self, buffer: &[u8]) -> EncodedColumn {
+        self.known.reserve(self.cells.len() + 1);
+        // The empty cell gets the first code.
+        self.code(0, &[], [0; N]);
+        let mut codes = vec![0; self.cells.len()];
+        for (row, (code, cell)) in codes.iter_mut().zip(self.cells).enumerate() {
+            let cell = cell.as_ref();
+            *code = self.code(row as u32, cell, Self::prefix(cell, buffer));
+        }
+        EncodedColumn { values: self.values(), codes: codes.into() }
     }
 
     #[inline(always)]
-    fn code(&mut self, cells: &[impl AsRef<[u8]>], row: usize, cell: &[u8], prefix: Prefix) -> u32 {
-        let is_short = cell.len() <= PREFIX;
-        let hash = match is_short {
-            true => self.hasher.hash_one((prefix[0], prefix[1])),
-            false => self.hasher.hash_one(cell),
-        };
+    fn code(&mut self, row: u32, cell: &[u8], prefix: Prefix<N>) -> u32 {
+        let (is_short, length) = (N == 1 || cell.len() <= Self::PREFIX, cell.len() as u32);
+        let mut hasher = self.hasher.build_hasher();
+        match is_short {
+            true => prefix.iter().for_each(|word| hasher.write_u128(*word)),
+            false => hasher.write(cell),
+        }
         let mask = self.slots.len().wrapping_sub(1);
-        let mut slot = hash as usize & mask;
+        let mut slot = hasher.finish() as usize & mask;
         while let Some(known) = self.known.get(self.slots[slot] as usize) {
-            let difference = (known.prefix[0] ^ prefix[0]) | (known.prefix[1] ^ prefix[1]);
+            let difference = (0..N).fold(0, |bits, at| bits | (known.prefix[at] ^ prefix[at]));
             if difference == 0
-                && known.length == cell.len()
-                && (is_short || cells[known.first_row].as_ref() == cell)
+                && known.length == length
+                && (is_short || self.cells[known.first_row as usize].as_ref() == cell)
             {
                 return self.slots[slot];
             }
             slot = slot.wrapping_add(1) & mask;
         }
         self.slots[slot] = self.known.len() as u32;
-        self.known.push(KnownCell { prefix, length: cell.len(), first_row: row });
+        self.known.push(KnownCell { prefix, length, first_row: row });
         self.slots[slot]
     }
 
     /// The text of each code.
-    fn values(&self, cells: &[impl AsRef<[u8]>]) -> StringArray {
-        let offsets = OffsetBuffer::<i32>::from_lengths(self.known.iter().map(|it| it.length));
+    fn values(&self) -> StringArray {
+        let lengths = self.known.iter().map(|known| known.length as usize);
+        let offsets = OffsetBuffer::<i32>::from_lengths(lengths);
         let size = offsets[offsets.len() - 1] as usize;
-        let mut text = vec![0; size + PREFIX];
+        let mut text = vec![0; size + Self::PREFIX];
         for (known, start) in self.known.iter().zip(offsets.iter()) {
-            let rest = &mut text[*start as usize..];
-            if known.length <= PREFIX {
+            let (rest, length) = (&mut text[*start as usize..], known.length as usize);
+            if length <= Self::PREFIX {
                 // A copy of fixed length needs no call. The next value overwrites the surplus.
-                rest[..PREFIX].copy_from_slice(known.prefix.map(u128::to_le_bytes).as_flattened());
+                let prefix = known.prefix.map(u128::to_le_bytes);
+                rest[..Self::PREFIX].copy_from_slice(prefix.as_flattened());
             } else {
-                rest[..known.length].copy_from_slice(cells[known.first_row].as_ref());
+                rest[..length].copy_from_slice(self.cells[known.first_row as usize].as_ref());
             }
         }
         text.truncate(size);
         StringArray::try_new(offsets, Buffer::from_vec(text), None).expect("cells are UTF-8")
     }
-}
 
-/// Within `buffer`, it reads past the end of a short cell and masks the surplus. That needs no
-/// branch on the length, which the processor could not predict.
-#[inline(always)]
-fn prefix(cell: &[u8], buffer: &[u8]) -> Prefix {
-    let offset = cell.as_ptr().addr().wrapping_sub(buffer.as_ptr().addr());
-    match buffer.get(offset..).and_then(<[u8]>::first_chunk::<PREFIX>) {
-        Some(window) => {
-            let (halves, masks) = (window.as_chunks().0, &MASKS[cell.len().min(PREFIX)]);
-            [0, 1].map(|half| u128::from_le_bytes(halves[half]) & masks[half])
+    /// Within `buffer`, it reads past the end of a short cell and masks the surplus. That needs no
+    /// branch on the length, which the processor could not predict.
+    #[inline(always)]
+    fn prefix(cell: &[u8], buffer: &[u8]) -> Prefix<N> {
+        let offset = cell.as_ptr().addr().wrapping_sub(buffer.as_ptr().addr());
+        match buffer.get(offset..).and_then(|rest| rest.get(..Self::PREFIX)) {
+            Some(window) => {
+                let (words, masks) = (window.as_chunks().0, &MASKS[cell.len().min(2 * WORD)]);
+                array::from_fn(|at| u128::from_le_bytes(words[at]) & masks[at])
+            }
+            None => array::from_fn(|at| padded(cell.get(at * WORD..).unwrap_or_default())),
         }
-        None => [padded(cell), padded(cell.get(PREFIX / 2..).unwrap_or_default())],
     }
 }
 
@@ -143,13 +168,12 @@ fn padded(bytes: &[u8]) -> u128 {
 
 const FREE: u32 = u32::MAX;
 
-/// The length of a [`Prefix`] in bytes.
-const PREFIX: usize = size_of::<Prefix>();
+const WORD: usize = size_of::<u128>();
 
 /// For each length, the bits of a [`Prefix`] that belong to the cell.
-static MASKS: [Prefix; PREFIX + 1] = {
-    let (mut masks, mut length) = ([[0; 2]; PREFIX + 1], 1);
-    while length <= PREFIX {
+static MASKS: [Prefix<2>; 2 * WORD + 1] = {
+    let (mut masks, mut length) = ([[0; 2]; 2 * WORD + 1], 1);
+    while length <= 2 * WORD {
         masks[length] = masks[length - 1];
         masks[length][(length - 1) / 16] |= 0xff << (8 * ((length - 1) % 16));
         length += 1;
@@ -183,8 +207,12 @@ mod tests {
 
     #[test]
     fn cells_that_differ_in_any_one_byte_have_different_codes() {
+        [16, 40].into_iter().for_each(assert_all_distinct);
+    }
+
+    fn assert_all_distinct(lengths: usize) {
         let mut cells = Vec::new();
-        for length in 1..40 {
+        for length in 1..lengths {
             cells.push("a".repeat(length));
             cells.extend((0..length).map(|at| "a".repeat(at) + "b" + &"a".repeat(length - at - 1)));
         }

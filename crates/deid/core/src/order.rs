@@ -117,8 +117,9 @@ const MOST_ROOM: u64 = 32 << 20;
 /// would only be more memory for the system to clear.
 const LARGEST_PIECE: u64 = 64 << 10;
 
-/// The highest number of buckets.
-const MOST_BUCKETS: u64 = 256;
+/// The highest number of buckets, and the same for an output that is far larger than the memory.
+const USUAL_BUCKETS: u64 = 256;
+const MOST_BUCKETS: u64 = 1024;
 /// The length of what stands before each record in a bucket: the rank, the leaf, the stored length,
 /// and the units of the opening that are left out.
 const HEAD: usize = 16 + 32 + 4 + 1;
@@ -136,12 +137,14 @@ impl<'a> Outgoing<'a> {
     pub fn shuffled(self, size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
         let room = (memory as u64 / 4)
             .clamp(1 << 16, if scratch.is_some() { MOST_ROOM } else { u64::MAX });
-        let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, MOST_BUCKETS).next_power_of_two();
+        // More buckets mean shorter writes. Each is still sorted within an eighth of the room.
+        let most = size.div_ceil(room / 8).clamp(USUAL_BUCKETS, MOST_BUCKETS);
+        let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, most).next_power_of_two();
         let (piece, capacity) = if size < room {
             // Growing a bucket would copy it. Memory that stays unused costs nothing.
             (usize::MAX, (size + size / 2) / buckets)
         } else {
-            let piece = (room / buckets).clamp(1 << 12, LARGEST_PIECE);
+            let piece = (room / 2 / buckets).clamp(1 << 12, LARGEST_PIECE);
             (piece as usize, piece)
         };
         let bucket =
@@ -319,8 +322,8 @@ impl<'a> Entry<'a> {
 
 /// Sorts entries whose ranks agree in their first `shared_bits`.
 ///
-/// Ranks are uniform, so their next bits almost give the place of an entry. A counting sort by these
-/// leaves about one entry in each slot, and little to compare.
+/// Ranks are uniform, so their next bits almost give the place of an entry. A counting sort by
+/// these leaves about one entry in each slot, and little to compare.
 fn sorted<'a>(entries: &[Entry<'a>], shared_bits: u32) -> Vec<Entry<'a>> {
     let slot_of = |entry: &Entry<'_>| {
         let fraction = (entry.rank() << shared_bits) >> 64;

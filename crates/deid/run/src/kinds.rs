@@ -10,8 +10,9 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::Match;
-use medveil_schema::{Cells, Profile};
+use medveil_schema::Profile;
 use medveil_table::ColumnSamples;
 
 use crate::error::{DatasetError, is_malformed};
@@ -22,6 +23,9 @@ use crate::terms::FileTerms;
 
 /// The number of values from which a finding is trusted.
 const ENOUGH: u64 = 200;
+
+/// The samples of so many columns are worth a pass of their own, on another thread.
+const MANY_COLUMNS: usize = 16;
 
 /// The findings for all columns.
 pub(super) fn of_source(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
@@ -52,11 +56,21 @@ pub(super) fn fill_profile(
         .filter(|_| !source.as_stored || source.shape.is_some())
         .collect();
     let mut samples = ColumnSamples::default();
-    let mut add = |block: &dyn Cells| {
-        profile.add(block);
-        samples.add(block, &columns);
+    let is_stored = source.stored.as_ref().is_some_and(|stored| stored.is_complete());
+    let is_whole = if is_stored && job.threads.get() > 1 && columns.len() >= MANY_COLUMNS {
+        let (sampled, profiled) = pipeline::join(
+            job.threads,
+            || read_whole(source, job, &mut |block| samples.add(block, &columns)),
+            || read_whole(source, job, &mut |block| profile.add(block)),
+        );
+        sampled? & profiled?
+    } else {
+        read_whole(source, job, &mut |block| {
+            profile.add(block);
+            samples.add(block, &columns);
+        })?
     };
-    if read_whole(source, job, &mut add)? {
+    if is_whole {
         for (at, finding) in profile.findings_mut().enumerate() {
             let has_more_records = samples.records() > finding.statistics.rows;
             if let Some(whole) = has_more_records.then(|| better(&samples, at, finding)).flatten() {

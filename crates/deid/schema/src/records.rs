@@ -4,6 +4,7 @@
 //! left to the [residual check](crate::Identifiers), which needs only their hashes.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io;
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -19,7 +20,7 @@ use crate::model::{Column, Table};
 use crate::note_days::NoteDays;
 use crate::profile::Cells;
 use crate::record_pages::{Location, PageStore, Pages};
-use crate::sample::{Map, hash, shard};
+use crate::sample::{hash, shard};
 
 /// The kinds that a record holds. A value is stored behind its kind's index, as a control code.
 const KINDS: [Kind; 8] = [
@@ -38,8 +39,9 @@ const MAX_VALUE_BYTES: usize = 240;
 /// The records of a run, by the hash of the patient's number. It holds patient data.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub struct PatientRecords {
-    /// The place of the values, and the bits of [`Days`].
-    records: Map<u64, (Location, u64)>,
+    /// The place of the values, and the bits of [`Days`]. A hash table would take up to three
+    /// times the memory while it grows.
+    records: BTreeMap<u64, (Location, u64)>,
     pages: Pages,
     has_values: bool,
     note_days: NoteDays,

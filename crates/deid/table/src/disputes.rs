@@ -28,7 +28,8 @@ pub(crate) fn test_kept_columns<R: TableReader>(
     let test = CopyTest::before_actions(&table.binding);
     let test_block = |binding: &Binding, rows: &ColumnBlock| {
         // Leaves only seed the random choices of actions.
-        let records = terms.keys.noise.records(rows.origin.first, &vec![[0; 32]; rows.rows()]);
+        let leaves = vec![[0; 32]; rows.rows()];
+        let records = terms.keys.noise.lazy_records(rows.origin.first, &leaves);
         let is_kept = |at: usize| is_watched(&binding.columns[at]);
         let kept = BlockSelection { columns: &is_kept, ..BlockSelection::ALL };
         let mut done = transform(binding, terms.plan.head.invalid, rows, &records, kept)?;

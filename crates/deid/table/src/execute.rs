@@ -8,7 +8,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Invalid;
-use medveil_deid_core::study::Record;
+use medveil_deid_core::study::LazyRecords;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, TextRows};
@@ -63,7 +63,7 @@ pub(super) fn transform(
     binding: &Binding,
     invalid: Invalid,
     rows: &ColumnBlock,
-    records: &[Record<'_>],
+    records: &LazyRecords<'_>,
     BlockSelection { columns: is_selected, skipped }: BlockSelection<'_>,
 ) -> Result<TransformedBlock, TableError> {
     let width = binding.columns.len();
@@ -154,7 +154,7 @@ fn keep_or_drop(
     rows: &ColumnBlock,
     at: usize,
     patients: &[&str],
-    records: &[Record<'_>],
+    records: &LazyRecords<'_>,
     done: &mut TransformedBlock,
 ) {
     let (column, counts) = (&binding.columns[at], &mut done.counts[at]);
@@ -179,7 +179,7 @@ fn keep_or_drop(
 }
 
 /// Tells each record whom it names, for texts that may name them again.
-fn tell(binding: &Binding, rows: &ColumnBlock, records: &[Record<'_>]) {
+fn tell(binding: &Binding, rows: &ColumnBlock, records: &LazyRecords<'_>) {
     let names = |column: &BoundColumn| {
         let kind = column.finding.kind?;
         (kind.class() == Class::DirectIdentifier

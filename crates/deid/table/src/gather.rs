@@ -123,7 +123,7 @@ impl BlockFacts {
             }
         }
         if let Some(visit) = visit(binding).filter(|_| wanted.changed) {
-            let records = terms.keys.noise.records(first, &rows.leaves);
+            let records = terms.keys.noise.lazy_records(first, &rows.leaves);
             let changed = BlockSelection { columns: &|at| is_changed(binding, at), skipped: &[] };
             let done = transform(binding, terms.plan.head.invalid, rows, &records, changed)?;
             let visits = ids(binding, visit, rows);

@@ -9,25 +9,23 @@
 //! | the record | noise, a cleaned note | row |
 
 use std::borrow::Cow;
-use std::ops::Index;
 
 use medveil_columns::{EMPTY_CODE, EncodedColumn};
 use medveil_deid_core::action::{Cell, Effect, Reads, Secret, Tagged, Transform};
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::plan::Invalid;
-use medveil_deid_core::study::{Record, prepare};
+use medveil_deid_core::study::{LazyRecords, Record, prepare};
 
 use crate::block::{ActionResult, NewColumn, NewValue};
 
 /// All that an action may read of a block.
-pub(crate) struct ActionInput<'a, Records: ?Sized> {
+pub(crate) struct ActionInput<'a, 'r> {
     pub(crate) column: &'a EncodedColumn,
     /// What it reads in place of each cell, such as the age in years for an age in months.
     pub(crate) substitutes: Option<Vec<String>>,
     /// `None` if the table names no patients, or the action reads only values.
     pub(crate) patients: Option<&'a BlockPatients<'a>>,
-    /// The [`Record`] of each row.
-    pub(crate) records: &'a Records,
+    pub(crate) records: &'a LazyRecords<'r>,
     /// The rows that count as empty. It may be shorter than the block.
     pub(crate) skipped: &'a [bool],
 }
@@ -68,7 +66,7 @@ impl Tags<'_> {
     }
 }
 
-impl<'a, 'r: 'a, Records: Index<usize, Output = Record<'r>> + ?Sized> ActionInput<'a, Records> {
+impl<'a> ActionInput<'a, '_> {
     pub(crate) fn apply(&self, action: &dyn Transform, invalid: Invalid) -> ActionResult {
         let reads = action.reads();
         let (groups, mut codes) = self.group_rows(reads);

@@ -10,7 +10,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Class;
 use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
 use medveil_deid_core::plan::{Plan, Unmatched};
-use medveil_deid_core::study::{MasterKey, Record, Study, Suite};
+use medveil_deid_core::study::{LazyRecords, MasterKey, Record, Study, Suite};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
@@ -155,7 +155,7 @@ impl<'a> PatientFollower<'a> {
         &self,
         binding: &Binding,
         rows: &ColumnBlock,
-        records: &[Record<'_>],
+        records: &LazyRecords<'_>,
         done: &TransformedBlock,
     ) -> Persons {
         let mut persons = self.persons();

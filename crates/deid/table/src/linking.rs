@@ -244,7 +244,7 @@ pub(crate) fn rehearse<R: TableReader>(
         let patients = people(binding, rows);
         let sampled =
             BlockSelection { columns: &is_measured, skipped: &linking.left_out(&patients) };
-        let records = terms.keys.noise.records(rows.origin.first, &rows.leaves);
+        let records = terms.keys.noise.lazy_records(rows.origin.first, &rows.leaves);
         let mut done = transform(binding, terms.plan.head.invalid, rows, &records, sampled)?;
         if let Some(shared) = terms.beside.alike {
             shared.apply(terms, binding, rows, rows.origin.first, &mut done);

@@ -3,6 +3,7 @@
 //! A format decodes blocks of records and encodes their results. All between is here. Spark's
 //! partitions use the same [`BlockExecutor`], and add up its figures in a form that can be merged.
 
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use medveil_deid_core::action::Refusal;
@@ -13,7 +14,7 @@ use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::Order;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline::{self, Width};
-use medveil_deid_core::study::Record;
+use medveil_deid_core::study::LazyRecords;
 
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
@@ -147,12 +148,8 @@ impl<'a> BlockExecutor<'a> {
         let (Terms { plan, keys, beside, .. }, binding) = (*self.terms, self.binding);
         let variables = binding.read_variables(source);
         let rows = variables.as_ref().unwrap_or(source);
-        // Only a local recoding is ever tightened and written again.
-        if let Some(cache) = rows.cache.as_ref().filter(|_| !plan.recodes_locally()) {
-            cache.begin_last_pass();
-        }
         let first = rows.origin.first;
-        let records = keys.noise.records(first, &rows.leaves);
+        let records = keys.noise.lazy_records(first, &rows.leaves);
         let mut done = transform(binding, plan.head.invalid, rows, &records, BlockSelection::ALL)
             .map_err(|error| rows.origin.locate(error))?;
         if drops_empty {
@@ -183,7 +180,7 @@ impl<'a> BlockExecutor<'a> {
         &self,
         source: &ColumnBlock,
         rows: &ColumnBlock,
-        records: &[Record<'_>],
+        records: &LazyRecords<'_>,
         done: &TransformedBlock,
     ) -> BlockFigures {
         let (Terms { study, keys, beside, .. }, binding) = (*self.terms, self.binding);
@@ -275,16 +272,20 @@ impl TableTotals {
         self.persons.as_mut().zip(block.persons).map_or(Ok(()), |(all, part)| all.absorb(part))
     }
 
-    /// `bytes` is the size of the whole input.
+    /// `bytes` is the size of the whole input. `finish` writes the records that still wait.
     pub(crate) fn into_outcome(
         self,
         (format, bytes): (String, u64),
-        output: Side,
-        binding: Binding,
-        generalisation: Option<Generalisation>,
-    ) -> TableOutcome {
+        finish: impl FnOnce() -> Result<Side, TableError>,
+        (binding, generalisation): (Binding, Option<Generalisation>),
+        job: &Job<'_>,
+    ) -> Result<TableOutcome, TableError> {
+        // A large table first frees the assessor's samples, because its sorting needs the room.
+        let threads = if self.bytes > job.memory as u64 { NonZeroUsize::MIN } else { job.threads };
+        let (assessment, output) = pipeline::join(threads, || self.assessor.finish(), finish);
+        let output = output?;
         self.copies.report(&binding);
-        TableOutcome {
+        Ok(TableOutcome {
             format,
             patients: patient_columns(&binding),
             columns: binding.columns.into_iter().zip(self.counts).collect(),
@@ -293,11 +294,11 @@ impl TableTotals {
             dropped: self.records - output.records,
             output,
             dropped_records: self.dropped,
-            assessment: Assessment { followed: self.followed, ..self.assessor.finish() },
+            assessment: Assessment { followed: self.followed, ..assessment },
             left_out: self.left_out,
             search: generalisation.map(Generalisation::into_result),
             most_records: self.contributions.map(|contributions| contributions.most()),
             persons: self.persons.map(Persons::complete),
-        }
+        })
     }
 }

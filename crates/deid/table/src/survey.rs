@@ -524,7 +524,7 @@ pub(super) fn survey_release<R: TableReader>(
         ReadExtent::CellsAndLeaves,
         terms.stored(),
         |binding, rows| {
-            let records = terms.keys.noise.records(rows.origin.first, &rows.leaves);
+            let records = terms.keys.noise.lazy_records(rows.origin.first, &rows.leaves);
             let mut done =
                 transform(binding, terms.plan.head.invalid, rows, &records, BlockSelection::ALL)?;
             if drops_empty {

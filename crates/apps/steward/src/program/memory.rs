@@ -19,6 +19,13 @@ pub(super) fn run_arguments(matches: &ArgMatches) -> Option<&ArgMatches> {
     }
 }
 
+/// Whether `--memory` asks for less than its default.
+#[cfg(target_os = "linux")]
+pub(super) fn is_lowered(matches: &ArgMatches) -> bool {
+    let bytes = matches.try_get_one::<usize>("memory").ok().flatten();
+    bytes.is_some_and(|bytes| *bytes < crate::args::DEFAULT_MEMORY)
+}
+
 /// Under `--memory auto`, keeps temporary data in memory as far as the machine has room.
 pub(super) fn use_spare(matches: &ArgMatches) {
     let mut values = matches.try_get_raw("memory").ok().flatten().into_iter().flatten();

@@ -56,7 +56,7 @@ pub fn main<P: Program>(commit: &str) -> ExitCode {
     if let Some(arguments) = memory::run_arguments(&matches) {
         #[cfg(target_os = "linux")]
         {
-            restart::tune_allocator();
+            restart::tune_allocator(memory::is_lowered(arguments));
             if let Some(outcome) = supervisor::run(arguments) {
                 return outcome.unwrap_or_else(|failure| fail(&failure, &console));
             }

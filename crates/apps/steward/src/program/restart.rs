@@ -12,15 +12,16 @@ use crate::command::cores;
 const ALLOCATOR_SETTINGS: &str = "_RJEM_MALLOC_CONF";
 
 /// Replaces this process, unless the allocator has settings already. If that fails, the process
-/// goes on without them.
-pub(super) fn tune_allocator() {
+/// goes on without them. `saves_memory` trades some speed for a lower peak.
+pub(super) fn tune_allocator(saves_memory: bool) {
     // A huge page has up to 512 MB on ARM.
     if !cfg!(target_arch = "x86_64") || env::var_os(ALLOCATOR_SETTINGS).is_some() {
         return;
     }
-    // Huge pages save most page faults. With few arenas, a stage reuses what the last one freed.
-    let arenas = cores().get().div_ceil(2);
-    let settings = format!("thp:always,oversize_threshold:0,narenas:{arenas}");
+    // Huge pages save most page faults, but keep freed memory from the system.
+    let pages = if saves_memory { "dirty_decay_ms:200" } else { "thp:always,oversize_threshold:0" };
+    // With few arenas, a stage reuses what the last one freed.
+    let settings = format!("{pages},narenas:{}", cores().get().div_ceil(2));
     if let Some(mut command) = own_command() {
         let _ = command.env(ALLOCATOR_SETTINGS, settings).exec();
     }

@@ -64,9 +64,11 @@ impl Encoding {
             return Ok(Encoding::Other(utf16));
         }
         let text = head.strip_prefix(UTF8_MARK).unwrap_or(head);
-        let offset = match std::str::from_utf8(text) {
+        let offset = match simdutf8::compat::from_utf8(text) {
             // Escape sequences that switch the character set. All bytes are ASCII.
-            Ok(text) if text.contains("\x1b$") => return Ok(Encoding::Other(ISO_2022_JP)),
+            Ok(_) if memchr::memmem::find(text, b"\x1b$").is_some() => {
+                return Ok(Encoding::Other(ISO_2022_JP));
+            }
             Ok(_) => return Ok(Encoding::Utf8),
             // The sample may end within a character.
             Err(error) if error.error_len().is_none() && !whole => return Ok(Encoding::Utf8),

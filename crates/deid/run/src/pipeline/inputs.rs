@@ -38,10 +38,10 @@ impl<'a> Inputs<'a> {
         Ok(Inputs { request, sources, record, job })
     }
 
-    /// Lets each table be read once for all passes before its release. What exceeds a quarter of
+    /// Lets each table be read once for all passes before its release. What exceeds an eighth of
     /// the job's memory waits in an encrypted file in `folder`.
     pub(super) fn storing_tables_in(self, folder: &Path) -> Result<Self, DatasetError> {
-        let store = SpillStore::new(self.job.memory / 4, folder)
+        let store = SpillStore::new(self.job.memory / 8, folder)
             .map(Arc::new)
             .map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
         for source in &mut self.sources.files {

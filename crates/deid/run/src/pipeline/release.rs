@@ -87,6 +87,10 @@ impl<'a> Release<'a> {
         let mut review = FileReviewer::new(request.plan, &schema.extract);
         let mut dictionary = DataDictionary::new(request.plan, model, request.language);
         let mut listing = FileListing::new(schema.sources.files.len());
+        if recoding.unrehearsed_target.is_none() {
+            let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
+            stored.for_each(|table| table.free_when_written());
+        }
         let mut writer = ReleaseWriter::new(recoding, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
@@ -103,7 +107,12 @@ impl<'a> Release<'a> {
             listing.push(at, report, receipt);
         }
         crate::record_store::check(schema.extract.index().identifiers())?;
-        let release = writer.finish(listing)?;
+        // A recorded delivery must reach the disk, which can work while the risk is measured.
+        let to_sync = Some(folder).filter(|_| schema.is_recorded);
+        let (synced, release) =
+            crate::stage::sync_during(to_sync, schema.job.threads, || writer.finish(listing));
+        let release = release?;
+        synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
         let traits = release.recoding.as_ref().map_or(&[][..], LocalRecoding::traits);
         dictionary.write(folder, &release.reports, &release.measurement, traits)?;
         if let Some((crosswalk, index)) = request.study.crosswalk().zip(request.study.patients()) {

@@ -36,6 +36,8 @@ pub(super) struct Schema<'a> {
     pub(super) extract: Arc<Extract>,
     pub(super) identity_warnings: Vec<Warning>,
     pub(super) findings: CheckFindings,
+    /// Whether the study's record will list this delivery.
+    pub(super) is_recorded: bool,
 }
 
 impl<'a> Schema<'a> {
@@ -58,7 +60,7 @@ impl<'a> Schema<'a> {
         let (extract, conflicts) = extracted?;
         variables::follow_places(extract.schema(), &mut inputs.sources.files);
         let extract = Arc::new(extract);
-        let Inputs { request, sources, job, .. } = inputs;
+        let Inputs { request, sources, record, job } = inputs;
         if !may_link(request.plan, extract.selection(), &sources.files) {
             keep_unlisted(request.plan, extract.selection(), sources)?;
         }
@@ -78,7 +80,16 @@ impl<'a> Schema<'a> {
         identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
         keep_unlisted(request.plan, extract.selection(), sources)?;
-        Ok(Schema { request, study, sources, job, extract, identity_warnings, findings })
+        Ok(Schema {
+            request,
+            study,
+            sources,
+            job,
+            extract,
+            identity_warnings,
+            findings,
+            is_recorded: record.is_some(),
+        })
     }
 
     /// The request, with a study that carries this stage's results to every action.

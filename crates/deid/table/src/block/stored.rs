@@ -1,6 +1,7 @@
 //! Keeps the blocks of a table from the first pass of a run for all later ones.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::{fmt, io, ptr};
 
 use medveil_columns::{EncodedColumn, PackedColumn, SpillStore, StoredBytes};
@@ -24,13 +25,16 @@ pub struct StoredTable {
     /// The settings that decide how the file is cut into blocks.
     settings: (Hints, usize),
     blocks: OnceLock<Vec<StoredBlock>>,
+    /// Whether the pass that writes the table may free its blocks, and whether it has begun to.
+    is_written_once: AtomicBool,
+    is_spent: AtomicBool,
 }
 
 pub(crate) struct StoredBlock {
     origin: BlockOrigin,
     records: u64,
-    content: BlockContent,
-    cache: Arc<ActionCache>,
+    /// `None` once the block is written for good.
+    kept: Mutex<Option<(Arc<BlockContent>, Arc<ActionCache>)>>,
 }
 
 enum BlockContent {
@@ -55,6 +59,8 @@ impl StoredTable {
             extent: ReadExtent::CellsAndLeaves,
             settings,
             blocks: OnceLock::new(),
+            is_written_once: AtomicBool::new(false),
+            is_spent: AtomicBool::new(false),
         }
     }
 
@@ -64,9 +70,16 @@ impl StoredTable {
         StoredTable { extent: ReadExtent::Cells, ..self }
     }
 
-    /// Whether reading the file with these settings gives the same blocks.
+    /// Lets the pass that writes the table free each block, so that the output can wait in the
+    /// same memory. Any later pass reads the file again.
+    #[doc(hidden)]
+    pub fn free_when_written(&self) {
+        self.is_written_once.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether it can stand in for reading the file with these settings.
     pub(crate) fn serves(&self, job: &Job<'_>) -> bool {
-        self.settings == settings(job)
+        self.settings == settings(job) && !self.is_spent.load(Ordering::Relaxed)
     }
 
     /// Whether a pass has read the whole file.
@@ -99,8 +112,7 @@ impl StoredTable {
         Ok(StoredBlock {
             origin: block.origin.clone(),
             records: block.rows() as u64,
-            content,
-            cache,
+            kept: Mutex::new(Some((Arc::new(content), cache))),
         })
     }
 
@@ -110,7 +122,9 @@ impl StoredTable {
     }
 
     pub(crate) fn load(&self, block: &StoredBlock, with_leaves: bool) -> io::Result<ColumnBlock> {
-        let (columns, leaves) = match &block.content {
+        let kept = block.kept.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let (content, cache) = kept.ok_or(io::ErrorKind::NotFound)?;
+        let (columns, leaves) = match &*content {
             BlockContent::InMemory { columns, leaves } => {
                 (columns.iter().map(PackedColumn::unpack).collect(), Arc::clone(leaves))
             }
@@ -120,21 +134,27 @@ impl StoredTable {
                 (read_columns(&self.store.get(columns)?)?, leaves)
             }
         };
-        let (origin, cache) = (block.origin.clone(), Some(Arc::clone(&block.cache)));
-        Ok(ColumnBlock { columns, origin, leaves, cache })
+        Ok(ColumnBlock { columns, origin: block.origin.clone(), leaves, cache: Some(cache) })
     }
 
-    /// The stored form of a block that has just been read again.
+    /// The stored form of a block that has just been read again, to be written.
     ///
     /// # Errors
     /// The file has changed. The run's decisions were then made for other records.
     pub(crate) fn load_unchanged(&self, origin: &BlockOrigin) -> Result<ColumnBlock, TableError> {
         let blocks = self.blocks().unwrap_or_default();
         let index = blocks.binary_search_by_key(&origin.first, |block| block.origin.first).ok();
-        let block = index.map(|index| self.load(&blocks[index], true)).transpose()?;
-        block
+        let block = index
+            .map(|index| &blocks[index])
             .filter(|block| block.origin.checksum == origin.checksum)
-            .ok_or_else(|| TableError::new(Trouble::Changed))
+            .ok_or_else(|| TableError::new(Trouble::Changed))?;
+        let columns = self.load(block, true)?;
+        if self.is_written_once.load(Ordering::Relaxed) {
+            self.is_spent.store(true, Ordering::Relaxed);
+            columns.cache.iter().for_each(|cache| cache.begin_last_pass());
+            *block.kept.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        }
+        Ok(columns)
     }
 
     /// The number of stored records.

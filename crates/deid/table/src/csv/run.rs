@@ -167,10 +167,10 @@ pub(super) fn deidentify_in(
     )?;
     drop(codec);
     totals.check_unchanged(stored)?;
-    let written = outgoing.finish_on(job.threads).map_err(write_error)?;
+    let finish = || outgoing.finish_on(job.threads).map_err(write_error);
     let head = dialect.mark_len() + opened.header.as_ref().map_or(0, Vec::len);
     let input = (opened.describe(), head as u64 + totals.bytes);
-    Ok(totals.into_outcome(input, written, binding, generalisation))
+    totals.into_outcome(input, finish, (binding, generalisation), job)
 }
 
 /// The stride of the rows that feed the utility figures: 1 for small tables.

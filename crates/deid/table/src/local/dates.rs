@@ -102,10 +102,6 @@ pub(super) struct RiskExcess {
 }
 
 impl KnownDates {
-    pub(super) fn push(&mut self, raw: &str, released: &str, order: Option<Order>) {
-        self.days.push([raw, released].map(|text| first_day(text, order).unwrap_or(NO_DAY)));
-    }
-
     pub(super) fn push_admission(&mut self, day: Option<i32>) {
         self.admissions.push(day);
         self.firsts.push(day.unwrap_or(NO_DAY));

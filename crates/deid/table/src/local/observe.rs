@@ -561,7 +561,7 @@ impl BlockObserver<'_> {
                 || binding.oldest.iter().any(|(age, _)| *age == at)
                 || binding.drops_records(terms.plan, at)
         };
-        let records = terms.keys.noise.records(first, &rows.leaves);
+        let records = terms.keys.noise.lazy_records(first, &rows.leaves);
         let wanted = BlockSelection { columns: &is_wanted, skipped: &[] };
         let mut done = transform(binding, terms.plan.head.invalid, rows, &records, wanted)?;
         if let Some(shared) = terms.beside.alike {
@@ -635,9 +635,8 @@ impl BlockObserver<'_> {
             let name = &binding.columns[stay.end()].finding.name;
             let mut column = ObservedColumn::new(stay.end(), name, None, Role::Stay);
             column.roles.clone_from(&binding.roles[stay.end()]);
-            let alike = runs((binding, rows, &done), &[stay.start(), stay.end()], |row| {
-                part.released[row]
-            });
+            let alike =
+                runs((binding, rows, &done), &[stay.start(), stay.end()], |row| part.released[row]);
             let mut by_days = HashMap::default();
             for run in with_gaps(alike, rows.rows()) {
                 let (admission, days) = stay.span(|at| text(run.start, at)).unzip();

@@ -32,7 +32,7 @@ use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Plan};
 use medveil_deid_core::rules::Rules;
-use medveil_deid_core::study::{Record, Study};
+use medveil_deid_core::study::{LazyRecords, Study};
 use medveil_schema::screen::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
 use serde_json::json;
@@ -246,7 +246,7 @@ impl TableModel {
         at: usize,
         rows: &ColumnBlock,
         patients: &[&str],
-        records: &[Record<'_>],
+        records: &LazyRecords<'_>,
     ) -> Vec<usize> {
         let column = &self.table.columns[at];
         let is_birth = column.kind == Some(Kind::BirthDate);

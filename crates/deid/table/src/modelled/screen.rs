@@ -16,7 +16,7 @@ use medveil_deid_core::extract::Notice;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
-use medveil_deid_core::study::{Record, Study};
+use medveil_deid_core::study::{LazyRecords, Study};
 use medveil_schema::screen::{
     announced, can_be, certainly_stray, has_coordinates, is_false_address, is_range, stray,
 };
@@ -94,7 +94,7 @@ impl CellScreen {
         at: usize,
         rows: &ColumnBlock,
         patients: &[&str],
-        records: &[Record<'_>],
+        records: &LazyRecords<'_>,
     ) -> Vec<(usize, Option<String>)> {
         let (column, identifiers) = (&model.table.columns[at], model.extract.index().identifiers());
         let items = column.of.as_ref().and_then(|items| model.table.position(items));

@@ -221,11 +221,11 @@ pub(super) fn deidentify_in(
     )?;
     drop(codec);
     totals.check_unchanged(stored)?;
-    let (tree, bytes) = outgoing.finish()?;
     // The header is a leaf, too.
-    let written = Side::new(&tree, tree.count() - 1, bytes);
+    let finish =
+        || outgoing.finish().map(|(tree, bytes)| Side::new(&tree, tree.count() - 1, bytes));
     let input = (receipt_format(&format(&source), &source), source.size);
-    Ok(totals.into_outcome(input, written, binding, generalisation))
+    totals.into_outcome(input, finish, (binding, generalisation), job)
 }
 
 /// The order of a table that is read by value. It depends on the column names too, so that two
