@@ -87,9 +87,7 @@ class Inputs:
     def confirmed_dictionary(self, extract: Path) -> Path:
         path = extract.with_suffix(".toml")
         if not path.exists():
-            # Among many patients, a short name is by chance a part of its bearer's drug. That stops
-            # a release, unless the column's cells may be cleaned.
-            run([*review(self.program, extract, path), "--set", "medications.drug=screen"])
+            run(review(self.program, extract, path))
         return path
 
 

@@ -305,6 +305,28 @@ fn the_one_cell_that_stops_a_release_is_on_the_sheet() {
 }
 
 #[test]
+fn a_short_name_within_a_longer_word_costs_one_cell_and_stops_no_release() {
+    for (cell, is_released) in [("地塞米松片", true), ("米松", false)] {
+        let mut source = Source::empty();
+        source.write("patients", "patient_id,name,drug", |n| match n {
+            27 => format!("P{},米松,{cell}", 40_100 + 7 * n),
+            _ => format!("P{},,{}", 40_100 + 7 * n, ["阿司匹林肠溶片", "二甲双胍片"][n % 2]),
+        });
+        source.answer(|it| it.confirm("patients.name", &[choice("person-name")])).unwrap();
+        let choices = [choice("category"), choice("keep")];
+        source.answer(|it| it.confirm("patients.drug", &choices)).unwrap();
+        source.confirm_rest();
+
+        let released = source.release();
+        assert_eq!(released.is_ok(), is_released, "{cell}");
+        if let Ok(released) = released {
+            assert_eq!(source.released("patients", "drug").len(), 2);
+            assert!(released.report.files[0].warnings.iter().any(|it| it.code == "residual"));
+        }
+    }
+}
+
+#[test]
 fn a_new_identifier_does_not_get_the_pseudonyms_of_patients() {
     let mut source = Source::empty();
     source.write("patients", "patient_id,zq", |n| format!("{},{}", n + 1, n * 7 % 3 + 1));

@@ -2,7 +2,8 @@
 //! kind, and one with an identifier of the run is removed.
 //!
 //! A column that a person has confirmed is tested instead. A resemblance changes nothing there, and
-//! certain evidence is noted, so that the run's check stops the release.
+//! certain evidence is noted, so that the run's check stops the release. A short name within a
+//! longer word is in between: it costs only its cell.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,6 +18,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{LazyRecords, Study};
+use medveil_identifiers::name::is_eastern;
 use medveil_schema::screen::{
     announced, can_be, certainly_stray, has_coordinates, is_false_address, is_range, stray,
 };
@@ -162,7 +164,7 @@ impl CellScreen {
                 let notice = self.test_cell(model, at, (text, patient), kind, matters);
                 notice.into_iter().for_each(|notice| note(notice, row));
                 // What stops a release must not show in a preview or a query either.
-                if matches!(notice, Some(Notice::Stray(_) | Notice::Contradiction(_)))
+                if notice.is_some_and(|notice| !matches!(notice, Notice::Resemblance(_)))
                     && !column.is_overruled()
                 {
                     changes.push((row, removed(text)));
@@ -259,14 +261,26 @@ impl CellScreen {
         let certain = resembled.and_then(|_| {
             certainly_stray(column, text, is_personal).or_else(|| self.coordinates(column, text))
         });
+        let is_in_doubt =
+            certain.is_none() && hit.as_ref().is_some_and(|hit| is_in_word(text, hit));
         match known.or(certain) {
             Some(kind) if column.is_screened_by_cell() && !column.is_overruled() => {
                 Some(Notice::Stray(kind))
             }
+            Some(kind) if is_in_doubt && !column.is_overruled() => Some(Notice::Residual(kind)),
             Some(kind) => Some(Notice::Contradiction(kind)),
             None => hit.map(|hit| hit.kind).or(resembled).map(Notice::Resemblance),
         }
     }
+}
+
+/// Whether a hit is a name of two characters within a longer word. Among many patients, some have
+/// such a name in their own drug or diagnosis, as 米松 is in 地塞米松.
+fn is_in_word(text: &str, Hit { span, kind, .. }: &Hit) -> bool {
+    let name = &text[span.clone()];
+    *kind == Kind::PersonName
+        && name.chars().map(is_eastern).eq([true; 2])
+        && (text[..span.start].ends_with(is_eastern) || text[span.end..].starts_with(is_eastern))
 }
 
 /// Most cells are numbers that are too short to identify anybody.
