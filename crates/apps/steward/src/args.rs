@@ -11,7 +11,7 @@ use medveil_deid_core::metric::Metric;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::utility::Task;
 use medveil_errors::term;
-use medveil_table::{Encoding, Hints};
+use medveil_table::{Encoding, Hints, Job};
 
 /// The plan of `review` and `deid`, unless another is named.
 const DEFAULT_PLAN: &str = "research-cohort";
@@ -19,7 +19,7 @@ const DEFAULT_PLAN: &str = "research-cohort";
 /// The default of `--memory`.
 pub(crate) const AUTO_MEMORY: &str = "auto";
 /// The bytes of data in flight under that setting.
-pub(crate) const DEFAULT_MEMORY: usize = 128_000_000;
+pub(crate) const DEFAULT_MEMORY: usize = Job::DEFAULT_MEMORY;
 
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]

@@ -37,7 +37,34 @@ pub struct StoredBytes(Location);
 #[derive(Clone)]
 enum Location {
     Memory(Box<[u8]>),
-    File { offset: u64, length: usize, nonce: u64, tag: Tag },
+    File(FilePlace),
+}
+
+/// All that is needed to read a piece from the file.
+#[derive(Clone)]
+pub(crate) struct FilePlace {
+    offset: u64,
+    length: usize,
+    nonce: u64,
+    tag: Tag,
+}
+
+impl FilePlace {
+    pub(crate) const SIZE: usize = 3 * 8 + 16;
+
+    pub(crate) fn to_bytes(&self) -> [u8; FilePlace::SIZE] {
+        let numbers = [self.offset, self.length as u64, self.nonce].map(u64::to_le_bytes);
+        let mut bytes = [0; FilePlace::SIZE];
+        bytes[..24].copy_from_slice(numbers.as_flattened());
+        bytes[24..].copy_from_slice(&self.tag);
+        bytes
+    }
+
+    pub(crate) fn from_bytes(bytes: &[u8; FilePlace::SIZE]) -> FilePlace {
+        let number = |at: usize| u64::from_le_bytes(bytes.as_chunks().0[at]);
+        let tag = Array(std::array::from_fn(|at| bytes[24 + at]));
+        FilePlace { offset: number(0), length: number(1) as usize, nonce: number(2), tag }
+    }
 }
 
 impl SpillStore {
@@ -74,20 +101,11 @@ impl SpillStore {
 
     /// # Errors
     /// The file cannot be written, for example because the disk is full.
-    pub fn put(&self, mut bytes: Vec<u8>) -> io::Result<StoredBytes> {
-        let length = bytes.len();
-        if self.reserve(length) {
+    pub fn put(&self, bytes: Vec<u8>) -> io::Result<StoredBytes> {
+        if self.reserve(bytes.len()) {
             return Ok(StoredBytes(Location::Memory(bytes.into())));
         }
-        let nonce = self.next_nonce.fetch_add(1, Ordering::Relaxed);
-        let tag = self.cipher()?.encrypt_inout_detached(&padded(nonce), &[], (&mut *bytes).into());
-        let tag = tag.map_err(|_| ErrorKind::FileTooLarge)?;
-        let written = self.with_file(|file| {
-            let offset = file.seek(SeekFrom::End(0))?;
-            file.write_all(&bytes)?;
-            Ok(StoredBytes(Location::File { offset, length, nonce, tag }))
-        });
-        written.map_err(|error| self.explain(error))
+        Ok(StoredBytes(Location::File(self.write(bytes)?)))
     }
 
     /// # Errors
@@ -95,18 +113,33 @@ impl SpillStore {
     pub fn get<'a>(&self, stored: &'a StoredBytes) -> io::Result<Cow<'a, [u8]>> {
         match &stored.0 {
             Location::Memory(bytes) => Ok(Cow::Borrowed(bytes)),
-            Location::File { offset, length, nonce, tag } => {
-                let mut bytes = vec![0; *length];
-                self.with_file(|file| {
-                    file.seek(SeekFrom::Start(*offset))?;
-                    file.read_exact(&mut bytes)
-                })?;
-                self.cipher()?
-                    .decrypt_inout_detached(&padded(*nonce), &[], (&mut *bytes).into(), tag)
-                    .map_err(|_| ErrorKind::InvalidData)?;
-                Ok(Cow::Owned(bytes))
-            }
+            Location::File(place) => self.read(place).map(Cow::Owned),
         }
+    }
+
+    /// Appends bytes to the file, whatever the budget.
+    pub(crate) fn write(&self, mut bytes: Vec<u8>) -> io::Result<FilePlace> {
+        let nonce = self.next_nonce.fetch_add(1, Ordering::Relaxed);
+        let tag = self.cipher()?.encrypt_inout_detached(&padded(nonce), &[], (&mut *bytes).into());
+        let tag = tag.map_err(|_| ErrorKind::FileTooLarge)?;
+        let written = self.with_file(|file| {
+            let offset = file.seek(SeekFrom::End(0))?;
+            file.write_all(&bytes)?;
+            Ok(FilePlace { offset, length: bytes.len(), nonce, tag })
+        });
+        written.map_err(|error| self.explain(error))
+    }
+
+    pub(crate) fn read(&self, place: &FilePlace) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; place.length];
+        self.with_file(|file| {
+            file.seek(SeekFrom::Start(place.offset))?;
+            file.read_exact(&mut bytes)
+        })?;
+        self.cipher()?
+            .decrypt_inout_detached(&padded(place.nonce), &[], (&mut *bytes).into(), &place.tag)
+            .map_err(|_| ErrorKind::InvalidData)?;
+        Ok(bytes)
     }
 
     /// Says which disk is full. Callers choose no other folder than one beside their output.

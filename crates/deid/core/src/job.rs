@@ -28,6 +28,27 @@ pub struct Job<'a> {
 }
 
 impl Job<'_> {
+    /// The largest [block size](Self::block_size).
+    #[doc(hidden)]
+    pub const LARGEST_BLOCK: usize = 256 << 10;
+
+    /// The [memory](Self::memory) of a run whose user has asked for none.
+    #[doc(hidden)]
+    pub const DEFAULT_MEMORY: usize = 128_000_000;
+
+    /// Whether the run should trade some speed for a lower peak of memory.
+    #[doc(hidden)]
+    pub fn saves_memory(&self) -> bool {
+        self.memory < Job::DEFAULT_MEMORY
+    }
+
+    /// The memory of which caches take their shares. A small cache of a large extract is seldom
+    /// hit, so a run that [saves memory](Self::saves_memory) leaves more to its indexes.
+    #[doc(hidden)]
+    pub fn cache_memory(&self) -> usize {
+        if self.saves_memory() { self.memory / 8 } else { self.memory }
+    }
+
     /// The number of threads, and of items in flight.
     pub fn width(&self) -> Width {
         Width::new(self.threads)
@@ -37,8 +58,7 @@ impl Job<'_> {
     /// written. The data that one thread works on should stay in the cache of its core.
     pub fn block_size(&self) -> usize {
         const SMALLEST: usize = 64 << 10;
-        const LARGEST: usize = 256 << 10;
-        (self.memory / (6 * self.width().in_flight.get())).clamp(SMALLEST, LARGEST)
+        (self.memory / (6 * self.width().in_flight.get())).clamp(SMALLEST, Job::LARGEST_BLOCK)
     }
 
     /// Fails if the run has been stopped.

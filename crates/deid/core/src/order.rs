@@ -19,10 +19,10 @@ use std::num::NonZeroUsize;
 
 use aes::Aes128;
 use aes::cipher::{Array, BlockCipherEncrypt, KeyInit};
-use medveil_scratch::{SpillStore, StoredBytes};
+use medveil_scratch::{Pile, SpillStore};
 
 use crate::file_keys::FileKeys;
-use crate::job::Side;
+use crate::job::{Job, Side};
 use crate::merkle::{Builder, Hash};
 use crate::pipeline::{self, Width};
 use crate::study::{NoiseKey, Suite};
@@ -106,7 +106,7 @@ struct Shuffle<'a> {
 
 struct Bucket {
     waiting: Vec<u8>,
-    stored: Vec<StoredBytes>,
+    stored: Pile,
 }
 
 /// The size of a bucket, chosen so that it is sorted in the processor's cache.
@@ -144,11 +144,12 @@ impl<'a> Outgoing<'a> {
             // Growing a bucket would copy it. Memory that stays unused costs nothing.
             (usize::MAX, (size + size / 2) / buckets)
         } else {
-            let piece = (room / 2 / buckets).clamp(1 << 12, LARGEST_PIECE);
+            let share = if memory < Job::DEFAULT_MEMORY { room / 4 } else { room / 2 };
+            let piece = (share / buckets).clamp(1 << 12, LARGEST_PIECE);
             (piece as usize, piece)
         };
         let bucket =
-            || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Vec::new() };
+            || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Pile::default() };
         let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
         Outgoing {
             shuffle: Some(Shuffle { buckets, piece, scratch, store: None, opening: Vec::new() }),
@@ -238,14 +239,14 @@ impl Shuffle<'_> {
         // two.
         let at = ((rank >> 64) * self.buckets.len() as u128) >> 64;
         let bucket = &mut self.buckets[at as usize];
-        let is_full = bucket.waiting.len() + HEAD + record.len() > self.piece;
+        let is_full = bucket.waiting.len() + HEAD + record.len() + Pile::SPARE_BYTES > self.piece;
         if let Some(scratch) = self.scratch.filter(|_| is_full) {
             let store = match &mut self.store {
                 Some(store) => store,
                 none => none.insert(SpillStore::in_file(scratch()?)),
             };
             let full = std::mem::replace(&mut bucket.waiting, Vec::with_capacity(self.piece));
-            bucket.stored.push(store.put(full)?);
+            bucket.stored.push(store, full)?;
         }
         let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
         let mut head = [shared as u8; HEAD];
@@ -267,10 +268,9 @@ impl Bucket {
         opening: &[[u8; SHARED_UNIT]],
         shared_bits: u32,
     ) -> io::Result<(Vec<u8>, Vec<Hash>)> {
-        let stored = store.into_iter().flat_map(|store| self.stored.iter().map(|it| store.get(it)));
-        let stored = stored.collect::<io::Result<Vec<_>>>()?;
+        let stored = store.map(|store| self.stored.into_pieces(store)).transpose()?;
         let (mut entries, mut size) = (Vec::new(), 0);
-        for mut piece in stored.iter().map(|piece| &piece[..]).chain([&self.waiting[..]]) {
+        for mut piece in stored.iter().flatten().chain([&self.waiting]).map(Vec::as_slice) {
             while !piece.is_empty() {
                 let entry = Entry::take(&mut piece).ok_or(io::ErrorKind::InvalidData)?;
                 size += entry.shared_units() * SHARED_UNIT + entry.rest().len();

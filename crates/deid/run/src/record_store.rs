@@ -11,11 +11,13 @@ use medveil_scratch::{SpillStore, StoredBytes};
 
 use crate::spool::SpoolError;
 
-/// Moves what exceeds a sixteenth of the memory into an encrypted temporary file from now on.
+/// From now on, what exceeds a sixteenth of the memory for caches waits in an encrypted temporary
+/// file.
 pub(crate) fn limit(identifiers: &mut Identifiers, job: &Job<'_>) -> Result<(), SpoolError> {
     let Some(records) = &mut identifiers.records else { return Ok(()) };
-    let store =
-        Arc::new(SpillStore::new(job.memory / 16, &std::env::temp_dir()).map_err(SpoolError)?);
+    let store = Arc::new(
+        SpillStore::new(job.cache_memory() / 16, &std::env::temp_dir()).map_err(SpoolError)?,
+    );
     records.store_in(Arc::new(move |page| {
         Ok(Arc::new(StoredPage { bytes: store.put(page)?, store: Arc::clone(&store) })
             as Arc<dyn Page>)
@@ -25,7 +27,7 @@ pub(crate) fn limit(identifiers: &mut Identifiers, job: &Job<'_>) -> Result<(), 
 
 /// The same for the identifiers, once all are added.
 pub(crate) fn complete(identifiers: &mut Identifiers, job: &Job<'_>) -> Result<(), SpoolError> {
-    identifiers.spill(job.memory / 16).map_err(SpoolError)
+    identifiers.spill(job.cache_memory() / 16).map_err(SpoolError)
 }
 
 /// Stops a run whose searches may have lacked some identifiers or records.

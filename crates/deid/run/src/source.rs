@@ -125,9 +125,9 @@ pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
         .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }
 
-/// Lets CSV files keep their beginnings between passes, in up to a quarter of the job's memory.
+/// Lets CSV files keep their beginnings between passes, in a quarter of the memory for caches.
 pub(super) fn cache_heads(sources: &mut [Source], job: &Job<'_>) {
-    let mut room = job.memory as u64 / 4;
+    let mut room = job.cache_memory() as u64 / 4;
     for source in sources {
         let is_plain_csv = source.format == Format::Csv && source.text.is_none();
         let rest = room.checked_sub(source.size.min(CachedCsv::CAPACITY)).filter(|_| is_plain_csv);

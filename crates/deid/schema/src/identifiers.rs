@@ -150,7 +150,7 @@ impl Identifiers {
     /// Prepares for many searches, once all values are added.
     #[doc(hidden)]
     pub fn pack(&mut self) {
-        self.recent_cells = Vec::new();
+        self.end_adding();
         self.values.pack();
     }
 
@@ -168,8 +168,16 @@ impl Identifiers {
     /// The file cannot be written.
     #[doc(hidden)]
     pub fn spill(&mut self, budget: usize) -> io::Result<()> {
-        self.recent_cells = Vec::new();
+        self.end_adding();
         self.values.spill(budget)
+    }
+
+    /// Frees the memory that only serves to add values.
+    fn end_adding(&mut self) {
+        (self.recent_cells, self.recent_names) = Default::default();
+        self.new_prefixes.shrink_to_fit();
+        self.new_values.shrink_to_fit();
+        self.records.iter_mut().for_each(PatientRecords::compact);
     }
 
     /// Why a temporary file has failed, if one has. Values may then have been missed.
@@ -281,7 +289,7 @@ impl Identifiers {
             return None;
         }
         let mut previous = Sort::Gap;
-        for (start, c) in text.char_indices() {
+        for (start, c) in text.char_indices().take_while(|(at, _)| at + SHORTEST <= text.len()) {
             let sort = Sort::new(c);
             if sort != Sort::Gap
                 && previous.ends_before(sort)
@@ -472,10 +480,14 @@ enum Sort {
 impl Sort {
     #[inline]
     fn new(c: char) -> Sort {
+        // Letters and digits alternate at random in a pseudonym, so branches would be mispredicted.
+        ASCII_SORTS.get(c as usize).copied().unwrap_or_else(|| Sort::beyond_ascii(c))
+    }
+
+    fn beyond_ascii(c: char) -> Sort {
         match c {
-            '0'..='9' | '０'..='９' => Sort::Digit,
-            'a'..='z' | 'A'..='Z' => Sort::Letter,
-            '\0'..='\x7f' | '\u{3000}'..='\u{3002}' | '，' | '：' | '；' => Sort::Gap,
+            '０'..='９' => Sort::Digit,
+            '\u{3000}'..='\u{3002}' | '，' | '：' | '；' => Sort::Gap,
             '一'..='\u{9fff}' => Sort::Ideograph,
             _ if name::is_eastern(c) => Sort::Ideograph,
             _ if c.is_alphabetic() => Sort::Letter,
@@ -534,6 +546,17 @@ fn is_figure(text: &str, span: Range<usize>, kind: Kind) -> bool {
             || matches!(before, [.., b'0'..=b'9', b'.'])
             || crate::dates::mentions_day(found))
 }
+
+static ASCII_SORTS: [Sort; 128] = {
+    let (mut sorts, mut byte) = ([Sort::Gap; 128], 0_u8);
+    while byte.is_ascii() {
+        if byte.is_ascii_alphanumeric() {
+            sorts[byte as usize] = if byte.is_ascii_digit() { Sort::Digit } else { Sort::Letter };
+        }
+        byte += 1;
+    }
+    sorts
+};
 
 /// A bit of its own for each ASCII letter and digit.
 static ALPHANUMERIC_BITS: [u64; 256] = {

@@ -125,6 +125,11 @@ impl PatientRecords {
         }
     }
 
+    /// Fills the nodes of the tree, of which insertions leave a third empty.
+    pub(crate) fn compact(&mut self) {
+        self.records = std::mem::take(&mut self.records).into_iter().collect();
+    }
+
     /// Adds the records from later rows.
     pub(crate) fn absorb(&mut self, later: &PatientRecords) {
         self.note_days.absorb(&later.note_days);

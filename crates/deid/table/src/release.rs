@@ -3,18 +3,20 @@
 //! A format decodes blocks of records and encodes their results. All between is here. Spark's
 //! partitions use the same [`BlockExecutor`], and add up its figures in a form that can be merged.
 
+use std::io;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use medveil_deid_core::action::Refusal;
-use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
+use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec, WaitingClasses};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::{Counts, Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash};
-use medveil_deid_core::order::Order;
+use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline::{self, Width};
 use medveil_deid_core::study::LazyRecords;
+use medveil_scratch::SpillStore;
 
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
@@ -70,7 +72,7 @@ pub(crate) struct BlockFigures {
 }
 
 /// The sum of the figures of all blocks.
-pub(crate) struct TableTotals {
+pub(crate) struct TableTotals<'a> {
     tree: Builder,
     records: u64,
     /// The size of the records in the input.
@@ -79,6 +81,9 @@ pub(crate) struct TableTotals {
     refused: Vec<Option<(Refusal, u64)>>,
     copies: CopiedStretches,
     assessor: Assessor,
+    /// The assessor's classes, once a table is too large for a run that saves memory.
+    waiting: Option<WaitingClasses>,
+    scratch: Option<&'a Scratch<'a>>,
     persons: Option<Persons>,
     contributions: Option<RecordCounter>,
     dropped: Vec<u64>,
@@ -116,7 +121,12 @@ impl<'a> BlockExecutor<'a> {
     }
 
     /// Empty totals. `header` is the first leaf of the input, if it has a header.
-    pub(crate) fn totals(&self, assessor: Assessor, header: Option<Hash>) -> TableTotals {
+    pub(crate) fn totals<'s>(
+        &self,
+        assessor: Assessor,
+        header: Option<Hash>,
+        scratch: Option<&'s Scratch<'s>>,
+    ) -> TableTotals<'s> {
         let mut tree = Builder::new(self.terms.study.suite());
         tree.extend(header.as_slice());
         let columns = self.binding.columns.len();
@@ -129,6 +139,8 @@ impl<'a> BlockExecutor<'a> {
             refused: vec![None; columns],
             copies: CopiedStretches::default(),
             assessor,
+            waiting: None,
+            scratch,
             persons: self.follow.as_ref().map(PatientFollower::persons),
             contributions: is_counted.then(RecordCounter::new),
             dropped: Vec::new(),
@@ -225,7 +237,7 @@ impl<'a> BlockExecutor<'a> {
     }
 }
 
-impl TableTotals {
+impl TableTotals<'_> {
     /// Releases every block that `next` gives. `process` runs on all threads. `write` gets its
     /// results in source order, with the ranks of their records.
     pub(crate) fn release<Raw: Send, Encoded: Send>(
@@ -238,6 +250,7 @@ impl TableTotals {
         pipeline::run(width, next, process, |(encoded, mut figures): (Encoded, BlockFigures)| {
             let ranks = std::mem::take(&mut figures.ranks);
             (job.progress)(figures.bytes);
+            self.put_classes_aside(&mut figures.part, job).map_err(unwritable)?;
             self.add(figures)?;
             write(encoded, &ranks)
         })
@@ -251,6 +264,14 @@ impl TableTotals {
             }
             _ => Ok(()),
         }
+    }
+
+    fn put_classes_aside(&mut self, part: &mut Part, job: &Job<'_>) -> io::Result<()> {
+        let is_large = job.saves_memory() && self.bytes > job.cache_memory() as u64;
+        if let Some(scratch) = self.scratch.take_if(|_| is_large) {
+            self.waiting = Some(WaitingClasses::new(SpillStore::in_file(scratch()?)));
+        }
+        self.waiting.as_mut().map_or(Ok(()), |waiting| waiting.take_from(part))
     }
 
     fn add(&mut self, block: BlockFigures) -> Result<(), TableError> {
@@ -282,8 +303,12 @@ impl TableTotals {
     ) -> Result<TableOutcome, TableError> {
         // A large table first frees the assessor's samples, because its sorting needs the room.
         let threads = if self.bytes > job.memory as u64 { NonZeroUsize::MIN } else { job.threads };
-        let (assessment, output) = pipeline::join(threads, || self.assessor.finish(), finish);
-        let output = output?;
+        let assess = || match self.waiting {
+            Some(waiting) => waiting.finish(self.assessor).map_err(unwritable),
+            None => Ok(self.assessor.finish()),
+        };
+        let (assessment, output) = pipeline::join(threads, assess, finish);
+        let (assessment, output) = (assessment?, output?);
         self.copies.report(&binding);
         Ok(TableOutcome {
             format,
@@ -301,4 +326,8 @@ impl TableTotals {
             persons: self.persons.map(Persons::complete),
         })
     }
+}
+
+fn unwritable(error: io::Error) -> TableError {
+    TableError::new(Trouble::Write(error))
 }

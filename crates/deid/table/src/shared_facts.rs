@@ -202,8 +202,8 @@ impl SharedFacts {
     }
 
     #[doc(hidden)]
-    pub fn take_roll(&mut self) -> Roll {
-        self.roll_call.take().map(RollCall::finish).unwrap_or_default()
+    pub fn take_roll(&mut self) -> std::io::Result<Roll> {
+        self.roll_call.take().unwrap_or_default().finish()
     }
 
     #[doc(hidden)]

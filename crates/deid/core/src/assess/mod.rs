@@ -12,7 +12,8 @@
 //! - `joined` and `views` join tables and releases. `population` takes the table as a sample.
 //! - `utility` computes the utility figures from a `sample`.
 //! - `check` compares the figures with the plan, and `threshold` has the usual limits. `assessment`
-//!   has the results. `share` carries the counts of a partition to another machine.
+//!   has the results. `share` carries the counts of a partition to another machine, and `waiting`
+//!   keeps classes on the disk.
 //!
 //! # Persons, not records
 //! The figures count persons. If the table says [whose](Whose) a record is, a patient counts once
@@ -67,6 +68,7 @@ mod share;
 mod threshold;
 mod utility;
 mod views;
+mod waiting;
 
 pub use assessment::Assessment;
 pub use check::{Breach, Evaluation, check, evaluate};
@@ -102,6 +104,8 @@ pub use share::Share;
 pub use threshold::{BENCHMARKS, Benchmark, Level, convention};
 pub use utility::{ColumnUtility, Correlation, Numeric, Treatment, Utility};
 pub use views::Views;
+#[doc(hidden)]
+pub use waiting::WaitingClasses;
 
 /// The specification of an assessment.
 #[derive(Clone, Debug)]
@@ -679,11 +683,12 @@ impl Assessor {
 
     /// Computes the figures.
     pub fn finish(self) -> Assessment {
-        self.finish_with_classes().0
+        self.finish_by(|side, spec, records| side.risk(spec, records).0)
     }
 
-    /// Computes the figures, and returns the classes of the original table with them.
-    fn finish_with_classes(self) -> (Assessment, ClassSizes) {
+    /// Computes the figures. `risk` gets each side with its number of records: first the original
+    /// table, and then the release, if that is another.
+    fn finish_by(self, mut risk: impl FnMut(Side, &Spec, u64) -> Option<Risk>) -> Assessment {
         let Assessor {
             spec,
             records,
@@ -703,12 +708,15 @@ impl Assessor {
             .filter(|column| column.is_plain_identifier())
             .map(|column| column.name.clone())
             .collect();
-        let (before, classes) = before.risk(&spec, records - suppressed);
+        let utility = utility::measure(&spec, &sample.rows, records, self.compares_pairs);
+        // Counting the classes needs the room.
+        drop(sample);
+        let before = risk(before, &spec, records - suppressed);
         let after = match spec.is_release {
             true => before.clone(),
-            false => after.risk(&spec, released - suppressed).0,
+            false => risk(after, &spec, released - suppressed),
         };
-        let assessment = Assessment {
+        Assessment {
             records,
             released,
             empty,
@@ -725,16 +733,21 @@ impl Assessor {
             before,
             after,
             found: search.and_then(Search::finish),
-            utility: utility::measure(&spec, &sample.rows, records, self.compares_pairs),
-        };
-        (assessment, classes)
+            utility,
+        }
     }
 
     /// Computes the figures, and keeps the classes of the original table. So the table can be
     /// [counted in](Assessment::count_in) a population, or be a population itself.
     pub fn finish_counted(mut self) -> Assessment {
         let wanted = self.wanted.take().map(Wanted::finish);
-        let (mut assessment, (own, level)) = self.finish_with_classes();
+        let mut original = None;
+        let mut assessment = self.finish_by(|side, spec, records| {
+            let (risk, classes) = side.risk(spec, records);
+            original.get_or_insert(classes);
+            risk
+        });
+        let (own, level) = original.unwrap_or_default();
         let classes = wanted.unwrap_or_else(|| Tally::of(own.into_iter(), level));
         if let Some(risk) = &mut assessment.before {
             risk.counted = Some(population::Counted::new(classes));

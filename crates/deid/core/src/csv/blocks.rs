@@ -105,6 +105,12 @@ impl<R: Read> Blocks<R> {
         Blocks { read, ..self }
     }
 
+    /// Sets the size of the next blocks.
+    #[doc(hidden)]
+    pub fn set_block_size(&mut self, block_size: usize) {
+        self.block_size = block_size;
+    }
+
     /// Whether the last block that was read ends the file.
     #[doc(hidden)]
     pub fn has_ended(&self) -> bool {

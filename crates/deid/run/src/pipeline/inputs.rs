@@ -39,9 +39,9 @@ impl<'a> Inputs<'a> {
     }
 
     /// Lets each table be read once for all passes before its release. What exceeds an eighth of
-    /// the job's memory waits in an encrypted file in `folder`.
+    /// the memory for caches waits in an encrypted file in `folder`.
     pub(super) fn storing_tables_in(self, folder: &Path) -> Result<Self, DatasetError> {
-        let store = SpillStore::new(self.job.memory / 8, folder)
+        let store = SpillStore::new(self.job.cache_memory() / 8, folder)
             .map(Arc::new)
             .map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
         for source in &mut self.sources.files {

@@ -97,9 +97,11 @@ impl<'a> Recoding<'a> {
         self.succession.begin_observing(&mut self.bound.tables.shared);
         let mut tables = self.observe_tables()?;
         self.observe_formats(&mut tables, rehearse)?;
-        self.succession.observe(&tables, self.bound.schema.request().plan);
-        self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
         let schema = self.bound.schema;
+        self.succession
+            .observe(&tables, schema.request().plan)
+            .map_err(|error| fault_of_all(&schema.sources.files, error))?;
+        self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
         let has_tables = !tables.is_empty();
         let mut local = self.tighten(Recoder::new(tables), rehearse)?;
         self.succession.note_columns(schema.extract.schema().tables(), &local);
@@ -133,8 +135,10 @@ impl<'a> Recoding<'a> {
         let limit = Linker::limit(request.plan).filter(|_| request.rules().limits_measured_risk);
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
         let first = self.first_try_in_study(&mut recoder)?;
-        let mut tightening =
-            self.succession.keep_emptied(first, recoder.tables(), schema.extract.schema());
+        let mut tightening = self
+            .succession
+            .keep_emptied(first, recoder.tables(), schema.extract.schema())
+            .map_err(|error| fault_of_all(&schema.sources.files, error))?;
         let must_rehearse = rehearse == RehearsalPolicy::Always
             || cluster::of(&schema.sources.files).is_some()
             || tightening.emptied().is_empty() && self.expects_tightening(recoder.tables());

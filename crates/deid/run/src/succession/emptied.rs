@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_deid_core::error::TableError;
 use medveil_risk::Place;
 use medveil_schema::Schema;
 use medveil_table::register::{EmptiedColumn, Roll};
@@ -18,16 +19,16 @@ impl Succession {
         first: Tightening,
         tables: &[Observations],
         schema: &Schema,
-    ) -> Tightening {
+    ) -> Result<Tightening, TableError> {
         let earlier = &mut self.before.memory.emptied;
         if earlier.is_empty() || !self.is_cumulative {
-            return first;
+            return Ok(first);
         }
-        if has_nearly_all(tables, &self.before.roll) {
+        if has_nearly_all(tables, &self.before.roll)? {
             // Only a column that this export lacks cannot be measured.
             earlier.retain(|column| places(column, schema).is_empty());
         }
-        first.emptying(earlier.iter().flat_map(|column| places(column, schema)))
+        Ok(first.emptying(earlier.iter().flat_map(|column| places(column, schema))))
     }
 
     pub(crate) fn note_emptied(&mut self, tightening: &Tightening, schema: &Schema) {
@@ -40,10 +41,12 @@ impl Succession {
     }
 }
 
-fn has_nearly_all(tables: &[Observations], held: &Roll) -> bool {
-    let exported = tables.iter().flat_map(Observations::patients_in_memory);
-    let returning = BTreeSet::from_iter(exported.filter_map(|patient| held.find(patient)));
-    10 * returning.len() >= 9 * held.patients().count()
+fn has_nearly_all(tables: &[Observations], held: &Roll) -> Result<bool, TableError> {
+    let mut returning = BTreeSet::new();
+    for table in tables {
+        table.each_patient(|patient| returning.extend(held.find(patient)))?;
+    }
+    Ok(10 * returning.len() >= 9 * held.patients().count())
 }
 
 fn places(column: &EmptiedColumn, schema: &Schema) -> Vec<Place> {

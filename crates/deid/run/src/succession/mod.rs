@@ -14,6 +14,7 @@ use std::path::Path;
 
 use medveil_deid_core::assess::{Breach, Earlier, Measurement};
 use medveil_deid_core::delivery::{Delivered, Labels, Sealed};
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
@@ -37,6 +38,7 @@ use crate::measurement::add_earlier_columns;
 use crate::needs::changes;
 use crate::request::Request;
 use crate::source::Source;
+use crate::spool::SpoolError;
 
 /// The step from one register to the next. For a run outside a study, it does nothing.
 #[derive(Default)]
@@ -125,17 +127,20 @@ impl Succession {
         shared: &mut SharedFacts,
         others: &FlatRecords,
     ) -> Result<(), DatasetError> {
-        self.before.identify(&shared.take_roll().with(others.pseudonyms()?));
+        self.before.identify(&shared.take_roll().map_err(SpoolError)?.with(others.pseudonyms()?));
         Ok(())
     }
 
     /// Compares the export's categories with the study's, if the plan freezes them.
-    pub(crate) fn observe(&mut self, tables: &[Observations], plan: &Plan) {
+    pub(crate) fn observe(
+        &mut self,
+        tables: &[Observations],
+        plan: &Plan,
+    ) -> Result<(), TableError> {
         if self.is_cumulative && LocalRecoding::frozen_class_size(plan).is_some() {
-            self.compare_categories(&Vec::from_iter(
-                tables.iter().flat_map(Observations::categories),
-            ));
+            self.compare_categories(&Observations::categories(tables)?);
         }
+        Ok(())
     }
 
     /// A cluster tells the categories with each recoding, and only the first telling counts.
@@ -221,7 +226,7 @@ impl Succession {
     ) -> Result<(), DatasetError> {
         if self.is_delivery && !request.is_partial() {
             self.dropped = shared.roll_call().map(RollCall::take_dropped).unwrap_or_default();
-            self.roll = shared.take_roll().with(others.pseudonyms()?);
+            self.roll = shared.take_roll().map_err(SpoolError)?.with(others.pseudonyms()?);
         }
         Ok(())
     }

@@ -151,7 +151,8 @@ pub(super) fn open<C: CsvContent>(
     let source = Dialect { encoding, around: Around { returns, ..around }, ..dialect };
     let first_record = u64::from(dialect.header);
     let tail = if hints.clean { 0 } else { TAIL };
-    let blocks = Blocks::new(text, &head[..mark], dialect, job.block_size(), job.max_record);
+    // Kinds are detected from the first block, so its size must not depend on the memory.
+    let blocks = Blocks::new(text, &head[..mark], dialect, Job::LARGEST_BLOCK, job.max_record);
     head.drain(..mark + start);
     let blocks = blocks.below_heading(head, first_record, (mark + start) as u64, tail);
     let blocks = blocks.read_by(TextReader::read_at_most);
@@ -161,6 +162,7 @@ pub(super) fn open<C: CsvContent>(
     });
     let mut opened = OpenCsv { blocks, dialect, source, sieve, first: None, names, header, learnt };
     opened.first = opened.cut()?;
+    opened.blocks.set_block_size(job.block_size());
     if opened.first.is_none() && opened.header.is_none() {
         return Err(TableError::new(Trouble::Empty));
     }
@@ -225,7 +227,7 @@ mod tests {
     /// Reads a file in blocks of several sizes, and checks that the results agree.
     fn read(bytes: &[u8], hints: Hints) -> Result<Table, String> {
         let cancelled = AtomicBool::new(false);
-        let mut found = None;
+        let (mut found, mut first_block) = (None, None);
         for memory in [0, 1 << 20, 1 << 28] {
             let job = Job {
                 threads: NonZeroUsize::MIN,
@@ -235,9 +237,11 @@ mod tests {
                 cancelled: &cancelled,
                 progress: &|_| (),
             };
-            let read = || -> Result<Table, TableError> {
+            let mut read = || -> Result<Table, TableError> {
                 let mut opened = open(bytes, &job)?;
                 let columns = opened.names.len();
+                let first = opened.first.as_ref().map(|block| block.bytes.len());
+                assert_eq!(*first_block.get_or_insert(first), first, "another first block");
                 let mut records = Vec::new();
                 while let Some(raw) = opened.next_block(&job)? {
                     assert_eq!(
@@ -447,6 +451,12 @@ mod tests {
         let (_, records, description) = table(&text);
         assert_eq!(records.len(), 60_000);
         assert_eq!(description, "csv (utf-8, comma, header) from 8572 blank rows, 1 total");
+    }
+
+    #[test]
+    fn the_first_block_does_not_depend_on_the_memory() {
+        let rows = String::from_iter((0..15_000).map(|number| format!("P{number:05},F\n")));
+        assert_eq!(table(&format!("patient_id,sex\n{rows}")).1.len(), 15_000);
     }
 
     #[test]

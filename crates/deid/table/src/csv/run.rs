@@ -154,7 +154,7 @@ pub(super) fn deidentify_in(
     let chosen = generalisation.as_ref().map(|found| &found.chosen);
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = opened.header.as_ref().map(|header| leaf(&keys.input_leaves, header));
-    let mut totals = executor.totals(assessor, header_leaf);
+    let mut totals = executor.totals(assessor, header_leaf, beside.scratch);
     let (names, stored) = (opened.names.clone(), terms.stored_for(job));
     let codec = CsvCodec { executor, dialect, names, stored, line_end: line_end(&opened)? };
     totals.release(

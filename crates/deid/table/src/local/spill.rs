@@ -83,6 +83,20 @@ impl Observations {
         each(self)
     }
 
+    /// Like [`each_piece`](Self::each_piece), but keeps the records.
+    pub(super) fn read_pieces(
+        &self,
+        mut each: impl FnMut(&Observations),
+    ) -> Result<(), TableError> {
+        if let Some(SpilledRecords { file, pieces, .. }) = &self.spilled {
+            for piece in pieces {
+                each(&file.load(piece)?);
+            }
+        }
+        each(self);
+        Ok(())
+    }
+
     /// The same observations, with all records in memory.
     pub(crate) fn into_memory(self) -> Result<Observations, TableError> {
         if self.spilled.is_none() {

@@ -199,7 +199,7 @@ pub(super) fn deidentify_in(
     let spec = spec(&binding, source.rows);
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = leaf(&keys.input_leaves, &header(source.schema()));
-    let mut totals = executor.totals(assessor, Some(header_leaf));
+    let mut totals = executor.totals(assessor, Some(header_leaf), beside.scratch);
     let stored = terms.stored_for(job);
     let codec = ParquetCodec { executor, stored, released: &released, max_record: job.max_record };
     let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);

@@ -1,14 +1,15 @@
 //! The patients of one delivery, with their pseudonyms.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::{Mutex, PoisonError};
+use std::{fmt, io};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashSet;
 use medveil_anonymity::fingerprint::push;
 use medveil_deid_core::assess::NOBODY;
 use medveil_deid_core::kind::Kind;
+use medveil_scratch::{SpillStore, StoredBytes};
 
 use super::FrozenLabels;
 use crate::bind::{Binding, SUBJECT_KINDS};
@@ -23,8 +24,23 @@ pub struct Roll(pub(super) Vec<(u64, Box<str>)>);
 /// Collects a [`Roll`] from blocks of records, on any thread.
 #[derive(Default)]
 pub struct RollCall {
-    released: Mutex<(Roll, HashSet<u64>)>,
+    released: Mutex<ReleasedPairs>,
     dropped: Mutex<BTreeSet<u64>>,
+}
+
+/// Nothing reads the pairs before the last table has ended, so they may wait on the disk.
+struct ReleasedPairs {
+    /// The fingerprint of each pair.
+    seen: HashSet<u64>,
+    store: SpillStore,
+    pieces: Vec<io::Result<StoredBytes>>,
+}
+
+impl Default for ReleasedPairs {
+    fn default() -> Self {
+        let store = SpillStore::temporary(BYTES_IN_MEMORY);
+        ReleasedPairs { seen: HashSet::default(), store, pieces: Vec::new() }
+    }
 }
 
 impl Roll {
@@ -133,26 +149,52 @@ impl RollCall {
             }
         }
         pairs.dedup();
-        let (roll, seen) = &mut *self.released.lock().unwrap_or_else(PoisonError::into_inner);
-        for (patient, pseudonym) in pairs {
-            if seen.len() <= LONGEST_ROLL && seen.insert(push(patient, pseudonym)) {
-                roll.0.push((patient_key(patient), pseudonym.into()));
-            }
-        }
+        self.released.lock().unwrap_or_else(PoisonError::into_inner).add(pairs);
     }
 
     /// Takes the patients of the records that were left out. It is empty if the roll is too long.
     pub fn take_dropped(&self) -> BTreeSet<u64> {
-        let (roll, _) = &*self.released.lock().unwrap_or_else(PoisonError::into_inner);
+        let released = self.released.lock().unwrap_or_else(PoisonError::into_inner);
         let dropped = &mut *self.dropped.lock().unwrap_or_else(PoisonError::into_inner);
-        if roll.0.len() > LONGEST_ROLL { BTreeSet::new() } else { std::mem::take(dropped) }
+        if released.is_too_long() { BTreeSet::new() } else { std::mem::take(dropped) }
     }
 
     /// The roll; empty if it would be too long.
-    pub fn finish(self) -> Roll {
-        let (roll, seen) = self.released.into_inner().unwrap_or_else(PoisonError::into_inner);
-        drop(seen);
-        if roll.0.len() > LONGEST_ROLL { Roll::default() } else { Roll::new(roll.0) }
+    ///
+    /// # Errors
+    /// Its temporary file could not be written or read.
+    pub fn finish(self) -> io::Result<Roll> {
+        self.released.into_inner().unwrap_or_else(PoisonError::into_inner).into_roll()
+    }
+}
+
+impl ReleasedPairs {
+    fn add(&mut self, pairs: Vec<(u64, &str)>) {
+        let mut new = Vec::new();
+        for (patient, pseudonym) in pairs {
+            if !self.is_too_long() && self.seen.insert(push(patient, pseudonym)) {
+                new.push((patient_key(patient), pseudonym));
+            }
+        }
+        if !new.is_empty() {
+            self.pieces.push(borsh::to_vec(&new).and_then(|bytes| self.store.put(bytes)));
+        }
+    }
+
+    fn is_too_long(&self) -> bool {
+        self.seen.len() > LONGEST_ROLL
+    }
+
+    fn into_roll(self) -> io::Result<Roll> {
+        if self.is_too_long() {
+            return Ok(Roll::default());
+        }
+        let mut pairs = Vec::with_capacity(self.seen.len());
+        drop(self.seen);
+        for piece in self.pieces {
+            pairs.append(&mut borsh::from_slice(&self.store.get(&piece?)?)?);
+        }
+        Ok(Roll::new(pairs))
     }
 }
 
@@ -174,3 +216,23 @@ pub(crate) fn pseudonym_column(binding: &Binding) -> Option<usize> {
 
 /// It bounds the memory of a run that otherwise streams its records.
 const LONGEST_ROLL: usize = 2_000_000;
+
+/// The pairs of about 37,000 patients.
+const BYTES_IN_MEMORY: usize = 1 << 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_roll_beyond_the_memory_has_each_pair_once() {
+        let names = Vec::from_iter((0..50_000_u64).map(|patient| format!("{patient:016}")));
+        let pairs = Vec::from_iter((0..).zip(names.iter().map(String::as_str)));
+        let mut released = ReleasedPairs::default();
+        for block in pairs.chunks(700).rev().chain(pairs.chunks(900)) {
+            released.add(block.to_vec());
+        }
+        let expected = pairs.iter().map(|(patient, name)| (patient_key(*patient), *name));
+        assert!(released.into_roll().unwrap().pseudonyms().eq(expected));
+    }
+}

@@ -282,7 +282,7 @@ pub(super) fn recode_locally(
         observed.push(all.checked()?);
     }
     let plan = (plan, task.executor()?.folder());
-    let categories = tightening.categories_to_compare(&observed);
+    let categories = tightening.categories_to_compare(&observed)?;
     let mut recoding = LocalRecoding::of_plan(observed, plan, study, tightening, task.job)?;
     recoding.categories = categories;
     for (file, sizes) in tables {

@@ -76,7 +76,7 @@ pub(super) fn recode(
         origins.push(own);
     }
     let (shard, plan) = (task.executor()?.task(), (plan, task.executor()?.folder()));
-    let categories = tightening.categories_to_compare(&observed);
+    let categories = tightening.categories_to_compare(&observed)?;
     let mut recoding = LocalRecoding::of_plan(observed, plan, study, tightening, task.job)?;
     recoding.categories = categories;
     for (file, origins) in files.iter().zip(origins) {
