@@ -1,16 +1,22 @@
 //! A run that lacks disk space or memory ends with a clear error, and leaves nothing behind.
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use super::{Home, Said, names};
 
 /// Releases the folder `in` after some commands of the shell, with `tmp` as the temporary folder.
 fn release_after(home: &Home, commands: &str, options: &str) -> Said {
+    release_command(home, commands, options).output().unwrap().into()
+}
+
+fn release_command(home: &Home, commands: &str, options: &str) -> Command {
     let deid = "deid in --plan plan.toml --key k.key --study s --out out --json --lang en";
     let script = format!("mkdir -p tmp; {commands}; TMPDIR=tmp exec \"$0\" {deid} {options}");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &script, crate::PROGRAM]).current_dir(home.path(""));
-    shell.output().unwrap().into()
+    // `env` undoes the test runner's own handling of signals.
+    let mut shell = Command::new("env");
+    shell.args(["--default-signal", "sh", "-c", &script, crate::PROGRAM]);
+    shell.current_dir(home.path(""));
+    shell
 }
 
 fn home_with_table() -> Home {
@@ -50,4 +56,23 @@ fn a_limit_on_memory_stops_only_a_run_that_exceeds_it() {
     std::fs::remove_file(home.path("in/b.csv")).unwrap();
     let said = release_after(&home, LIMIT, "--threads 1");
     assert_eq!(said.code, Some(0), "{}", said.all());
+}
+
+#[test]
+fn an_interrupt_reaches_a_run_under_a_limit_on_memory() {
+    let home = home_with_table();
+    home.write("in/b.csv", format!("patient_id,ward\n{}", "P1,east\n".repeat(2_000_000)));
+    let mut command = release_command(&home, "ulimit -d 4000000", "--threads 1");
+    let mut first = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    // The second process has begun once its temporary folder exists.
+    while !home.names().iter().any(|name| name.starts_with(".medveil")) {
+        assert!(first.try_wait().unwrap().is_none(), "the run ended before the signal");
+        std::thread::yield_now();
+    }
+    let signalled = Command::new("kill").args(["-INT", &first.id().to_string()]).status();
+    assert!(signalled.unwrap().success());
+
+    let said = Said::from(first.wait_with_output().unwrap());
+    assert_failed_cleanly(&home, &said);
+    assert_eq!(said.json()["error"]["code"], "run.interrupted");
 }
