@@ -4,7 +4,8 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 
 use super::Said;
-use super::ledger::Network;
+use super::contracts::Consortium;
+use super::network::Network;
 
 /// A proxy in front of a node, as people on other machines reach it. Like nginx by default, it
 /// adds no forwarding header. The node's operator token must not be sent to it.
@@ -48,9 +49,9 @@ fn pass_on(mut client: TcpStream, node: &str) -> std::io::Result<()> {
 
 #[test]
 fn commands_on_other_machines_sign_in_with_their_key() {
-    let network = Network::start_with("", "");
-    let url = proxy(network.url());
-    let administrator = "net/hospital-1/keys/administrator.key";
+    let network = Network::shared();
+    let url = proxy(&network.url(0));
+    let administrator = "network/hospital-1/keys/administrator.key";
     let run = |args: &[&str]| Said::from(network.home.command(args).output().unwrap());
     let accounts = ["audit", "trail", "organisation/hospital-1", "--node", &url];
 
@@ -88,9 +89,10 @@ fn commands_on_other_machines_sign_in_with_their_key() {
 /// A patient on another machine reads and changes what is the patient's own.
 #[test]
 fn a_patient_on_another_machine_keeps_consents() {
-    let network = Network::start_with("", "");
-    let url = proxy(network.url());
-    network.ok(&["patient", "invite", "--code-out", "code.txt"]);
+    let consortium = Consortium { network: Network::shared() };
+    let network = &consortium.network;
+    let url = proxy(&network.url(0));
+    consortium.ok(0, &["patient", "invite", "--code-out", "code.txt"]);
     let run = |args: &[&str]| {
         let mut command = network.home.command(args);
         command.env("MEDVEIL_NODE", &url).env("MEDVEIL_ACCOUNT", "wallet.key");
@@ -111,9 +113,7 @@ fn a_patient_on_another_machine_keeps_consents() {
 
 #[test]
 fn every_endpoint_for_signed_requests_refuses_one_without_a_signature() {
-    let mut network = super::nodes::Network::new(1);
-    network.start(0);
-    network.reach(0, 1);
+    let network = Network::shared();
     let agent: ureq::Agent =
         ureq::Agent::config_builder().http_status_as_error(false).build().into();
     let signed = medveil_api::ENDPOINTS.iter().filter(|it| it.level == medveil_api::Level::Signed);
@@ -132,9 +132,7 @@ fn every_endpoint_for_signed_requests_refuses_one_without_a_signature() {
 #[test]
 fn local_commands_find_the_token_and_other_local_requests_need_the_setting() {
     use std::os::unix::fs::PermissionsExt as _;
-    let mut network = super::nodes::Network::new(1);
-    network.start(0);
-    network.reach(0, 1);
+    let mut network = Network::started(1);
     let (url, file) = (network.url(0), network.folder(0).join("data/operator.token"));
     let anonymous = || ureq::get(format!("{url}/api/v1/patients")).call();
     assert!(matches!(anonymous(), Err(ureq::Error::StatusCode(401))));

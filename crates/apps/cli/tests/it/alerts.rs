@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::Said;
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 /// Answers the next post to a webhook, and returns its body.
 fn posted(webhook: &TcpListener) -> Value {

@@ -10,7 +10,7 @@ use medveil_synth::tumours;
 use serde_json::{Value, json};
 
 use super::Said;
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 const MEMBERS: usize = 4;
 

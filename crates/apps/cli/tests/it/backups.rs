@@ -7,7 +7,7 @@ use medveil_synth::tumours;
 use serde_json::Value;
 
 use super::audits::{PATIENTS, RESEARCHER, Trial, registry};
-use super::nodes::wait_for;
+use super::network::wait_for;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -110,7 +110,7 @@ fn a_node_restored_from_a_backup_under_load_releases_no_objector() {
 
 #[test]
 fn a_backup_has_outside_keys_and_is_restored_only_whole_and_into_a_free_folder() {
-    let network = super::nodes::Network::new(4);
+    let network = super::network::Network::new(4);
     let (home, dir) = (&network.home, network.dir(0));
     let settings = format!("{dir}/node.toml");
     let releases = super::audits::RELEASES.replace("keys/data.key", "../data.key");

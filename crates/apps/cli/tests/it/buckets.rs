@@ -9,7 +9,7 @@ use medveil_vault::store::{AccessKeys, Bucket, Buckets, Connection, MemberStore}
 use serde_json::{Value, json};
 
 use super::custody::{MEMBERS, done, seat, vault};
-use super::nodes::Network;
+use super::network::Network;
 
 /// The number of members with a bucket. The last member uses a folder.
 const AWAY: usize = MEMBERS - 1;

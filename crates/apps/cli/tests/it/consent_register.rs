@@ -6,7 +6,7 @@ use medveil_synth::tumours;
 use serde_json::{Value, json};
 
 use super::audits::{RESEARCHER, Trial, registry};
-use super::nodes::wait_for;
+use super::network::wait_for;
 
 #[test]
 fn paper_consents_are_imported_released_withdrawn_and_proven() {

@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::Said;
-use super::nodes::Network;
+use super::network::Network;
 
 /// A consortium, in which the administrators of its members act.
 pub struct Consortium {
@@ -23,10 +23,7 @@ const CONTRACT: &str = "hospital-1/research";
 
 impl Consortium {
     pub fn start() -> Consortium {
-        let mut network = Network::new(4);
-        (0..4).for_each(|index| network.start(index));
-        (0..4).for_each(|index| network.reach(index, 1));
-        Consortium { network }
+        Consortium { network: Network::started(4) }
     }
 
     /// Runs a command at a member's node, signed with a key.

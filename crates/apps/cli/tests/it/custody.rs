@@ -17,7 +17,7 @@ use medveil_vault::{Canonical as _, DataKey, Digest};
 use serde_json::{Value, json};
 
 use super::Said;
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 /// A text that a thief must not find.
 const MARK: &[u8] = b"patient-of-the-test";

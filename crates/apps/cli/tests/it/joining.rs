@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::nodes::{free_ports, wait_for};
+use super::network::{free_ports, wait_for};
 use super::{Home, Said};
 
 const PLAN: &str = r#"

@@ -7,7 +7,7 @@ use medveil_synth::tumours;
 use serde_json::{Value, json};
 
 use super::audits::{RELEASES, Trial};
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 const ASKER: usize = 3;
 

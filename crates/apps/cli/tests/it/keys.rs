@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::custody::{MEMBERS, done, seated, vault};
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 const TEXT: &str = "patient,glucose\n7,5.4\n";
 

@@ -27,7 +27,7 @@ impl Network {
     /// The same with more lines at the top of the list of members, and with more members.
     pub(super) fn start_with(top: &str, members: &str) -> Network {
         let home = Home::new();
-        let [peers, http] = super::nodes::free_ports(2)[..] else {
+        let [peers, http] = super::network::free_ports(2)[..] else {
             unreachable!("two were asked for")
         };
         home.write(

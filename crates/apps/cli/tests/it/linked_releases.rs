@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::audits::{RELEASES, RESEARCHER, Trial};
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 const STUDY: &str = "hospital-1/diabetes";
 

@@ -8,6 +8,7 @@ mod backups;
 mod bench;
 mod buckets;
 mod certificates;
+mod clocks;
 mod consent_register;
 mod contracts;
 mod custody;
@@ -20,6 +21,7 @@ mod keys;
 mod ledger;
 #[cfg(feature = "node")]
 mod linked_releases;
+mod network;
 mod nodes;
 mod omop;
 #[cfg(feature = "node")]

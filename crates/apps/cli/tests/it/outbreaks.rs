@@ -10,7 +10,7 @@ use chrono::{DateTime, Local};
 use serde_json::json;
 
 use super::Home;
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 use super::surveillance::{self, HOSPITAL, OFFICE, office_sees, run};
 
 /// Daily counts of two districts; one has an outbreak at the end.
@@ -243,7 +243,7 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
     let said = home.run(&[&receive[..], &words("--epsilon 1.5 --districts Leeds")].concat());
     assert!(said.code == Some(1) && said.stderr.contains("--epsilon is more"), "{}", said.all());
 
-    let fhir = format!("127.0.0.1:{}", super::nodes::free_ports(1)[0]);
+    let fhir = format!("127.0.0.1:{}", super::network::free_ports(1)[0]);
     let _receiver = Receiver::of(home.command(&[&receive[..], &["--fhir", &fhir]].concat()));
     let send = |patient: u32, hours_ahead: i64| {
         let start = (chrono::Utc::now() + chrono::TimeDelta::hours(hours_ahead)).to_rfc3339();

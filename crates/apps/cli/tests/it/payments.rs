@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::Said;
 use super::audits::{PATIENTS, RESEARCHER, Trial, registry};
 use super::ledger::Network;
-use super::nodes::wait_for;
+use super::network::wait_for;
 
 const CLEARER: usize = 1;
 

@@ -4,6 +4,7 @@
 use serde_json::json;
 
 use super::contracts::Consortium;
+use super::network::Network;
 
 const POLICY: &str = r#"@id("half-an-epsilon")
 @reason("genetic research takes at most half an epsilon")
@@ -39,7 +40,7 @@ const SUBMIT: [&str; 5] =
 
 #[test]
 fn a_policy_forbids_on_real_nodes_and_what_is_wrong_with_one_is_told() {
-    let consortium = Consortium::start();
+    let consortium = Consortium { network: Network::shared() };
     let home = &consortium.network.home;
     home.write_key("k.key");
     home.write("visits.csv", "patient_id,age\np1,30\np2,40\np3,50\n");

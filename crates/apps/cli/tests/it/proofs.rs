@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Said;
 use super::custody::done;
-use super::nodes::Network;
+use super::network::Network;
 
 const DIAGNOSES: &str = "patient_id,diagnosis_code,recorded_date
 P0000017,E11.900,2026-03-02
@@ -70,10 +70,7 @@ fn fails(said: Said, code: i32, reason: &str) {
 
 #[test]
 fn a_fact_is_proven_once_for_its_asker_and_patient_until_it_is_revoked() {
-    let mut network = Network::new(4);
-    (0..4).for_each(|member| network.start(member));
-    (0..4).for_each(|member| network.reach(member, 1));
-    let scene = Scene(network);
+    let scene = Scene(Network::shared());
     let home = &scene.0.home;
     home.write("diagnoses.csv", DIAGNOSES);
     home.write("labs.csv", encoding_rs::GB18030.encode(LABS).0);

@@ -17,7 +17,7 @@ use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use serde_json::Value;
 
 use super::audits::{PATIENTS, RESEARCHER, Trial, names_somebody, registry};
-use super::nodes::{signal, wait_for};
+use super::network::{signal, wait_for};
 
 const FHIR: &str = r#"
 [[rule]]

@@ -3,7 +3,7 @@
 
 use super::Home;
 #[cfg(feature = "node")]
-use super::nodes::Network;
+use super::network::Network;
 
 #[cfg(feature = "node")]
 #[test]

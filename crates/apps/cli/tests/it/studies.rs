@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::Said;
 use super::custody::done;
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 const STUDY: &str = "hospital-1/diabetes";
 
@@ -162,9 +162,7 @@ fn finalise_counts(network: &Network, sums: &[[u64; 4]; 3]) {
 
 #[test]
 fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_counts() {
-    let mut network = Network::new(4);
-    (0..4).for_each(|member| network.start(member));
-    (0..4).for_each(|member| network.reach(member, 1));
+    let mut network = Network::started(4);
     let home = &network.home;
     home.ok(&["synth", "--patients", "60", "--seed", "1", "--formats", "csv", "--out", "all"]);
     let all = home.text("all/patients.csv");

@@ -7,7 +7,7 @@ use medveil_node::AccountKey;
 use medveil_node::custody::auth::{Line, REQUEST_HEADER};
 use serde_json::{Value, json};
 
-use super::nodes::{Network, wait_for};
+use super::network::{Network, wait_for};
 
 pub(super) const HOSPITAL: usize = 0;
 /// The second member plays the office.
