@@ -208,6 +208,10 @@ fn add_filled(headers: &[String], block: &dyn Cells, filled: &mut BTreeSet<Strin
 
 /// As in SQL, letter case does not matter.
 fn position(headers: &[String], name: &str) -> Option<usize> {
-    let is_alike = |header: &String| cell::header(header).eq_ignore_ascii_case(&cell::header(name));
+    // Headers are compared without their quotes, but `'glucose'` in a rule is a constant.
+    let is_constant = name.starts_with('\'') && name.ends_with('\'');
+    let is_alike = |header: &String| {
+        !is_constant && cell::header(header).eq_ignore_ascii_case(&cell::header(name))
+    };
     headers.iter().position(|header| header == name).or_else(|| headers.iter().position(is_alike))
 }

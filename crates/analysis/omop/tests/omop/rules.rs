@@ -89,6 +89,18 @@ fn a_test_with_a_column_of_its_own_has_rows_only_where_it_was_measured() {
 }
 
 #[test]
+fn a_constant_that_spells_a_header_is_no_column() {
+    let hospital = Hospital::new().file("data/v.csv", "id,day,hba1c\nA1,2024-01-02,7.1\n");
+    for filter in ["", r#", where = "id <> ''""#] {
+        let fields =
+            r#"from = "v", person = "id", date = "day", code = "'hba1c'", value = "hba1c""#;
+        hospital.map(&format!("measurement = [{{ {fields}{filter} }}]")).unwrap();
+        let rows = hospital.rows("measurement");
+        assert!(rows[0].contains(",local:hba1c,local,"), "{rows:?}");
+    }
+}
+
+#[test]
 fn words_and_identifying_results_do_not_reach_the_model() {
     let rows = "A1,2024-01-02,56799-0,,12 Elm Street\nA1,2024-01-02,X7,Home ZIP code,02155\n\
                 A2,2024-01-02,,seen by Ysolde Vrabec,1\n";
