@@ -75,6 +75,10 @@ pub fn run<P: Program>(args: &QuickstartArgs, console: &Console) -> Result<(), F
         |name| SHOWN.contains(&name),
         console,
     )?;
+    console.print(console.text(
+        "   An age is the middle of a band. A patient's dates all move equally far.",
+        "   年龄取所在区间的中点。同一患者的所有日期平移相同的天数。",
+    ))?;
     print_verdict(console)?;
     console.print(format_args!(
         "{}{}",
