@@ -65,8 +65,8 @@ pub enum FileError {
     #[coded(_0, "无法读取：{_0}")]
     Read(std::io::Error),
     /// Writing failed.
-    #[error("cannot write: {0}")]
-    #[coded(_0, "无法写入：{_0}")]
+    #[error("cannot write its output or a temporary file: {0}")]
+    #[coded(_0, "无法写入其输出或临时文件：{_0}")]
     Write(std::io::Error),
     /// The run was interrupted.
     #[error("interrupted")]

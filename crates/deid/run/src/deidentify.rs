@@ -61,6 +61,21 @@ pub fn deidentify_with_outcome(
     job: &Job<'_>,
     deliver: &mut dyn FnMut(&Receipt, &Path) -> Result<(), String>,
 ) -> Result<RunOutcome, DatasetError> {
+    deidentify_and_approve(request, out, overwrite, job, &mut |outcome, folder| {
+        deliver(&outcome.released.receipt, folder)
+    })
+}
+
+/// As [`deidentify_with_outcome`], but `approve` gets all results. They lack only the warnings
+/// that come from recording the delivery.
+#[doc(hidden)]
+pub fn deidentify_and_approve(
+    request: &Request<'_>,
+    out: &Path,
+    overwrite: bool,
+    job: &Job<'_>,
+    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), String>,
+) -> Result<RunOutcome, DatasetError> {
     let run = request.study.day();
     if let Some(place) = request.plan.stale(run) {
         return Err(DatasetError::Stale { place, run: run.to_iso() });
@@ -105,8 +120,7 @@ pub fn deidentify_with_outcome(
         })?;
     }
     crosswalk.map(identity::files::CrosswalkFile::save).transpose()?;
-    deliver(&outcome.released.receipt, stage.path())
-        .map_err(|reason| DatasetError::Undelivered { reason })?;
+    approve(&outcome, stage.path()).map_err(|reason| DatasetError::Undelivered { reason })?;
     match record {
         Some(record) => record.publish(request, stage, &mut outcome)?,
         None => stage.publish()?,

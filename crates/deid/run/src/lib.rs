@@ -112,7 +112,7 @@ pub use check_dataset::{CheckedDataset, check_dataset, index_dataset};
 pub use columns::{TableColumns, columns, select, select_counted};
 pub use deidentify::{deidentify, deidentify_and_deliver};
 #[doc(hidden)]
-pub use deidentify::{deidentify_with_outcome, questions};
+pub use deidentify::{deidentify_and_approve, deidentify_with_outcome, questions};
 pub use dictionary::describe_table;
 #[doc(hidden)]
 pub use discovery::{Discovery, collect_skipped, open_content, open_text};

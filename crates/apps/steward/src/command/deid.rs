@@ -12,17 +12,18 @@ use medveil_deid_core::detect::{Strength, detect_value, hidden_identifier};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::linked_codes::LinkedPatients;
 use medveil_deid_core::plan::{Match, Plan};
-use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
-use medveil_errors::{Message, message};
+use medveil_errors::{Coded as _, Message, message};
 use medveil_report::{Document, Report, Sharing, Warning, counted};
 use medveil_run::{
-    self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
+    self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, RunOutcome, Stage,
 };
 use serde_json::json;
 
 use super::explanation::Explanation;
 use super::plan_file::{load_needs, load_plan, load_schema, plan_folder, version_of_study};
+use super::steward_files::{StewardFiles, beside_release};
 use super::{column_lists, extract_summary, image_review, next_command};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
@@ -76,12 +77,19 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     if let Some(roster) = study.roster() {
         console.report(roster.report());
     }
-    let explanation = begin_explanation(args)?;
+    let mut explanation = begin_explanation(args)?;
+    let mut steward_files = StewardFiles::new(args, console.language());
     let cancelled = interruptible();
     let bar = console.stages(total_size(&args.inputs), STAGES);
     let progress = |bytes| bar.inc(bytes);
     let target = args.into.as_deref().map(database::open).transpose()?;
-    let mut deliver = |receipt: &Receipt, folder: &Path| {
+    let mut deliver = |outcome: &RunOutcome, folder: &Path| {
+        let receipt = &outcome.released.receipt;
+        if let Some((explanation, decisions)) = explanation.as_mut().zip(decisions.as_ref()) {
+            explanation.add_run(decisions, receipt).map_err(|error| error.to_message())?;
+        }
+        let sheet = image_review::sheet(plan, study, console.language());
+        steward_files.reserve(&outcome.document(study), sheet)?;
         if args.by_patient {
             dataset::group_images_by_patient(receipt, folder).map_err(|error| {
                 String::from(message!(error, "--by-patient: {error}", "--by-patient：{error}"))
@@ -111,7 +119,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     };
     let job = job(&args.run, &cancelled, &progress);
     let outcome =
-        dataset::deidentify_with_outcome(&request, &args.out, args.overwrite, &job, &mut deliver);
+        dataset::deidentify_and_approve(&request, &args.out, args.overwrite, &job, &mut deliver);
     bar.finish_and_clear();
     let outcome = match outcome {
         Err(DatasetError::Refused { reasons, report }) => {
@@ -121,13 +129,8 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     };
     let (document, delivery) = (outcome.document(study), outcome.delivery_counts());
     let released = outcome.released;
-    if let Some((mut explanation, decisions)) = explanation.zip(decisions) {
-        explanation.add_run(&decisions, &released.receipt)?;
-        explanation.finish()?;
-    }
-    let steward = write_for_steward(&document, args, console)?;
-    let sheet = beside_release(&args.out, ".images.steward.html");
-    let sheet = image_review::write_sheet(plan, study, sheet, console)?;
+    explanation.map(Explanation::finish).transpose()?;
+    let (steward, sheet) = steward_files.write(&document)?;
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
         return console.json(&json!({
@@ -326,35 +329,6 @@ fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, 
     let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     args.explain.as_deref().map(begin).transpose()
-}
-
-/// Writes the report with exact figures about the raw data. It is beside the release and not in it,
-/// and only this user can read it.
-fn write_for_steward(
-    report: &Document,
-    args: &DeidArgs<impl Args>,
-    console: &Console,
-) -> Result<PathBuf, Failure> {
-    let beside = || beside_release(&args.out, ".steward.html");
-    let path = args.steward_report.clone().unwrap_or_else(beside);
-    let text = match path.extension().is_some_and(|ending| ending == "json") {
-        true => report.to_json_text(),
-        false => report.to_html(console.language()),
-    };
-    // A report at the default path belongs to the previous release, so it may be replaced.
-    let overwrite = args.overwrite || args.steward_report.is_none();
-    write_new(&path, text.as_bytes(), overwrite, true)?;
-    Ok(path)
-}
-
-/// The path of the release with a suffix.
-fn beside_release(out: &Path, suffix: &str) -> PathBuf {
-    // `.` and `..` do not contain the name of the folder.
-    let named = out.file_name().map(|_| out.to_owned());
-    let folder = named.or_else(|| out.canonicalize().ok()).unwrap_or_default();
-    let mut name = folder.file_name().unwrap_or_default().to_owned();
-    name.push(suffix);
-    folder.with_file_name(name)
 }
 
 /// Reports that nothing is released. The report on the refused release shows where the risk lies,

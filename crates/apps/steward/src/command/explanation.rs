@@ -85,7 +85,7 @@ impl Explanation {
                     .map_err(|error| cannot_write(&self.path, &error))?;
             }
         }
-        Ok(())
+        self.file.flush().map_err(|error| cannot_write(&self.path, &error))
     }
 
     /// Puts the file in place.

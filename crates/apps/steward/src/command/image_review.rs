@@ -1,14 +1,13 @@
 //! The contact sheet of `medveil deid`, and `--image-decisions`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
 use medveil_report::contact_sheet;
 
-use super::write_new;
-use crate::console::Console;
 use crate::failure::Failure;
 
 /// Adds the decisions of a file to the plan.
@@ -25,22 +24,8 @@ pub(super) fn with_decisions(plan: Plan, path: Option<&Path>) -> Result<Plan, Fa
     plan.with_image_decisions(&file).map_err(|error| Failure::invalid(error.located(&name)))
 }
 
-/// Writes the contact sheet to `path`, if any image awaits a decision. The sheet of the previous
-/// release is replaced or removed.
-pub(super) fn write_sheet(
-    plan: &Plan,
-    study: &Study,
-    path: PathBuf,
-    console: &Console,
-) -> Result<Option<PathBuf>, Failure> {
-    let pending = study.image_review().map(|review| review.take()).unwrap_or_default();
-    if pending.images.is_empty() {
-        if path.is_file() {
-            std::fs::remove_file(&path).map_err(Failure::unusable)?;
-        }
-        return Ok(None);
-    }
-    let page = contact_sheet(&pending, &plan.image_decisions(), console.language());
-    write_new(&path, page.as_bytes(), true, true)?;
-    Ok(Some(path))
+/// The contact sheet, if any image awaits a decision.
+pub(super) fn sheet(plan: &Plan, study: &Study, language: Language) -> Option<String> {
+    let pending = study.image_review()?.take();
+    (!pending.images.is_empty()).then(|| contact_sheet(&pending, &plan.image_decisions(), language))
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::study::{MasterKey, day_of_run};
-use medveil_errors::{Coded, message};
+use medveil_errors::{Coded, Message, message};
 use medveil_platform::private::StagedFile;
 use medveil_run::key_file;
 use medveil_table::Job;
@@ -39,6 +39,7 @@ pub mod review;
 pub mod sample_visit;
 pub mod scan;
 mod scan_summary;
+mod steward_files;
 pub mod synth;
 pub mod text_file;
 pub mod verify;
@@ -111,13 +112,8 @@ pub fn write_new(
     secret: bool,
 ) -> Result<(), Failure> {
     use std::io::Write as _;
-    let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(path.display()));
-    if path.exists() && !overwrite {
-        return Err(fail(&message!(
-            "output.exists",
-            "exists; choose another name, or use --overwrite",
-            "已存在；请另选名称，或加 --overwrite"
-        )));
+    if !overwrite {
+        refuse_existing(path).map_err(Failure::invalid)?;
     }
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -127,5 +123,17 @@ pub fn write_new(
         file.write_all(content)?;
         if overwrite { file.persist(path) } else { file.persist_new(path) }
     };
-    write().map_err(|error| fail(&error))
+    write().map_err(|error| Failure::invalid(error.located(path.display())))
+}
+
+fn refuse_existing(path: &Path) -> Result<(), Message> {
+    if !path.exists() {
+        return Ok(());
+    }
+    let reason = message!(
+        "output.exists",
+        "exists; choose another name, or use --overwrite",
+        "已存在；请另选名称，或加 --overwrite"
+    );
+    Err(reason.located(path.display()))
 }

@@ -42,6 +42,24 @@ fn a_temporary_file_that_cannot_grow_stops_the_run() {
 }
 
 #[test]
+fn a_report_that_cannot_be_written_stops_the_release_and_its_record() {
+    let home = home_with_table();
+    home.write("taken.html", "an earlier report");
+    for (commands, options, cause) in [
+        ("true", "--steward-report taken.html", "output.exists"),
+        ("true", "--steward-report in/a.csv/report.html", "report.html"),
+        // The release's own files are smaller than this limit, in blocks of 512 bytes.
+        ("trap '' XFSZ; ulimit -f 130", "", "out.steward.html"),
+    ] {
+        let said = release_after(&home, commands, options);
+        assert_failed_cleanly(&home, &said);
+        assert!(said.all().contains(cause), "{}", said.all());
+        assert!(!home.path("k.key.studies").exists());
+    }
+    assert_eq!(home.text("taken.html"), "an earlier report");
+}
+
+#[test]
 fn a_limit_on_memory_stops_only_a_run_that_exceeds_it() {
     const LIMIT: &str = "ulimit -d 150000";
     let home = home_with_table();

@@ -212,10 +212,16 @@ impl RecordFile {
 /// Replaces a file as a whole, and waits until it is on the disk.
 pub(super) fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let new = path.with_extension("new");
-    let mut file = File::create(&new)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    sharing::rename(&new, path)?;
+    let replace = || {
+        let mut file = File::create(&new)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        sharing::rename(&new, path)
+    };
+    if let Err(error) = replace() {
+        let _ = fs::remove_file(&new);
+        return Err(error);
+    }
     // The folder itself may be new.
     path.ancestors().skip(1).take(2).for_each(sync_folder);
     Ok(())
