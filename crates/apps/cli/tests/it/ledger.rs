@@ -63,10 +63,6 @@ impl Network {
         network
     }
 
-    pub(super) fn url(&self) -> &str {
-        &self.url
-    }
-
     pub(super) fn command(&self, args: &[&str]) -> Command {
         let mut command = self.home.command(args);
         command.env("MEDVEIL_NODE", &self.url);

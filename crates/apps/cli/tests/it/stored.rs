@@ -37,6 +37,7 @@ fn a_stored_network_keeps_its_records_and_goes_on() {
     continue_network("network-ac77c8d", "b189a16c0d4cba2c");
     continue_network("network-1e283d49", "e3fd4f8737ca64e2");
     continue_network("network-52e9655f", "37d17ba46d0f022f");
+    continue_network("network-ae24e147", "82bd47ff6a555515");
     continue_network("network-65757388", "030d1dbad836437e");
 }
 

@@ -5,9 +5,9 @@ use super::Home;
 
 #[test]
 fn stored_releases_are_repeated_from_their_raw_data() {
-    for archive in ["releases-1e283d49", "releases-52e9655f", "releases-65757388"] {
+    for commit in ["1e283d49", "52e9655f", "ae24e147", "65757388"] {
         let home = Home::new();
-        home.unpack("steward", archive);
+        home.unpack("steward", &format!("releases-{commit}"));
         for release in ["hipaa-limited-data-set", "hipaa-safe-harbor"] {
             let receipt = format!("{release}/receipt.json");
             home.ok(&["verify", &receipt, "--raw", "raw", "--key", "test-key"]);
@@ -17,6 +17,7 @@ fn stored_releases_are_repeated_from_their_raw_data() {
 
 #[test]
 fn a_stored_study_goes_on_as_the_earlier_program_continued_it() {
+    continue_study("releases-ae24e147", "hipaa-limited-data-set");
     continue_study("releases-65757388", "research-cohort");
 }
 
