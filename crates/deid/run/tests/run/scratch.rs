@@ -17,8 +17,9 @@ use crate::common::runs;
 
 const MARK: &str = "quillfeather-ward";
 
+/// It has several blocks, so that a run reports progress after it has spilled the first.
 fn table() -> String {
-    format!("ward,beds\n{}", format!("{MARK},12\n").repeat(8000))
+    format!("ward,beds\n{}", format!("{MARK},12\n").repeat(Job::LARGEST_BLOCK / 8))
 }
 
 /// Releases a file into `out` beside it, with so little memory that everything spills.
