@@ -1,7 +1,8 @@
 //! Released plans keep their results: the releases of a generated corpus are pinned by digest.
 //!
-//! The digests in `tests/pinned` come from Medveil 0.3.0, not from this code. To pin another input
-//! or plan, set `MEDVEIL_PIN_WITH` to the path of the released program and run these tests.
+//! The digests in `tests/pinned` come from released programs, not from this code: 0.3.0 for plans
+//! up to version 5, and 0.4.0 for version 6. To pin another input or plan, set `MEDVEIL_PIN_WITH`
+//! to the path of the released program and run these tests.
 //! Ages depend on the year, so that program must see a clock in 2026, as under `faketime`.
 
 pub mod corpus;
@@ -23,7 +24,7 @@ use sha2::{Digest, Sha256};
 
 use crate::common::runs;
 
-const PLANS: [&str; 21] = [
+const PLANS: [&str; 27] = [
     "hipaa-safe-harbor@1",
     "hipaa-safe-harbor@2",
     "hipaa-safe-harbor@3",
@@ -45,6 +46,12 @@ const PLANS: [&str; 21] = [
     "gbt-37964-public@5",
     "diabetes-research@5",
     "research-cohort@5",
+    "hipaa-safe-harbor@6",
+    "hipaa-limited-data-set@6",
+    "gbt-37964-controlled@6",
+    "gbt-37964-public@6",
+    "diabetes-research@6",
+    "research-cohort@6",
 ];
 const KEY: [u8; 32] = [9; 32];
 const STUDY: &str = "pinned";
