@@ -285,7 +285,8 @@ fn a_member_without_a_seat_begins_with_a_snapshot_and_follows() {
     assert!(!network.folder(4).join("data/restored.snapshot").exists());
 }
 
-/// The first of seven consecutive free ports, above those of [`free_ports`](super::network::free_ports).
+/// The first of seven consecutive free ports, above those of
+/// [`free_ports`](super::network::free_ports).
 fn seven_ports() -> u16 {
     let start = 18_000 + (std::process::id() % 100) as u16 * 10;
     let free = |first: &u16| {
