@@ -78,7 +78,7 @@ task("desk", "pictures of the steward's two deliveries", async ({ actAs, lang, s
 
 task("report", "a picture of the guide's report", async ({ actAs, lang }) => {
   const [home, source] = [scratch(), "extract --plan research-cohort --schema dictionary.toml"];
-  medveil(home, lang, `synth --patients 200 --seed 1 --formats csv --out extract${lang === "en" ? " --english" : ""}`);
+  medveil(home, lang, `synth --patients 3000 --seed 1 --formats csv --out extract${lang === "en" ? " --english" : ""}`);
   medveil(home, lang, `review ${source} --by Lin --set diagnoses.note=remove --confirm all`);
   medveil(home, lang, "key new --out hospital.key");
   medveil(home, lang, `deid ${source} --key hospital.key --study glucose-2026 --out release`);
