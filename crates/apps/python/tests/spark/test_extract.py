@@ -12,6 +12,7 @@ from pathlib import Path
 import medveil
 import medveil.spark
 import pyarrow
+import pyarrow.compute
 import pyarrow.csv
 import pytest
 from releases import assert_same, written
@@ -115,12 +116,17 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     assert_same(release, single)
     assert 0 < single.figures["conclusion"]["lower_guess"] <= 0.2
 
-    newcomer = pyarrow.table({"patient_id": ["P999999"], "sex": ["F"], "age": [40]})
-    later = {"visits": pyarrow.concat_tables([table, newcomer])}
+    # The woman joins an earlier group, and the child has to wait.
+    newcomers = {"patient_id": ["P999998", "P999999"], "sex": ["F", "F"], "age": [40, 5]}
+    later = {"visits": pyarrow.concat_tables([table, pyarrow.table(newcomers)])}
+    other_key = shutil.copy(key, tmp_path / "other.key")
+    shutil.copytree(f"{key}.studies", f"{other_key}.studies")
     second = medveil.spark.deidentify(frames(later), plan, key, out=tmp_path / "second")
-    assert second.figures["delivery"]["waiting"] == 1
+    assert second.figures["delivery"]["added"] == second.figures["delivery"]["waiting"] == 1
+    assert_same(second, plan.apply(later, key=other_key))
     rows = written(second.folder / "visits.parquet").sort_by("patient_id")
-    assert rows == single.tables["visits"].sort_by("patient_id")
+    earlier = single.tables["visits"].sort_by("patient_id")
+    assert rows.filter(pyarrow.compute.is_in(rows["patient_id"], earlier["patient_id"])) == earlier
 
 
 def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled, key, tmp_path):

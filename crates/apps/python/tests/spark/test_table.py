@@ -4,6 +4,7 @@ import datetime
 import hashlib
 import os
 import random
+import shutil
 
 import medveil
 import medveil.spark
@@ -157,6 +158,8 @@ def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, ye
     parts = years.slice(0, 300), years.slice(3000, 300)
     plan, out = medveil.Plan(name), tmp_path / "release"
     single = plan.apply(pyarrow.concat_tables(parts), key=key, study="s")
+    # Otherwise the second run would be the study's second delivery.
+    shutil.rmtree(f"{key}.studies")
     release = medveil.spark.deidentify(spread(*parts), plan, key, study="s", out=out)
     assert single.table.num_rows == 600
     assert_same(release, single)
