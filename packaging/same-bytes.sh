@@ -7,7 +7,7 @@
 #
 # The folders may come from different machines, but from the same year, since ages depend on it.
 set -euo pipefail
-guide=$(cd "$(dirname "${BASH_SOURCE[0]}")/../docs" && pwd)/guide.md
+guide=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/docs/first-release.md
 export LC_ALL=C
 
 medveil() {
