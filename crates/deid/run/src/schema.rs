@@ -176,6 +176,8 @@ impl<'a> InputTables<'a> {
             .with_rounds(schema, plan.and_then(shift_for_rounds));
         if let Some((_, job)) = self.tables.first() {
             crate::record_store::limit(indexer.identifiers(), job)?;
+            let size = self.tables.iter().map(|(source, _)| source.size).sum();
+            indexer.identifiers().reserve(size, job.cache_memory() / 8);
             if self.spills_identifiers {
                 indexer.identifiers().limit_while_adding(job.memory / 8);
             }

@@ -28,11 +28,15 @@ pub struct Identifiers {
     pub(crate) values: IdentifierSet,
     /// Further values, which come from the shards of a cluster.
     pub(crate) packed: Packed,
-    /// A Bloom filter of the values' prefixes, which ends most searches early.
+    /// A Bloom filter of the values' prefixes, which ends most searches early. Unless it is empty,
+    /// its length is a power of two, and at least [`FILTER_WORDS`].
     pub(crate) prefixes: Vec<u64>,
     /// A Bloom filter of the shortest prefixes. Unlike `prefixes`, it fits the processor's cache.
     /// If it is empty, it lets everything through.
     openings: Vec<u64>,
+    /// A Bloom filter of the values that count only with their patient, whoever that is. If it is
+    /// empty, it lets everything through.
+    short_values: Vec<u64>,
     /// The cells of the last record. A patient's rows mostly repeat them.
     last: Vec<u64>,
     /// Recent cells with their patients. Other tables repeat those of the table of patients.
@@ -97,6 +101,17 @@ impl Identifiers {
         self.journal.as_ref()
     }
 
+    /// Prepares for the identifiers of so many bytes of input, with a filter of about `budget`
+    /// bytes at most. A full filter ends no search early. This has no effect after the first value.
+    #[doc(hidden)]
+    pub fn reserve(&mut self, input: u64, budget: usize) {
+        let wanted = usize::try_from(input / INPUT_PER_WORD).unwrap_or(usize::MAX);
+        let words = wanted.min(budget / size_of::<u64>()).next_power_of_two();
+        if self.prefixes.is_empty() && words > FILTER_WORDS {
+            self.prefixes = vec![0; words];
+        }
+    }
+
     /// Adds the identifiers of one record. `patient` is empty if it is unknown.
     pub fn add(&mut self, patient: &str, values: &[(Kind, &str)]) {
         let owner = owner(patient);
@@ -138,11 +153,11 @@ impl Identifiers {
 
     /// Makes the deferred identifiers searchable.
     fn flush(&mut self) {
-        if !self.new_values.is_empty() {
-            self.prefixes.resize(FILTER_WORDS, 0);
+        if self.prefixes.is_empty() && !self.new_values.is_empty() {
+            self.prefixes = vec![0; FILTER_WORDS];
         }
         for state in self.new_prefixes.drain(..) {
-            self.prefixes[(state >> 32) as usize % FILTER_WORDS] |= filter_bits(state);
+            mark(&mut self.prefixes, state);
         }
         self.values.extend(self.new_values.drain(..));
     }
@@ -271,7 +286,9 @@ impl Identifiers {
 
     /// Whether a text may have an identifier, with any patient. It errs towards yes.
     pub fn may_be_in(&self, text: &str) -> bool {
-        self.search(text, |_, _| Some(())).is_some()
+        let may_be_value =
+            |state| may_have(&self.short_values, state) || self.kind_of(state).is_some();
+        self.search(text, |state, _| may_be_value(state).then_some(())).is_some()
             || self.journal.as_ref().is_some_and(Journal::replays_hits)
     }
 
@@ -428,13 +445,14 @@ impl Identifiers {
             return;
         }
         self.openings.resize(OPENING_WORDS, 0);
+        self.short_values.resize(SHORT_VALUE_WORDS, 0);
         let (mut state, mut length) = (SEED, 0);
         let mut add = |letter: u64| {
             (state, length) = (mix(state, letter), length + 1);
             if is_checkpoint(length) {
                 self.new_prefixes.push(state);
                 if length <= OPENING_LENGTH {
-                    self.openings[(state >> 32) as usize % OPENING_WORDS] |= filter_bits(state);
+                    mark(&mut self.openings, state);
                 }
             }
         };
@@ -447,25 +465,33 @@ impl Identifiers {
         }
         // The complement marks a whole value.
         self.new_prefixes.push(!state);
+        if !is_distinctive {
+            mark(&mut self.short_values, state);
+        }
         let key = owner.filter(|_| !is_distinctive).map_or(state, |owner| mix(state, owner));
         self.new_values.push((key, kind));
     }
 
-    /// Makes the small filter let everything through. Shards bring only the large one.
-    pub(crate) fn allow_any_opening(&mut self) {
+    /// Adds a word of a shard's filter, whose length is [`FILTER_WORDS`].
+    pub(crate) fn add_filter_word(&mut self, at: usize, word: u64) {
+        self.prefixes[at..].iter_mut().step_by(FILTER_WORDS).for_each(|own| *own |= word);
+    }
+
+    /// Shards bring only the large filter, so the small ones must let everything through.
+    pub(crate) fn prepare_for_shard(&mut self) {
+        self.prefixes.resize(self.prefixes.len().max(FILTER_WORDS), 0);
         self.openings = vec![u64::MAX; OPENING_WORDS];
+        self.short_values = vec![u64::MAX; SHORT_VALUE_WORDS];
     }
 
     #[inline]
     fn may_open(&self, state: u64, length: usize) -> bool {
-        let word = self.openings.get((state >> 32) as usize % OPENING_WORDS);
-        length > OPENING_LENGTH || word.is_none_or(|word| filter_bits(state) & !word == 0)
+        length > OPENING_LENGTH || may_have(&self.openings, state)
     }
 
     #[inline]
     fn has_prefix(&self, state: u64) -> bool {
-        self.prefixes[(state >> 32) as usize % FILTER_WORDS] & filter_bits(state)
-            == filter_bits(state)
+        may_have(&self.prefixes, state)
     }
 }
 
@@ -510,6 +536,23 @@ fn folded(c: char) -> u64 {
         _ => name::unaccented(c).unwrap_or(c).to_lowercase().next().unwrap_or(c),
     };
     u64::from(plain.to_ascii_lowercase())
+}
+
+/// Adds a hash to a Bloom filter, whose length is a power of two.
+#[inline]
+fn mark(filter: &mut [u64], state: u64) {
+    filter[filter_word(filter, state)] |= filter_bits(state);
+}
+
+/// An empty filter lets everything through.
+#[inline]
+fn may_have(filter: &[u64], state: u64) -> bool {
+    filter.get(filter_word(filter, state)).is_none_or(|word| filter_bits(state) & !word == 0)
+}
+
+#[inline]
+fn filter_word(filter: &[u64], state: u64) -> usize {
+    (state >> 32) as usize & filter.len().wrapping_sub(1)
 }
 
 #[inline]
@@ -577,7 +620,11 @@ const LONGEST: usize = 200;
 const RECENT_CELLS: usize = 1 << 19;
 const RECENT_NAMES: usize = 1 << 14;
 pub(crate) const FILTER_WORDS: usize = 1 << 18;
+/// The bytes of input for each word of the large filter. An extract of several tables then sets
+/// about one bit in seven.
+const INPUT_PER_WORD: u64 = 1024;
 const OPENING_WORDS: usize = 1 << 12;
+const SHORT_VALUE_WORDS: usize = 1 << 15;
 /// In characters.
 const OPENING_LENGTH: usize = 4;
 
@@ -622,6 +669,33 @@ mod tests {
         all.absorb(&other.to_shard());
         all.add("", &[(Kind::Phone, phones[2])]);
         assert!(phones.iter().all(|phone| all.find(phone, "").is_some()));
+    }
+
+    #[test]
+    fn a_filter_for_a_large_input_exchanges_values_with_shards() {
+        let phones = ["13812345678", "6175550142"];
+        let (mut large, mut small) = (Identifiers::default(), Identifiers::default());
+        large.reserve(u64::MAX, 8 << 20);
+        assert_eq!(large.prefixes.len(), 4 * FILTER_WORDS);
+        large.add("", &[(Kind::Phone, phones[0])]);
+        small.add("", &[(Kind::Phone, phones[1])]);
+        let shards = [large.to_shard(), small.to_shard()];
+        large.absorb(&shards[1]);
+        small.absorb(&shards[0]);
+        for identifiers in [large, small] {
+            assert!(phones.iter().all(|phone| identifiers.find(phone, "").is_some()));
+        }
+    }
+
+    #[test]
+    fn a_full_filter_does_not_put_every_text_in_doubt() {
+        let mut identifiers = Identifiers::default();
+        let values = [(Kind::Phone, "13812345678"), (Kind::MedicalRecordNumber, "48213")];
+        identifiers.add("1", &values);
+        identifiers.prefixes.fill(u64::MAX);
+        identifiers.openings.fill(u64::MAX);
+        assert!(values.iter().all(|(_, value)| identifiers.may_be_in(value)));
+        assert!(!identifiers.may_be_in("高血压病 13812345679"));
     }
 
     #[test]

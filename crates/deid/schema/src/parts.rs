@@ -250,7 +250,9 @@ impl Identifiers {
         for (hash, kind) in self.values.sorted() {
             split[shard(hash, shards)].values.push(hash, kind);
         }
-        for (at, word) in (0_u32..).zip(&self.prefixes).filter(|(_, word)| **word != 0) {
+        // A larger filter is folded to the usual length.
+        let places = (0..FILTER_WORDS as u32).cycle();
+        for (at, word) in places.zip(&self.prefixes).filter(|(_, word)| **word != 0) {
             split[at as usize % shards].filter.push((at, *word));
         }
         let records = self.records.iter().flat_map(|all| all.split(shards));
@@ -300,11 +302,10 @@ impl Identifiers {
             self.records.get_or_insert_default().absorb(&shard.records);
         }
         if !shard.is_empty() {
-            self.prefixes.resize(FILTER_WORDS, 0);
-            self.allow_any_opening();
+            self.prepare_for_shard();
         }
         for (at, word) in &shard.filter {
-            self.prefixes[*at as usize] |= word;
+            self.add_filter_word(*at as usize, *word);
         }
     }
 }
