@@ -15,6 +15,7 @@ use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, name};
 
 use crate::block_patients::BlockPatients;
+use crate::bloom_filter::BloomFilter;
 use crate::identifier_set::IdentifierSet;
 use crate::journal::{Journal, Lookups};
 use crate::parts::Packed;
@@ -28,15 +29,12 @@ pub struct Identifiers {
     pub(crate) values: IdentifierSet,
     /// Further values, which come from the shards of a cluster.
     pub(crate) packed: Packed,
-    /// A Bloom filter of the values' prefixes, which ends most searches early. Unless it is empty,
-    /// its length is a power of two, and at least [`FILTER_WORDS`].
-    pub(crate) prefixes: Vec<u64>,
-    /// A Bloom filter of the shortest prefixes. Unlike `prefixes`, it fits the processor's cache.
-    /// If it is empty, it lets everything through.
-    openings: Vec<u64>,
-    /// A Bloom filter of the values that count only with their patient, whoever that is. If it is
-    /// empty, it lets everything through.
-    short_values: Vec<u64>,
+    /// The values' prefixes, which end most searches early. It has [`FILTER_WORDS`] or more.
+    pub(crate) prefixes: BloomFilter,
+    /// The shortest prefixes. Unlike `prefixes`, it fits the processor's cache.
+    openings: BloomFilter,
+    /// The values that count only with their patient, whoever that is.
+    short_values: BloomFilter,
     /// The cells of the last record. A patient's rows mostly repeat them.
     last: Vec<u64>,
     /// Recent cells with their patients. Other tables repeat those of the table of patients.
@@ -107,8 +105,8 @@ impl Identifiers {
     pub fn reserve(&mut self, input: u64, budget: usize) {
         let wanted = usize::try_from(input / INPUT_PER_WORD).unwrap_or(usize::MAX);
         let words = wanted.min(budget / size_of::<u64>()).next_power_of_two();
-        if self.prefixes.is_empty() && words > FILTER_WORDS {
-            self.prefixes = vec![0; words];
+        if words > FILTER_WORDS {
+            self.prefixes.allocate(words);
         }
     }
 
@@ -153,11 +151,11 @@ impl Identifiers {
 
     /// Makes the deferred identifiers searchable.
     fn flush(&mut self) {
-        if self.prefixes.is_empty() && !self.new_values.is_empty() {
-            self.prefixes = vec![0; FILTER_WORDS];
+        if !self.new_values.is_empty() {
+            self.prefixes.allocate(FILTER_WORDS);
         }
         for state in self.new_prefixes.drain(..) {
-            mark(&mut self.prefixes, state);
+            self.prefixes.insert(state);
         }
         self.values.extend(self.new_values.drain(..));
     }
@@ -287,7 +285,7 @@ impl Identifiers {
     /// Whether a text may have an identifier, with any patient. It errs towards yes.
     pub fn may_be_in(&self, text: &str) -> bool {
         let may_be_value =
-            |state| may_have(&self.short_values, state) || self.kind_of(state).is_some();
+            |state| self.short_values.may_contain(state) || self.kind_of(state).is_some();
         self.search(text, |state, _| may_be_value(state).then_some(())).is_some()
             || self.journal.as_ref().is_some_and(Journal::replays_hits)
     }
@@ -444,15 +442,15 @@ impl Identifiers {
         if value.len() > LONGEST || !is_distinctive && owner.is_none() {
             return;
         }
-        self.openings.resize(OPENING_WORDS, 0);
-        self.short_values.resize(SHORT_VALUE_WORDS, 0);
+        self.openings.allocate(OPENING_WORDS);
+        self.short_values.allocate(SHORT_VALUE_WORDS);
         let (mut state, mut length) = (SEED, 0);
         let mut add = |letter: u64| {
             (state, length) = (mix(state, letter), length + 1);
             if is_checkpoint(length) {
                 self.new_prefixes.push(state);
                 if length <= OPENING_LENGTH {
-                    mark(&mut self.openings, state);
+                    self.openings.insert(state);
                 }
             }
         };
@@ -466,32 +464,27 @@ impl Identifiers {
         // The complement marks a whole value.
         self.new_prefixes.push(!state);
         if !is_distinctive {
-            mark(&mut self.short_values, state);
+            self.short_values.insert(state);
         }
         let key = owner.filter(|_| !is_distinctive).map_or(state, |owner| mix(state, owner));
         self.new_values.push((key, kind));
     }
 
-    /// Adds a word of a shard's filter, whose length is [`FILTER_WORDS`].
-    pub(crate) fn add_filter_word(&mut self, at: usize, word: u64) {
-        self.prefixes[at..].iter_mut().step_by(FILTER_WORDS).for_each(|own| *own |= word);
-    }
-
     /// Shards bring only the large filter, so the small ones must let everything through.
     pub(crate) fn prepare_for_shard(&mut self) {
-        self.prefixes.resize(self.prefixes.len().max(FILTER_WORDS), 0);
-        self.openings = vec![u64::MAX; OPENING_WORDS];
-        self.short_values = vec![u64::MAX; SHORT_VALUE_WORDS];
+        self.prefixes.allocate(FILTER_WORDS);
+        self.openings = BloomFilter::full();
+        self.short_values = BloomFilter::full();
     }
 
     #[inline]
     fn may_open(&self, state: u64, length: usize) -> bool {
-        length > OPENING_LENGTH || may_have(&self.openings, state)
+        length > OPENING_LENGTH || self.openings.may_contain(state)
     }
 
     #[inline]
     fn has_prefix(&self, state: u64) -> bool {
-        may_have(&self.prefixes, state)
+        self.prefixes.may_contain(state)
     }
 }
 
@@ -536,28 +529,6 @@ fn folded(c: char) -> u64 {
         _ => name::unaccented(c).unwrap_or(c).to_lowercase().next().unwrap_or(c),
     };
     u64::from(plain.to_ascii_lowercase())
-}
-
-/// Adds a hash to a Bloom filter, whose length is a power of two.
-#[inline]
-fn mark(filter: &mut [u64], state: u64) {
-    filter[filter_word(filter, state)] |= filter_bits(state);
-}
-
-/// An empty filter lets everything through.
-#[inline]
-fn may_have(filter: &[u64], state: u64) -> bool {
-    filter.get(filter_word(filter, state)).is_none_or(|word| filter_bits(state) & !word == 0)
-}
-
-#[inline]
-fn filter_word(filter: &[u64], state: u64) -> usize {
-    (state >> 32) as usize & filter.len().wrapping_sub(1)
-}
-
-#[inline]
-fn filter_bits(state: u64) -> u64 {
-    1 << (state % 64) | 1 << (state / 64 % 64)
 }
 
 /// Tells a cell that has been added from a new one. `value` is the hash of its text.
@@ -692,8 +663,8 @@ mod tests {
         let mut identifiers = Identifiers::default();
         let values = [(Kind::Phone, "13812345678"), (Kind::MedicalRecordNumber, "48213")];
         identifiers.add("1", &values);
-        identifiers.prefixes.fill(u64::MAX);
-        identifiers.openings.fill(u64::MAX);
+        identifiers.prefixes = BloomFilter::full();
+        identifiers.openings = BloomFilter::full();
         assert!(values.iter().all(|(_, value)| identifiers.may_be_in(value)));
         assert!(!identifiers.may_be_in("高血压病 13812345679"));
     }

@@ -52,6 +52,7 @@
 mod block_dates;
 mod block_keys;
 mod block_patients;
+mod bloom_filter;
 mod classifier;
 #[doc(hidden)]
 pub mod clinical;

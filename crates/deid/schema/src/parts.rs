@@ -250,10 +250,8 @@ impl Identifiers {
         for (hash, kind) in self.values.sorted() {
             split[shard(hash, shards)].values.push(hash, kind);
         }
-        // A larger filter is folded to the usual length.
-        let places = (0..FILTER_WORDS as u32).cycle();
-        for (at, word) in places.zip(&self.prefixes).filter(|(_, word)| **word != 0) {
-            split[at as usize % shards].filter.push((at, *word));
+        for (at, word) in self.prefixes.fold(FILTER_WORDS) {
+            split[at % shards].filter.push((at as u32, word));
         }
         let records = self.records.iter().flat_map(|all| all.split(shards));
         split.iter_mut().zip(records).for_each(|(shard, records)| shard.records = records);
@@ -305,7 +303,7 @@ impl Identifiers {
             self.prepare_for_shard();
         }
         for (at, word) in &shard.filter {
-            self.add_filter_word(*at as usize, *word);
+            self.prefixes.merge_word(FILTER_WORDS, *at as usize, *word);
         }
     }
 }
