@@ -39,6 +39,7 @@ mod document;
 mod generalised;
 mod grading;
 pub mod html;
+mod image_profile;
 mod leaving;
 mod lost;
 mod manifest;
@@ -493,7 +494,8 @@ impl FileReport {
         rules: &[RuleCounts],
         loss: Option<Loss>,
     ) -> FileReport {
-        let items: Vec<Item> = rules.iter().map(|done| Item::of_rule(plan, done)).collect();
+        let mut items: Vec<Item> = rules.iter().map(|done| Item::of_rule(plan, done)).collect();
+        image_profile::describe(plan, format, &mut items);
         FileReport {
             warnings: warning::of_rules(plan, output.records, &items),
             loss,

@@ -347,6 +347,19 @@ fn a_column_that_tables_treat_differently_is_named_with_its_table() {
 }
 
 #[test]
+fn the_summary_of_images_says_what_the_profile_does_to_dates() {
+    let side = Side::new(&medveil_deid_core::merkle::Builder::new(Suite::International), 1, 2);
+    let rules = [RuleCounts { rule: None, counts: Counts { changed: 2, ..Counts::default() } }];
+    for (name, expected) in [("imaging-research", "Dates shifted"), ("dicom-basic", "Removed")] {
+        let plan = medveil_deid_core::plan::builtin::find(name).unwrap().plan();
+        let file = FileReport::of_rules("images", "dicom", &plan, (&side, &side), &rules, None);
+        let mut groups = treated_in([&file].into_iter(), &[]);
+        groups.retain(|(_, names)| names.iter().any(|name| name.en == "Dates of images"));
+        assert_eq!(Vec::from_iter(groups.iter().map(|(title, _)| title.en)), [expected]);
+    }
+}
+
+#[test]
 fn the_first_page_has_the_verdict_the_pictures_and_the_signatures() {
     let csv = small().replace("k2\n", "other\n");
     let report = run(&plan("[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]"), &csv);

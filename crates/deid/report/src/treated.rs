@@ -9,7 +9,7 @@ use medveil_words::{Text, Words, words};
 use serde::{Deserialize, Serialize};
 
 use crate::rule_names::{Name, rule_names};
-use crate::{Document, FileReport, Item, Report};
+use crate::{Document, FileReport, Item, Report, image_profile};
 
 impl Report {
     /// The names of the columns or paths, each group with its title. It needs the steward's
@@ -36,10 +36,15 @@ pub fn treated_in<'a>(
     let (mut treated, mut places) = (Vec::new(), BTreeSet::new());
     // For each name: its groups, and whether a rule of the group matches all of it.
     let mut groups_of: BTreeMap<Name, BTreeMap<Treatment, bool>> = BTreeMap::new();
+    let mut of_images = Vec::new();
     for file in files {
         let table = table_name(file);
         for item in &file.items {
             let Some(group) = Treatment::new(file, item) else { continue };
+            if item.is_image_profile() {
+                of_images.extend(image_profile::changes(item));
+                continue;
+            }
             // A required field is not gone: it holds a constant, which a reader must not trust.
             let constant = item.parameters["with"].as_str().filter(|_| item.action == "redact");
             let is_filled = table.is_none() && constant.is_some_and(|text| !text.is_empty());
@@ -55,7 +60,7 @@ pub fn treated_in<'a>(
             }
         }
     }
-    for (group, name) in variables.iter().filter_map(outside_tables) {
+    for (group, name) in variables.iter().filter_map(outside_tables).chain(of_images) {
         groups_of.entry(name.clone()).or_default().insert(group, true);
         treated.push((None, group, name));
     }

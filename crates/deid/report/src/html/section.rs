@@ -9,7 +9,10 @@ use medveil_deid_core::plan::{ReleaseModel, Unmatched};
 
 use super::figure::{bytes, count, loss, percent};
 use super::{name, say, text, words};
-use crate::{Conclusion, Document, FileReport, Grading, Item, LocalRecoding, Report, knowledge};
+use crate::{
+    Conclusion, Document, FileReport, Grading, Item, LocalRecoding, Report, image_profile,
+    knowledge,
+};
 
 /// The facts of the run, and its key figures.
 pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) -> Markup {
@@ -173,6 +176,7 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
     let recoding = recoding(file, &item.place);
     let is_overridden = recoding.is_some() && item.action == "keep";
     let summary = action::method(&item.action).filter(|_| !is_overridden).map(|it| it.summary);
+    let summary = if item.is_image_profile() { Some(image_profile::SUMMARY) } else { summary };
     let dropped = if item.is_granted() {
         Text { en: "not released: no rule names it", zh: "未发布：方案未涉及" }
     } else {
@@ -200,6 +204,7 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
             }
             td {
                 @if is_overridden { (text(Treatment::Generalised.title())) }
+                @else if item.is_image_profile() { (say("DICOM profile", "DICOM 保密配置")) }
                 @else { code .v { (item.action) } }
                 @if let Some(rule) = item.rule { " " span
                     .note { (say("rule", "规则")) " " (rule) } }
