@@ -199,17 +199,18 @@ fn add_errors(
 ) {
     let mut by_code = vec![None; cells.pairs.len()];
     for (row, state) in rows.filter(|(_, state)| state & (WITHHELD | HIDDEN) == 0) {
-        let found = by_code[cells.codes[row] as usize].get_or_insert_with(|| {
-            match outcome(cells.cell(row), state) {
-                Outcome::Exact | Outcome::Changed => error(cells.cell(row)),
-                _ => None,
+        let outcomes = by_code[cells.codes[row] as usize].get_or_insert_with(|| {
+            let (cell, mut outcomes) = (cells.cell(row), Outcomes::default());
+            let outcome = outcome(cell, state);
+            if matches!(outcome, Outcome::Exact | Outcome::Changed) {
+                match error(cell) {
+                    Some(error) => outcomes.add_error(error),
+                    None => outcomes.incomparable = u64::from(outcome == Outcome::Changed),
+                }
             }
+            outcomes
         });
-        if let Some(error) = *found {
-            let mut outcomes = Outcomes::default();
-            outcomes.add_error(error);
-            add(entry, outcomes, state);
-        }
+        add(entry, *outcomes, state);
     }
 }
 

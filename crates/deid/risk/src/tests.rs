@@ -341,6 +341,29 @@ fn rows_that_share_a_code_each_have_their_own_outcome() {
 }
 
 #[test]
+fn ages_that_are_mostly_ranges_have_no_mean_error() {
+    let mean_error = |ranges: usize| {
+        let records = (0..20).map(|row| {
+            let number = row as u64;
+            RecordKeys { row, patient: Some(number), visit: None, number, is_released: true }
+        });
+        let ages = CodedColumn {
+            pairs: vec![["1", "0"], ["63", "18+"]],
+            codes: Vec::from_iter((0..20).map(|row| u32::from(row < ranges))).into(),
+            hidden_rows: Vec::new(),
+        };
+        let block =
+            RecordBlock { records: records.collect(), columns: vec![ages], ..Default::default() };
+        let columns = vec![column(Some(Kind::Age), Role::Demographic)];
+        let mut linker = linker().with_account(&plan(), Vec::new(), Vec::new());
+        linker.add_records(&Layout { columns, grain: Grain::Patient, is_linked: true }, &block);
+        linker.end_table("patients.csv");
+        linker.account("patients.csv")[0].all.mean_error()
+    };
+    assert_eq!([0, 2, 3, 19].map(mean_error), [Some(1.0), Some(1.0), None, None]);
+}
+
+#[test]
 fn a_sample_for_a_breakdown_gives_the_same_breakdown() {
     let drug = column(None, Role::Content);
     let columns = [place(), admission(), diagnosis(), drug, column(None, Role::Charge)];

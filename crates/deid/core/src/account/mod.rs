@@ -72,6 +72,10 @@ pub struct Outcomes {
     pub compared: u64,
     /// The sum of those errors. Integers add up to the same in any order.
     pub error_millionths: u64,
+    /// The number of sampled values that were changed into something without a distance, such as a
+    /// range.
+    #[serde(default)]
+    pub incomparable: u64,
 }
 
 impl Outcomes {
@@ -115,16 +119,18 @@ impl Outcomes {
         self.missing() > 0 && self.exact + self.changed == 0
     }
 
-    /// The mean distance between a released value and the true one.
+    /// The mean distance between a released value and the true one. If more than a tenth of the
+    /// values have no distance, the mean of the others would understate the loss.
     pub fn mean_error(self) -> Option<f64> {
-        (self.compared > 0).then(|| self.error_millionths as f64 / self.compared as f64 / 1e6)
+        let is_typical = self.compared > 0 && self.compared >= 9 * self.incomparable;
+        is_typical.then(|| self.error_millionths as f64 / self.compared as f64 / 1e6)
     }
 
     /// The same for a recipient.
     #[must_use]
     pub fn leaving(self) -> Outcomes {
-        match self.compared < FEWEST_VALUES {
-            true => Outcomes { compared: 0, error_millionths: 0, ..self },
+        match self.compared < FEWEST_VALUES || self.mean_error().is_none() {
+            true => Outcomes { compared: 0, error_millionths: 0, incomparable: 0, ..self },
             false => self,
         }
     }
@@ -150,6 +156,7 @@ impl AddAssign for Outcomes {
         self.emptied += other.emptied;
         self.withheld += other.withheld;
         self.compared += other.compared;
+        self.incomparable += other.incomparable;
         self.error_millionths = self.error_millionths.saturating_add(other.error_millionths);
     }
 }
