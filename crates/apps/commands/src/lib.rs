@@ -17,6 +17,8 @@ pub mod command;
 #[cfg(feature = "consortium")]
 pub mod custody_client;
 #[cfg(feature = "consortium")]
+mod fact_text;
+#[cfg(feature = "consortium")]
 mod logging;
 #[cfg(feature = "consortium")]
 pub mod node_args;

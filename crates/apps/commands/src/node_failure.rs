@@ -6,6 +6,7 @@ use medveil_ledger::refusal::CATALOGUE;
 use medveil_node::Refusal;
 
 use crate::console::Console;
+use crate::fact_text::with_dates;
 use crate::failure::Failure;
 
 /// A refusal of a node or its folder in the user's language, with its name.
@@ -79,7 +80,10 @@ impl IntoFailure for ClientError {
 }
 
 impl IntoFailure for SignerError {
-    fn failure(self, console: &Console) -> Failure {
+    fn failure(mut self, console: &Console) -> Failure {
+        if let SignerError::Refused(refusal) = &mut self {
+            refusal.facts = with_dates(&refusal.facts);
+        }
         let advice = match &self {
             SignerError::Refused(refusal) => advice(&refusal.name, console),
             _ => "",
@@ -180,6 +184,21 @@ mod tests {
         assert!(matches!(failure(409, Lang::En), Failure::Refused(_)));
         assert!(matches!(failure(429, Lang::En), Failure::Unusable(_)));
         assert!(matches!(failure(503, Lang::En), Failure::Unusable(_)));
+    }
+
+    #[test]
+    fn a_refusal_names_dates_in_both_languages() {
+        let refusal = RuleRefusal {
+            name: "request.over".into(),
+            facts: "until_ms 1767225601000".into(),
+            height: 8,
+            id: "ab".into(),
+            chinese: Some("授权已到期".into()),
+        };
+        for lang in [Lang::En, Lang::Zh] {
+            let failure = SignerError::Refused(refusal.clone()).failure(&Console::new(Some(lang)));
+            assert!(failure.to_string().contains("= 2026-01-01 00:00:01"), "{failure}");
+        }
     }
 
     #[test]

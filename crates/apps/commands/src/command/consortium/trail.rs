@@ -15,6 +15,7 @@ use serde_json::json;
 
 use super::{evidence, output};
 use crate::console::Console;
+use crate::fact_text::fact_text;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
@@ -221,7 +222,7 @@ fn fact(name: &str, value: &str) -> String {
     if is_digest && parse_object(&format!("{name}/{value}")).is_err() {
         format!("{name} {}…", &value[..12])
     } else {
-        format!("{name} {value}")
+        fact_text(name, value)
     }
 }
 
