@@ -268,12 +268,14 @@ fn under_load(args: &LedgerArgs, console: &Console) -> Result<(Value, String), F
     let claim = args.claim();
     let met = figures.throughput >= claim as f64 && figures.p99_latency <= 2.0 && figures.fail == 0;
     value["claim"] = json!({ "throughput": claim, "p99_seconds": 2.0, "met": met });
-    text += &format!(
-        "\n{}: {} tx/s, p99 2 s: {}",
-        console.text("claim", "目标"),
-        claim,
-        if met { console.text("met", "达到") } else { console.text("missed", "未达到") }
-    );
+    let verdict = if met {
+        console.text("met", "达到")
+    } else if shape.rate < claim {
+        console.text("not tested, since --rate is lower", "未测试：--rate 低于此值")
+    } else {
+        console.text("missed", "未达到")
+    };
+    text += &format!("\n{}: {claim} tx/s, p99 2 s: {verdict}", console.text("claim", "目标"));
     let (files, lines) = evidence::measure(&network, console)?;
     value["evidence"] = files;
     text += &lines;
